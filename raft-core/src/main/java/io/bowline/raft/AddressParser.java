@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
  * The transport may restrict hosts and ports further.
  */
 final class AddressParser {
-  private static final int MOST_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
 
   /** Allows for a port and a host name of up to 253 characters (RFC 1035). */
-  private static final int MOST_CHARACTERS = 300;
+  private static final int MAX_LENGTH = 300;
 
   private AddressParser() {}
 
@@ -20,8 +20,8 @@ final class AddressParser {
     if (colon <= 0 || colon == address.length() - 1) {
       return "has no port. Use host:port";
     }
-    if (address.length() > MOST_CHARACTERS) {
-      return "is longer than " + MOST_CHARACTERS + " characters";
+    if (address.length() > MAX_LENGTH) {
+      return "is longer than " + MAX_LENGTH + " characters";
     }
     String host = address.substring(0, colon);
     String port = address.substring(colon + 1);
@@ -33,8 +33,8 @@ final class AddressParser {
       return "is ambiguous. Put an IPv6 address in brackets, as in [::1]:4000";
     }
     boolean number = port.chars().allMatch(c -> c >= '0' && c <= '9');
-    if (number && (port.length() > 5 || Integer.parseInt(port) > MOST_PORT)) {
-      return "has a port above " + MOST_PORT;
+    if (number && (port.length() > 5 || Integer.parseInt(port) > MAX_PORT)) {
+      return "has a port above " + MAX_PORT;
     }
     if (number && Integer.parseInt(port) == 0) {
       return "has port 0, which other nodes cannot connect to. Use a fixed port";

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Created and run on the transport thread that received the batch.
  */
 final class ClientRequestBatch<C, R> {
-  private static final Refusal UNGREETED =
+  private static final Refusal NO_HANDSHAKE =
       new Refusal.Closed(
           "the connection must complete the client handshake with the group before it "
               + "sends requests");
@@ -57,48 +57,54 @@ final class ClientRequestBatch<C, R> {
     this.config = config;
     this.nowNanos = nowNanos;
     this.replies = replies;
-    this.traces = runtime.traces();
+    this.traces = runtime.tracer();
   }
 
   /**
    * Answers client handshakes and executes the other requests. A request is refused unless an
    * earlier handshake on its connection confirmed the group's current bootstrap ID.
    */
-  void take(List<ClientRequest> batch, Greetings greetings) {
-    FoundingId here = runtime.foundingId();
-    if (here == null) {
-      Refusal notYet = new Refusal.NotFounded(runtime.founding().text());
+  void process(List<ClientRequest> batch, Greetings greetings) {
+    FoundingId bootstrapId = runtime.bootstrapId();
+    if (bootstrapId == null) {
+      Refusal notYet = new Refusal.NotFounded(runtime.bootstrapStatus().text());
       batch.forEach(request -> refuse(request.id(), notYet));
       return;
     }
-    FoundingId told = greetings.told(group);
-    if (here.equals(told) && batch.stream().noneMatch(ClientRequest.Greet.class::isInstance)) {
+    FoundingId confirmedId = greetings.told(group);
+    if (bootstrapId.equals(confirmedId)
+        && batch.stream().noneMatch(ClientRequest.Greet.class::isInstance)) {
       execute(batch, greetings.name());
       return;
     }
-    List<ClientRequest> greeted = new ArrayList<>(batch.size());
+    List<ClientRequest> accepted = new ArrayList<>(batch.size());
     for (ClientRequest request : batch) {
       if (request instanceof ClientRequest.Greet greet) {
-        greet(greet, here, greetings);
-        told = greetings.told(group);
-      } else if (here.equals(told)) {
-        greeted.add(request);
+        handleHandshake(greet, bootstrapId, greetings);
+        confirmedId = greetings.told(group);
+      } else if (bootstrapId.equals(confirmedId)) {
+        accepted.add(request);
       } else {
-        refuse(request.id(), told == null ? UNGREETED : new Refusal.OtherFounding(told, here));
+        refuse(
+            request.id(),
+            confirmedId == null
+                ? NO_HANDSHAKE
+                : new Refusal.OtherFounding(confirmedId, bootstrapId));
       }
     }
-    execute(greeted, greetings.name()); // even if empty, to warm up this code before a failover
+    execute(accepted, greetings.name()); // even if empty, to warm up this code before a failover
   }
 
-  private void greet(ClientRequest.Greet greet, FoundingId here, Greetings greetings) {
+  private void handleHandshake(
+      ClientRequest.Greet greet, FoundingId bootstrapId, Greetings greetings) {
     FoundingId pinned = greet.pinned();
-    if (pinned == null || pinned.equals(here)) {
-      greetings.tell(greet.group(), here);
-      replies.add(new ClientReply.Founded(greet.id(), here));
-      runtime.news().follow(greetings, replies);
+    if (pinned == null || pinned.equals(bootstrapId)) {
+      greetings.tell(greet.group(), bootstrapId);
+      replies.add(new ClientReply.Founded(greet.id(), bootstrapId));
+      runtime.membershipPublisher().subscribe(greetings, replies);
     } else {
       greetings.forget(greet.group());
-      refuse(greet.id(), new Refusal.OtherFounding(pinned, here));
+      refuse(greet.id(), new Refusal.OtherFounding(pinned, bootstrapId));
     }
   }
 
@@ -107,13 +113,13 @@ final class ClientRequestBatch<C, R> {
     List<RemoteQuery> queries = new ArrayList<>(0);
     for (ClientRequest request : batch) {
       if (request instanceof ClientRequest.Command command) {
-        Refusal invalid = invalid(command.command());
+        Refusal invalid = validate(command.command());
         if (invalid != null) {
           refuse(command.id(), invalid);
         } else {
           RemoteProposal proposal =
               proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command());
-          traces.arrived(proposal, command.trace());
+          traces.startTrace(proposal, command.trace());
           proposals.add(proposal);
         }
       } else if (request instanceof ClientRequest.Query query) {
@@ -127,23 +133,25 @@ final class ClientRequestBatch<C, R> {
         throw new AssertionError("unhandled request type: " + request);
       }
     }
-    UserCodeGuard.clean("the command codec");
-    offer(proposals, some -> runtime.propose(some, true), RemoteProposal::refused);
-    offer(queries, some -> runtime.read(some, true), RemoteQuery::refused);
+    UserCodeGuard.clearInterrupt("the command codec");
+    submitOrRefuse(proposals, some -> runtime.propose(some, true), RemoteProposal::refused);
+    submitOrRefuse(queries, some -> runtime.read(some, true), RemoteQuery::refused);
   }
 
   /**
    * Submits all calls together. If the node is overloaded, submits the longest prefix that fits and
    * refuses the rest.
    */
-  private static <T> void offer(
-      List<T> calls, Function<List<T>, @Nullable Refusal> taker, BiConsumer<T, Refusal> refuser) {
-    Refusal refusal = calls.isEmpty() ? null : taker.apply(calls);
+  private static <T> void submitOrRefuse(
+      List<T> calls,
+      Function<List<T>, @Nullable Refusal> submitter,
+      BiConsumer<T, Refusal> refuser) {
+    Refusal refusal = calls.isEmpty() ? null : submitter.apply(calls);
     int from = 0;
     if (refusal instanceof Refusal.Overloaded && calls.size() > 1) {
-      refusal = taker.apply(calls.subList(0, 1));
+      refusal = submitter.apply(calls.subList(0, 1));
       while (refusal == null && ++from < calls.size()) {
-        refusal = taker.apply(calls.subList(from, from + 1));
+        refusal = submitter.apply(calls.subList(from, from + 1));
       }
     }
     if (refusal != null) {
@@ -162,12 +170,12 @@ final class ClientRequestBatch<C, R> {
     return nowNanos + Math.min(request.timeoutNanos(), config.proposalTimeout().toNanos());
   }
 
-  private @Nullable Refusal invalid(Payload command) {
+  private @Nullable Refusal validate(Payload command) {
     int bytes = command.length();
     return bytes > config.maxCommandBytes()
         ? new Refusal.Invalid(
             "a command of " + bytes + " bytes exceeds maxCommandBytes=" + config.maxCommandBytes())
-        : adapter.undecodable(command);
+        : adapter.checkDecodable(command);
   }
 
   private void refuse(long id, Refusal refusal) {
@@ -192,19 +200,19 @@ final class ClientRequestBatch<C, R> {
 
     @Override
     protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-      traces.ended(this, null);
+      traces.finishTrace(this, null);
       replies.add(new ClientReply.Done(id, index, encoded == null ? Payload.EMPTY : encoded));
     }
 
     @Override
     protected void refused(Refusal refusal) {
-      traces.ended(this, refusal);
+      traces.finishTrace(this, refusal);
       refuse(id, refusal);
     }
 
     @Override
     protected void unknown(String reason) {
-      traces.ended(this, reason);
+      traces.finishTrace(this, reason);
       replies.add(new ClientReply.Unknown(id, reason));
     }
   }
@@ -223,16 +231,16 @@ final class ClientRequestBatch<C, R> {
     @Override
     protected Answer run(long lastApplied) {
       try {
-        Refusal unread = replies.noRoom();
-        if (unread != null) {
-          return new Answer(() -> refused(unread), 0);
+        Refusal bufferFull = replies.checkCapacity();
+        if (bufferFull != null) {
+          return new Answer(() -> refused(bufferFull), 0);
         }
         R answer = adapter.query(adapter.commands().decode(query.view()));
         Payload encoded = Payload.of(adapter.encodeReply(answer));
         return new Answer(
             () -> replies.add(new ClientReply.Done(id, lastApplied, encoded)), encoded.length());
       } catch (Exception | Error e) {
-        Refusal why = StateMachineAdapter.queryThrew(e);
+        Refusal why = StateMachineAdapter.queryFailure(e);
         return new Answer(() -> refused(why), 0);
       }
     }

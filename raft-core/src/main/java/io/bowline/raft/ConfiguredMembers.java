@@ -17,21 +17,21 @@ import java.util.List;
 record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
   /** Rejects a different member list while bootstrap is still in progress (identity 9). */
-  void requireSameWhileFounding(Identity stored) throws RaftException {
-    boolean founds = !stored.founding().isComplete() && !stored.past().joined();
-    if (founds && list.listHash() != stored.list().listHash()) {
+  void requireUnchangedDuringBootstrap(Identity stored) throws RaftException {
+    boolean bootstrapping = !stored.founding().isComplete() && !stored.past().joined();
+    if (bootstrapping && list.listHash() != stored.list().listHash()) {
       throw new RaftException(
           "the directory of group '"
               + group
               + "' was created with the member list "
-              + text(stored.list())
+              + describe(stored.list())
               + ", but is being opened with "
-              + text(list)
+              + describe(list)
               + ". Pass the original list, or call resume()");
     }
   }
 
-  private static String text(Membership list) {
+  private static String describe(Membership list) {
     return list.members().stream().map(m -> m.id() + " " + m.role()).toList()
         + " and "
         + list.settings();
@@ -41,11 +41,12 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
    * Logs a warning if the configured list differs from the current membership.
    *
    * @param log the node's logger
-   * @param founded whether bootstrap is complete; until then only this node's address is compared
+   * @param bootstrapped whether bootstrap is complete; until then only this node's address is
+   *     compared
    */
-  void sayDifferences(Membership inForce, boolean founded, GuardedLogger log) {
-    warnIfElsewhere(inForce, log);
-    List<String> differences = founded ? differences(inForce) : List.of();
+  void logDifferences(Membership current, boolean bootstrapped, GuardedLogger log) {
+    warnIfOwnAddressDiffers(current, log);
+    List<String> differences = bootstrapped ? differences(current) : List.of();
     if (!differences.isEmpty()) {
       log.warn(
           null,
@@ -58,21 +59,21 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
           "given",
           list.describe(),
           "inForce",
-          inForce.describe());
+          current.describe());
     }
   }
 
-  private List<String> differences(Membership inForce) {
+  private List<String> differences(Membership current) {
     List<String> differences = new ArrayList<>();
     for (Member given : list.members()) {
-      Member stored = inForce.member(given.id());
+      Member stored = current.member(given.id());
       if (stored == null) {
         differences.add(given.id() + " is not a member");
       } else if (!stored.address().equals(given.address()) && !given.id().equals(self)) {
         differences.add(given.id() + " is at " + stored.address() + ", not " + given.address());
       }
     }
-    inForce.members().stream()
+    current.members().stream()
         .map(Member::id)
         .distinct()
         .filter(id -> list.member(id) == null)
@@ -85,17 +86,17 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
    * stored address unless they are configured with the new one too, so this node may be able to
    * reach them and yet receive no entries.
    */
-  private void warnIfElsewhere(Membership inForce, GuardedLogger log) {
-    Member there = inForce.member(self);
-    Member here = list.member(self);
-    if (there != null && here != null && !there.address().equals(here.address())) {
+  private void warnIfOwnAddressDiffers(Membership current, GuardedLogger log) {
+    Member stored = current.member(self);
+    Member configured = list.member(self);
+    if (stored != null && configured != null && !stored.address().equals(configured.address())) {
       log.warn(
           null,
           self
               + " is configured with the address "
-              + here.address()
+              + configured.address()
               + ", but its stored address is "
-              + there.address()
+              + stored.address()
               + ". Peers use the stored address until you move the member or configure "
               + "them with this list too");
     }

@@ -37,9 +37,9 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
 
   @Override
   public C command() {
-    cursor.decoding(true);
+    cursor.setDecoding(true);
     C command = commands.decode(cursor.command());
-    cursor.decoding(false);
+    cursor.setDecoding(false);
     return command;
   }
 

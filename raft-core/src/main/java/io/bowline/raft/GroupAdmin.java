@@ -37,12 +37,12 @@ import java.util.function.LongFunction;
 public final class GroupAdmin {
   private final RemoteGroupRequests requests;
   private final NodeEnvironment environment;
-  private final long withinNanos;
+  private final long timeoutNanos;
 
   GroupAdmin(RemoteGroupRequests requests, NodeEnvironment environment, Duration within) {
     this.requests = requests;
     this.environment = environment;
-    this.withinNanos = Math.min(TimeUnit.NANOSECONDS.convert(within), TimeUnit.DAYS.toNanos(365));
+    this.timeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(within), TimeUnit.DAYS.toNanos(365));
   }
 
   /**
@@ -54,9 +54,9 @@ public final class GroupAdmin {
    * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group, Membership initial) {
-    return ask(
+    return sendToAll(
         initial.members().stream().map(Member::id).toList(),
-        errand -> new HostMessage.Make(errand, group, initial));
+        requestId -> new HostMessage.CreateReplica(requestId, group, initial));
   }
 
   /**
@@ -68,7 +68,8 @@ public final class GroupAdmin {
    * @return the outcome for that host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> join(GroupId group, NodeId on) {
-    return ask(List.of(on), errand -> new HostMessage.Make(errand, group, null));
+    return sendToAll(
+        List.of(on), requestId -> new HostMessage.CreateReplica(requestId, group, null));
   }
 
   /**
@@ -77,20 +78,21 @@ public final class GroupAdmin {
    * them. Each host calls {@link GroupFactory#destroyed} before it answers.
    *
    * @param group the group ID
-   * @param founding the group's bootstrap ID, from {@link FoundingStatus#founding} or from an
+   * @param bootstrapId the group's bootstrap ID, from {@link FoundingStatus#founding} or from an
    *     outcome; a replica that completed bootstrap with another ID is kept
    * @param on the target hosts; a host that has no such replica reports success
    * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> destroy(
-      GroupId group, FoundingId founding, Collection<NodeId> on) {
-    return ask(on, errand -> new HostMessage.Destroy(errand, group, founding));
+      GroupId group, FoundingId bootstrapId, Collection<NodeId> on) {
+    return sendToAll(
+        on, requestId -> new HostMessage.DestroyReplica(requestId, group, bootstrapId));
   }
 
-  private CompletableFuture<GroupsOutcome<NodeId>> ask(
-      Collection<NodeId> hosts, LongFunction<HostMessage.Request> word) {
+  private CompletableFuture<GroupsOutcome<NodeId>> sendToAll(
+      Collection<NodeId> hosts, LongFunction<HostMessage.Request> requestFactory) {
     Map<NodeId, CompletableFuture<String>> all = new TreeMap<>();
-    hosts.forEach(other -> all.put(other, requests.ask(other, word, withinNanos)));
+    hosts.forEach(other -> all.put(other, requests.send(other, requestFactory, timeoutNanos)));
     return GroupsOutcome.of(all, environment.executor(NodeEnvironment.Stage.CALLBACK));
   }
 }

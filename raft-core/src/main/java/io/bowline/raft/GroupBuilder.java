@@ -91,11 +91,11 @@ public final class GroupBuilder<C, R> {
   /**
    * Sets a storage provider to use instead of {@link #directory}.
    *
-   * @param place a provider whose storage is not open yet
+   * @param provider a provider whose storage is not open yet
    * @return this builder
    */
-  public GroupBuilder<C, R> storage(StorageProvider place) {
-    storage = place;
+  public GroupBuilder<C, R> storage(StorageProvider provider) {
+    storage = provider;
     return this;
   }
 
@@ -149,11 +149,11 @@ public final class GroupBuilder<C, R> {
   /**
    * Sets the listener for this node's events. By default there is none.
    *
-   * @param hears the listener
+   * @param nodeListener the listener
    * @return this builder
    */
-  public GroupBuilder<C, R> listener(RaftListener hears) {
-    listener = hears;
+  public GroupBuilder<C, R> listener(RaftListener nodeListener) {
+    listener = nodeListener;
     return this;
   }
 
@@ -175,7 +175,7 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
     host.nodes.requireOpen();
-    StoragePrecheck found = find();
+    StoragePrecheck found = inspectStorage();
     found.requireEmptyToBootstrap();
     return open("bootstrap", found, bootstrapping(initial), initial, false);
   }
@@ -208,8 +208,8 @@ public final class GroupBuilder<C, R> {
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
     check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
     host.nodes.requireOpen();
-    StoragePrecheck found = find();
-    found.requireOneToResume();
+    StoragePrecheck found = inspectStorage();
+    found.requireResumable();
     return open("resume", found, resuming(), hints, false);
   }
 
@@ -232,9 +232,9 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
     host.nodes.requireOpen();
-    StoragePrecheck found = find();
-    Opening opening = found.isEmpty() ? bootstrapping(initial) : resuming();
-    return open("bootstrapOrResume", found, opening, initial, true);
+    StoragePrecheck found = inspectStorage();
+    StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
+    return open("bootstrapOrResume", found, opener, initial, true);
   }
 
   /**
@@ -251,33 +251,36 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
     host.nodes.requireOpen();
-    StoragePrecheck found = find();
-    found.requireNoFounderToJoin();
+    StoragePrecheck found = inspectStorage();
+    found.requireJoinable();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
-    Opening joining =
-        place ->
-            place.join(
+    StorageOpener joining =
+        provider ->
+            provider.join(
                 host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
     return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
   }
 
-  private StoragePrecheck find() throws RaftException {
-    return StoragePrecheck.at(place(world()), placeName(), group, host.node());
+  private StoragePrecheck inspectStorage() throws RaftException {
+    return StoragePrecheck.inspect(
+        storageProvider(newEnvironment()), storageName(), group, host.node());
   }
 
-  private String placeName() {
+  private String storageName() {
     return String.valueOf(directory == null ? storage : directory);
   }
 
-  private Opening bootstrapping(Membership initial) {
-    return place ->
-        place.bootstrap(
+  private StorageOpener bootstrapping(Membership initial) {
+    return provider ->
+        provider.bootstrap(
             host.cluster(), group, host.node(), initial, host.environment().random("incarnation"));
   }
 
-  private Opening resuming() {
-    return place ->
-        (place instanceof SegmentedStorage own ? own.withApplicationLevel(applicationLevel) : place)
+  private StorageOpener resuming() {
+    return provider ->
+        (provider instanceof SegmentedStorage own
+                ? own.withApplicationLevel(applicationLevel)
+                : provider)
             .resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
   }
 
@@ -286,7 +289,7 @@ public final class GroupBuilder<C, R> {
     check(InitialMembersValidator.problems(initial, host.node()), initial.settings());
   }
 
-  private void check(List<String> ofList, @Nullable GroupSettings settings) {
+  private void check(List<String> memberProblems, @Nullable GroupSettings settings) {
     Problems problems = new Problems("group '" + group + "'");
     problems.given("group", group, "pass a group ID");
     problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
@@ -303,7 +306,7 @@ public final class GroupBuilder<C, R> {
         "maxBatchBytes=%d exceeds the host's maxMessageBytes=%d",
         config.maxBatchBytes(),
         host.maxMessageBytes());
-    ofList.forEach(problem -> problems.unless(false, "%s", problem));
+    memberProblems.forEach(problem -> problems.unless(false, "%s", problem));
     if (settings != null) {
       settings.check(problems);
     }
@@ -314,23 +317,23 @@ public final class GroupBuilder<C, R> {
     problems.throwIfAny();
   }
 
-  private GuardedEnvironment world() {
+  private GuardedEnvironment newEnvironment() {
     return new GuardedEnvironment(host.environment(), group, host.node());
   }
 
-  private StorageProvider place(GuardedEnvironment world) {
+  private StorageProvider storageProvider(GuardedEnvironment environment) {
     return storage != null
         ? storage
         : new SegmentedStorage(
             host.environment().disk(),
             Objects.requireNonNull(directory),
             storageOptions,
-            world.executor(NodeEnvironment.Stage.BACKGROUND));
+            environment.executor(NodeEnvironment.Stage.BACKGROUND));
   }
 
   /** Opens storage by bootstrapping, joining or resuming. */
-  private interface Opening {
-    RaftStorage open(StorageProvider place) throws StorageException;
+  private interface StorageOpener {
+    RaftStorage open(StorageProvider provider) throws StorageException;
   }
 
   /**
@@ -341,30 +344,30 @@ public final class GroupBuilder<C, R> {
   private RaftNode<C, R> open(
       String call,
       StoragePrecheck found,
-      Opening opening,
+      StorageOpener opener,
       @Nullable Membership given,
       boolean listensFirst)
       throws RaftException {
-    GuardedEnvironment world = world();
+    GuardedEnvironment environment = newEnvironment();
     if (found.isEmpty()) {
-      host.commons.requestGuard.recordChange(group);
+      host.services.requestGuard.recordChange(group);
     }
     RaftStorage opened;
     try {
-      opened = opening.open(place(world));
+      opened = opener.open(storageProvider(environment));
     } catch (StorageException e) {
       throw RaftException.of(e);
     }
     RaftNode<C, R> node = null;
     try {
-      found.say(call, opened.identity());
-      RestorePrecheck.require(host.node(), group, stateMachine, opened);
+      found.logOpened(call, opened.identity());
+      RestorePrecheck.requireRestorable(host.node(), group, stateMachine, opened);
       ConfiguredMembers list =
           given == null ? null : new ConfiguredMembers(group, host.node(), given);
       if (list != null && listensFirst) {
-        list.requireSameWhileFounding(opened.identity());
+        list.requireUnchangedDuringBootstrap(opened.identity());
       }
-      node = wire(world, opened, given, listensFirst);
+      node = buildNode(environment, opened, given, listensFirst);
       String refusal = host.nodes.add(node);
       if (refusal != null) {
         node = null;
@@ -372,15 +375,15 @@ public final class GroupBuilder<C, R> {
       }
       node.runtime().start();
       if (list != null) {
-        list.sayDifferences(
+        list.logDifferences(
             node.runtime().membership(),
-            node.runtime().foundingId() != null,
-            world.log(GroupBuilder.class));
+            node.runtime().bootstrapId() != null,
+            environment.log(GroupBuilder.class));
       }
       return node;
     } catch (RuntimeException | Error e) { // release everything that was opened
       if (node != null) {
-        var unused = node.end(Duration.ZERO);
+        var unused = node.beginClose(Duration.ZERO);
       }
       throw e;
     } finally {
@@ -390,8 +393,8 @@ public final class GroupBuilder<C, R> {
     }
   }
 
-  private RaftNode<C, R> wire(
-      GuardedEnvironment world,
+  private RaftNode<C, R> buildNode(
+      GuardedEnvironment environment,
       RaftStorage opened,
       @Nullable Membership given,
       boolean listensFirst)
@@ -399,30 +402,30 @@ public final class GroupBuilder<C, R> {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
             stateMachine, Objects.requireNonNull(commands), Objects.requireNonNull(replies));
-    ListenerAdapter events = new ListenerAdapter(listener, world);
+    ListenerAdapter events = new ListenerAdapter(listener, environment);
     boolean usesSharedLog = SharedLog.isShared(storage);
     NodeSetup setup =
         new NodeSetup(
             group,
-            RaftConfigConverter.ofCore(
+            RaftConfigConverter.toCoreConfig(
                 config,
                 opened.identity(),
-                host.commons.restAfterNanos(config.electionTimeout(), usesSharedLog)),
-            RaftConfigConverter.ofRuntime(config, snapshots),
+                host.services.quiesceAfterNanos(config.electionTimeout(), usesSharedLog)),
+            RaftConfigConverter.toRuntimeConfig(config, snapshots),
             opened,
             host.transport(),
-            world,
+            environment,
             adapter,
             events,
-            host.metricsOf(group, world.foreign()),
+            host.metricsOf(group, environment.guard()),
             host.tracer(),
             given,
             listensFirst,
             applicationLevel,
-            host.commons.sharing(config.electionTimeout(), usesSharedLog));
+            host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     try {
-      return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, placeName());
+      return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, storageName());
     } catch (StorageException e) {
       throw RaftException.of(e);
     }

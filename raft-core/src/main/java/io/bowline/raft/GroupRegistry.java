@@ -54,31 +54,31 @@ final class GroupRegistry implements OpenGroups {
   }
 
   /** Records that the node has released its storage, so that its group can be opened again. */
-  void released(RaftNode<?, ?> ended) {
+  void onStorageReleased(RaftNode<?, ?> ended) {
     open.remove(ended.group(), ended);
   }
 
-  synchronized void closed(RaftNode<?, ?> ended) {
+  synchronized void onClosed(RaftNode<?, ?> ended) {
     unclosed.remove(ended);
   }
 
   /**
    * Closes all nodes concurrently and rejects new ones.
    *
-   * @param behind runs after the last node has closed, even if that is after the timeout
+   * @param afterClose runs after the last node has closed, even if that is after the timeout
    * @return whether all nodes closed within the timeout
    */
-  boolean close(Duration patience, Runnable behind) {
+  boolean close(Duration timeout, Runnable afterClose) {
     List<RaftNode<?, ?>> nodes;
     synchronized (this) {
       closed = true;
       nodes = List.copyOf(unclosed);
     }
     CompletableFuture<?>[] ends =
-        nodes.stream().map(group -> group.end(patience)).toArray(CompletableFuture<?>[]::new);
-    boolean all = RaftNode.await(CompletableFuture.allOf(ends).thenRun(behind), patience);
+        nodes.stream().map(group -> group.beginClose(timeout)).toArray(CompletableFuture<?>[]::new);
+    boolean all = RaftNode.await(CompletableFuture.allOf(ends).thenRun(afterClose), timeout);
     if (!all) {
-      nodes.forEach(group -> group.warnUnclosed(patience));
+      nodes.forEach(group -> group.warnUnclosed(timeout));
     }
     return all;
   }

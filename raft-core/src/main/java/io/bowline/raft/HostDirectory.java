@@ -7,6 +7,8 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.multigroup.DestroyJournal;
+import io.bowline.raft.multigroup.PacedGroupOpener;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -37,7 +39,7 @@ public final class HostDirectory {
   private static final GuardedLogger LOG = GuardedLogger.of(HostDirectory.class);
 
   /** A blocking operation that opens or destroys a replica. */
-  private interface Work {
+  private interface ReplicaOperation {
     void run() throws RaftException, StorageException;
   }
 
@@ -45,9 +47,9 @@ public final class HostDirectory {
   private final SharedLog log;
   private final DestroyJournal journal;
   private final GroupFactory factory;
-  private final Set<GroupId> workedOn = ConcurrentHashMap.newKeySet();
+  private final Set<GroupId> busyGroups = ConcurrentHashMap.newKeySet();
 
-  private final Set<PacedGroupOpener> openings = ConcurrentHashMap.newKeySet();
+  private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   private HostDirectory(
@@ -61,18 +63,18 @@ public final class HostDirectory {
   static HostDirectory open(RaftHost host, Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
     host.nodes.requireOpen();
-    NodeEnvironment world = host.environment();
-    SharedLog.World parts =
-        new SharedLog.World(
-            world.disk(),
-            world.executor(Stage.LOG),
-            world.executor(Stage.BACKGROUND),
-            world.random("directory " + path));
+    NodeEnvironment environment = host.environment();
+    SharedLog.Dependencies parts =
+        new SharedLog.Dependencies(
+            environment.disk(),
+            environment.executor(Stage.LOG),
+            environment.executor(Stage.BACKGROUND),
+            environment.random("directory " + path));
     try {
       SharedLog log = SharedLog.open(path, host.cluster(), host.node(), options, parts);
       try {
         HostDirectory directory =
-            new HostDirectory(host, log, new DestroyJournal(world.disk(), path), factory);
+            new HostDirectory(host, log, new DestroyJournal(environment.disk(), path), factory);
         directory.finishInterruptedDestroys();
         host.directories.add(directory);
         return directory;
@@ -101,7 +103,7 @@ public final class HostDirectory {
    * @return the provider to pass to {@link GroupBuilder#storage}
    */
   public StorageProvider place(GroupId group) {
-    return log.place(group);
+    return log.storageProvider(group);
   }
 
   /**
@@ -131,9 +133,9 @@ public final class HostDirectory {
    * @return the groups that failed to open; all others are running
    */
   public CompletableFuture<GroupsOutcome<GroupId>> resumeAll(IntConsumer progress) {
-    Map<GroupId, Work> all = new TreeMap<>();
+    Map<GroupId, ReplicaOperation> all = new TreeMap<>();
     groups().forEach(group -> all.put(group, () -> describe(group).resume()));
-    return paced(all, progress);
+    return openPaced(all, progress);
   }
 
   /**
@@ -146,7 +148,7 @@ public final class HostDirectory {
    */
   public CompletableFuture<GroupsOutcome<GroupId>> bootstrapOrResumeAll(
       Map<GroupId, Membership> initial, IntConsumer progress) {
-    Map<GroupId, Work> all = new TreeMap<>();
+    Map<GroupId, ReplicaOperation> all = new TreeMap<>();
     initial.forEach(
         (group, members) ->
             all.put(
@@ -155,17 +157,17 @@ public final class HostDirectory {
                   finishDestroy(group);
                   describe(group).bootstrapOrResume(members);
                 }));
-    return paced(all, progress);
+    return openPaced(all, progress);
   }
 
   private GroupBuilder<?, ?> describe(GroupId group) {
     return factory.describe(host, group).storage(place(group));
   }
 
-  private CompletableFuture<GroupsOutcome<GroupId>> paced(
-      Map<GroupId, Work> all, IntConsumer progress) {
+  private CompletableFuture<GroupsOutcome<GroupId>> openPaced(
+      Map<GroupId, ReplicaOperation> all, IntConsumer progress) {
     all.keySet().removeAll(host.groups.keySet());
-    PacedGroupOpener opening =
+    PacedGroupOpener opener =
         new PacedGroupOpener(
             host.node(),
             host.environment(),
@@ -174,17 +176,17 @@ public final class HostDirectory {
             all.keySet(),
             group -> run(group, Objects.requireNonNull(all.get(group))),
             progress);
-    openings.add(opening);
+    openers.add(opener);
     if (closed) {
-      opening.stop();
+      opener.stop();
     }
-    return GroupsOutcome.of(opening.begin(), host.environment().executor(Stage.CALLBACK))
-        .whenComplete((outcome, never) -> openings.remove(opening));
+    return GroupsOutcome.of(opener.start(), host.environment().executor(Stage.CALLBACK))
+        .whenComplete((outcome, never) -> openers.remove(opener));
   }
 
   /** Runs the operation in the background. The result is an error message, or empty on success. */
-  private CompletableFuture<String> run(GroupId group, Work work) {
-    workedOn.add(group);
+  private CompletableFuture<String> run(GroupId group, ReplicaOperation work) {
+    busyGroups.add(group);
     CompletableFuture<String> problem = new CompletableFuture<>();
     host.environment()
         .executor(Stage.STATE)
@@ -196,7 +198,7 @@ public final class HostDirectory {
               } catch (RaftException | StorageException | RuntimeException e) {
                 why = e.getMessage() == null ? e.toString() : e.getMessage();
               } finally {
-                workedOn.remove(group);
+                busyGroups.remove(group);
               }
               problem.complete(why);
             });
@@ -225,15 +227,15 @@ public final class HostDirectory {
     return journal.wasEverUsed();
   }
 
-  boolean worksOn(GroupId group) {
-    return workedOn.contains(group);
+  boolean isBusyWith(GroupId group) {
+    return busyGroups.contains(group);
   }
 
   /**
    * Bootstraps a replica, or creates a joining replica if {@code initial} is null. A replica that
    * an identical request created earlier is kept, and opened if necessary.
    */
-  CompletableFuture<String> make(GroupId group, @Nullable Membership initial) {
+  CompletableFuture<String> createReplica(GroupId group, @Nullable Membership initial) {
     return run(
         group,
         () -> {
@@ -264,14 +266,14 @@ public final class HostDirectory {
    * @param incarnation the replica to erase; null only completes an earlier destruction
    */
   CompletableFuture<String> destroy(
-      GroupId group, FoundingId founding, @Nullable Incarnation incarnation) {
-    workedOn.add(group);
+      GroupId group, FoundingId bootstrapId, @Nullable Incarnation incarnation) {
+    busyGroups.add(group);
     RaftNode<?, ?> node = host.groups.get(group);
-    String other = otherFounding(group, founding);
+    String other = reasonNotToDestroy(group, bootstrapId);
     CompletableFuture<?> closed =
         node == null || other != null
             ? CompletableFuture.completedFuture("")
-            : node.end(RaftNode.CLOSE_TIMEOUT);
+            : node.beginClose(RaftNode.CLOSE_TIMEOUT);
     return closed.thenCompose(
         any ->
             run(
@@ -282,7 +284,7 @@ public final class HostDirectory {
                   }
                   if (incarnation != null && incarnation.equals(incarnation(group))) {
                     journal.begin(group, incarnation);
-                    host.commons.requestGuard.recordChange(group);
+                    host.services.requestGuard.recordChange(group);
                     log.destroy(group);
                     journal.confirm(group);
                   }
@@ -326,7 +328,7 @@ public final class HostDirectory {
               + ". Fix the cause and repeat the request",
           e);
     } finally {
-      UserCodeGuard.clean(wasInterrupted);
+      UserCodeGuard.clearInterrupt(wasInterrupted);
     }
   }
 
@@ -336,13 +338,13 @@ public final class HostDirectory {
       try {
         finishDestroy(group);
       } catch (RaftException | StorageException e) {
-        LOG.about(host.node(), group)
+        LOG.withContext(host.node(), group)
             .warn(e, "cleanup of a destroyed replica failed; destroy the group again to retry");
       }
     }
   }
 
-  private @Nullable String otherFounding(GroupId group, FoundingId meant) {
+  private @Nullable String reasonNotToDestroy(GroupId group, FoundingId expected) {
     if (!holds(group)) {
       return host.groups.containsKey(group)
           ? "the host's replica of group '" + group + "' is not stored in a host directory"
@@ -350,13 +352,13 @@ public final class HostDirectory {
     }
     try {
       Founding found = place(group).owner().founding();
-      return found.isComplete() && !meant.equals(found.id())
+      return found.isComplete() && !expected.equals(found.id())
           ? "the host's replica of group '"
               + group
               + "' has bootstrap ID "
               + found.id()
               + ", not "
-              + meant
+              + expected
           : null;
     } catch (StorageException e) {
       return String.valueOf(e.getMessage());
@@ -366,6 +368,6 @@ public final class HostDirectory {
   void close() {
     log.close();
     closed = true;
-    openings.forEach(PacedGroupOpener::stop);
+    openers.forEach(PacedGroupOpener::stop);
   }
 }

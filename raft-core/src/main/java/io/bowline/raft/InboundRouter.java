@@ -9,6 +9,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.multigroup.HostMessageCodec;
+import io.bowline.raft.multigroup.HostServices;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;
@@ -43,15 +44,15 @@ final class InboundRouter implements TransportHandler {
   public void opened(GroupLink link) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.handshakes().opened(link);
+      runtime.handshakes().onLinkOpened(link);
     }
   }
 
   @Override
-  public void said(GroupLink link, GroupWord word) {
+  public void said(GroupLink link, GroupWord message) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.handshakes().said(link, word);
+      runtime.handshakes().onMessage(link, message);
     }
   }
 
@@ -59,7 +60,7 @@ final class InboundRouter implements TransportHandler {
   public void refused(GroupLink link, String reason) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.handshakes().refused(link, reason);
+      runtime.handshakes().onLinkRefused(link, reason);
     }
   }
 
@@ -67,7 +68,7 @@ final class InboundRouter implements TransportHandler {
   public void closed(GroupLink link) {
     NodeRuntime runtime = runtime(link.group());
     if (runtime != null) {
-      runtime.handshakes().closed(link);
+      runtime.handshakes().onLinkClosed(link);
     }
   }
 
@@ -84,7 +85,7 @@ final class InboundRouter implements TransportHandler {
     NodeRuntime runtime = runtime(group);
     // Drop a message whose sender is not the node that completed the handshake on this connection.
     if (runtime != null && message.from().equals(from.id())) {
-      runtime.received(message, from.incarnation());
+      runtime.onMessage(message, from.incarnation());
     }
   }
 
@@ -95,8 +96,8 @@ final class InboundRouter implements TransportHandler {
   }
 
   @Override
-  public void onHostMessage(NodeId from, Payload word) {
-    services.told(from, HostMessageCodec.decode(word));
+  public void onHostMessage(NodeId from, Payload message) {
+    services.onMessage(from, HostMessageCodec.decode(message));
   }
 
   @Override
@@ -113,7 +114,7 @@ final class InboundRouter implements TransportHandler {
       if (node == null) {
         refuse(batch.subList(from, to), group, buffer);
       } else {
-        take(node, batch.subList(from, to), replies, buffer);
+        dispatch(node, batch.subList(from, to), replies, buffer);
       }
       from = to;
     }
@@ -124,12 +125,12 @@ final class InboundRouter implements TransportHandler {
    * Passes requests to a node. If its codec runs out of memory, the node halts but the transport
    * thread survives.
    */
-  private static void take(
+  private static void dispatch(
       RaftNode<?, ?> node, List<ClientRequest> batch, ReplySink replies, ReplyBuffer buffer) {
     try {
-      node.requests(batch, replies.greetings(), buffer);
+      node.handleClientRequests(batch, replies.greetings(), buffer);
     } catch (Throwable e) {
-      node.runtime().threw("the command codec", e);
+      node.runtime().reportUserCodeFailure("the command codec", e);
     }
   }
 

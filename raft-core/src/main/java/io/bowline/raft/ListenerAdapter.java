@@ -19,81 +19,81 @@ import org.jspecify.annotations.Nullable;
 final class ListenerAdapter implements NodeEventListener {
   private final RaftListener listener;
   private final Executor executor;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private boolean running;
 
   // The following fields are owned by the Raft stage.
-  private boolean leads;
+  private boolean isLeader;
   private long ledTerm;
   private boolean serving;
   private @Nullable NodeId leader;
   private long leaderTerm;
 
-  ListenerAdapter(RaftListener listener, GuardedEnvironment world) {
+  ListenerAdapter(RaftListener listener, GuardedEnvironment environment) {
     this.listener = listener;
-    this.foreign = world.foreign();
-    this.executor = world.executor(NodeEnvironment.Stage.CALLBACK);
+    this.guard = environment.guard();
+    this.executor = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
   @Override
   public void roleChanged(NodeRole role, long term, @Nullable NodeId known) {
     boolean leadsNow = role == NodeRole.LEADER;
-    if (leads && (!leadsNow || term != ledTerm)) {
-      lost();
+    if (isLeader && (!leadsNow || term != ledTerm)) {
+      notifyLeadershipLost();
     }
     if (known == null ? leader != null : !known.equals(leader) || term != leaderTerm) {
       leader = known;
       leaderTerm = term;
-      tell(() -> listener.leaderChanged(Optional.ofNullable(known), term));
+      enqueue(() -> listener.leaderChanged(Optional.ofNullable(known), term));
     }
-    if (leadsNow && !leads) {
-      leads = true;
+    if (leadsNow && !isLeader) {
+      isLeader = true;
       ledTerm = term;
-      tell(() -> listener.leadershipGained(term));
+      enqueue(() -> listener.leadershipGained(term));
     }
   }
 
-  private void lost() {
-    leads = false;
+  private void notifyLeadershipLost() {
+    isLeader = false;
     long term = ledTerm;
-    tell(() -> listener.leadershipLost(term));
+    enqueue(() -> listener.leadershipLost(term));
   }
 
   @Override
   public void membershipChanged(Membership membership) {
-    tell(() -> listener.membershipChanged(membership));
+    enqueue(() -> listener.membershipChanged(membership));
   }
 
   @Override
   public void removed(long index) {
-    tell(() -> listener.removed(index));
+    enqueue(() -> listener.removed(index));
   }
 
   @Override
   public void serving(boolean now) {
     if (serving != now) {
       serving = now;
-      tell(() -> listener.healthChanged(now));
+      enqueue(() -> listener.healthChanged(now));
     }
   }
 
   @Override
   public void snapshotTaken(long index, long bytes) {
-    tell(() -> listener.snapshotTaken(index, bytes));
+    enqueue(() -> listener.snapshotTaken(index, bytes));
   }
 
   @Override
   public void stateRestored(long index) {
-    tell(() -> listener.stateRestored(index));
+    enqueue(() -> listener.stateRestored(index));
   }
 
   @Override
   public void halted(String reason, @Nullable Throwable cause) {
-    tell(() -> listener.halted(reason));
+    enqueue(() -> listener.halted(reason));
   }
 
-  private void tell(Runnable call) {
+  private void enqueue(Runnable call) {
     synchronized (waiting) {
       waiting.add(call);
       if (running) {
@@ -114,7 +114,7 @@ final class ListenerAdapter implements NodeEventListener {
           return;
         }
       }
-      foreign.call("a RaftListener", call); // an exception does not stop later events
+      guard.call("a RaftListener", call); // an exception does not stop later events
     }
   }
 }

@@ -11,7 +11,7 @@ final class LocalOutcomes {
 
   /** Returns a success. The bootstrap ID is known, because nothing commits before bootstrap. */
   static <T> Outcome<T> committed(NodeRuntime runtime, long index, T reply) {
-    return new Outcome.Committed<>(Objects.requireNonNull(runtime.foundingId()), index, reply);
+    return new Outcome.Committed<>(Objects.requireNonNull(runtime.bootstrapId()), index, reply);
   }
 
   /** Counts the refusal, and returns it with the current leader as a hint. */

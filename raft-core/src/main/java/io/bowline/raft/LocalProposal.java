@@ -35,7 +35,7 @@ final class LocalProposal<R> extends Proposal {
   @Override
   @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-    runtime.traces().ended(this, null);
+    runtime.tracer().finishTrace(this, null);
     if (reply != null) {
       outcome.complete(LocalOutcomes.committed(runtime, index, (R) reply));
       return;
@@ -60,13 +60,13 @@ final class LocalProposal<R> extends Proposal {
 
   @Override
   protected void refused(Refusal refusal) {
-    runtime.traces().ended(this, refusal);
+    runtime.tracer().finishTrace(this, refusal);
     outcome.complete(LocalOutcomes.refused(runtime, refusal));
   }
 
   @Override
   protected void unknown(String reason) {
-    runtime.traces().ended(this, reason);
+    runtime.tracer().finishTrace(this, reason);
     outcome.complete(new Outcome.Unknown<>(reason));
   }
 }

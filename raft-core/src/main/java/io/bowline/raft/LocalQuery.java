@@ -37,7 +37,7 @@ final class LocalQuery<C, R> extends Query {
       return new Answer(
           () -> outcome.complete(LocalOutcomes.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {
-      Refusal why = StateMachineAdapter.queryThrew(e);
+      Refusal why = StateMachineAdapter.queryFailure(e);
       return new Answer(() -> refused(why), 0);
     }
   }

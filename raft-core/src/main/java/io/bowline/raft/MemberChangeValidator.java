@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberChangeValidator {
   /** Allows four changes for each member. */
-  private static final int MOST_CHANGES = 4 * Membership.MAX_MEMBERS;
+  private static final int MAX_CHANGES = 4 * Membership.MAX_MEMBERS;
 
   private MemberChangeValidator() {}
 
   /** Throws a {@code ConfigException} that lists every problem, if there are any. */
-  static void require(List<MemberChange> changes, Duration within, long withinBytes) {
+  static void requireValid(List<MemberChange> changes, Duration within, long withinBytes) {
     Problems problems = new Problems("the membership change");
-    problems.within("changes", changes.size(), 1, MOST_CHANGES);
+    problems.within("changes", changes.size(), 1, MAX_CHANGES);
     problems.within("within", within, Duration.ofNanos(1), Duration.ofDays(365));
     problems.within("withinBytes", withinBytes, 1, Long.MAX_VALUE);
     changes.forEach(change -> check(change, problems));
@@ -30,20 +30,21 @@ final class MemberChangeValidator {
 
   private static void check(MemberChange change, Problems problems) {
     if (change instanceof MemberChange.AddVoter add) {
-      place(add.id(), add.address(), problems);
+      checkIdAndAddress(add.id(), add.address(), problems);
     } else if (change instanceof MemberChange.AddLearner add) {
-      place(add.id(), add.address(), problems);
+      checkIdAndAddress(add.id(), add.address(), problems);
     } else if (change instanceof MemberChange.Replace replace) {
       problems.given("old", replace.old(), "name the member to replace");
-      place(replace.id(), replace.address(), problems);
+      checkIdAndAddress(replace.id(), replace.address(), problems);
     } else if (change instanceof MemberChange.Move move) {
-      place(move.id(), move.address(), problems);
+      checkIdAndAddress(move.id(), move.address(), problems);
     } else if (change instanceof MemberChange.Settings to) {
       problems.given("settings", to.settings(), "pass the new group settings");
     }
   }
 
-  private static void place(@Nullable NodeId id, @Nullable String address, Problems problems) {
+  private static void checkIdAndAddress(
+      @Nullable NodeId id, @Nullable String address, Problems problems) {
     problems.given("id", id, "name the node");
     String problem = address == null ? "is missing. Use host:port" : AddressParser.problem(address);
     problems.unless(problem == null, "address '%s' of '%s' %s", address, id, problem);

@@ -40,11 +40,11 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
 
   /** Creates the metrics of one node. They are disabled if {@code sink} is null or throws. */
   static NodeMetrics of(
-      @Nullable RaftMetrics sink, GroupId group, NodeId node, UserCodeGuard foreign) {
+      @Nullable RaftMetrics sink, GroupId group, NodeId node, UserCodeGuard guard) {
     NodeMetrics.Sink[] made = new NodeMetrics.Sink[1];
     if (sink != null) {
-      foreign.call("the metrics sink", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
+      guard.call("the metrics sink", () -> made[0] = new MetricsAdapter(sink.node(group, node)));
     }
-    return new NodeMetrics(made[0], foreign);
+    return new NodeMetrics(made[0], guard);
   }
 }

@@ -64,10 +64,11 @@ public record NodeStatus(
     return members.isEmpty()
         ? OptionalInt.empty()
         : OptionalInt.of(
-            Math.min(spare(Member.Role::votesIncoming), spare(Member.Role::votesOutgoing)));
+            Math.min(
+                spareVoters(Member.Role::votesIncoming), spareVoters(Member.Role::votesOutgoing)));
   }
 
-  private int spare(Predicate<Member.Role> votes) {
+  private int spareVoters(Predicate<Member.Role> votes) {
     List<MemberStatus> voters =
         members.stream().filter(one -> votes.test(one.member().role())).toList();
     return (int) voters.stream().filter(MemberStatus::alive).count() - (voters.size() / 2 + 1);

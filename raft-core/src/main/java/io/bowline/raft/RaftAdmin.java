@@ -42,29 +42,29 @@ public final class RaftAdmin {
 
   private final RaftNode<?, ?> node;
   private final NodeRuntime runtime;
-  private final OptionalLong readIndex;
+  private final OptionalLong expectedIndex;
   private final boolean force;
   private final Duration timeout;
-  private final long bytes;
+  private final long maxCatchUpBytes;
   private final Consumer<CatchUp> progress;
 
   RaftAdmin(RaftNode<?, ?> node) {
-    this(node, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, news -> {});
+    this(node, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, ignored -> {});
   }
 
   private RaftAdmin(
       RaftNode<?, ?> node,
-      OptionalLong readIndex,
+      OptionalLong expectedIndex,
       boolean force,
       Duration timeout,
-      long bytes,
+      long maxCatchUpBytes,
       Consumer<CatchUp> progress) {
     this.node = node;
     this.runtime = node.runtime();
-    this.readIndex = readIndex;
+    this.expectedIndex = expectedIndex;
     this.force = force;
     this.timeout = timeout;
-    this.bytes = bytes;
+    this.maxCatchUpBytes = maxCatchUpBytes;
     this.progress = progress;
   }
 
@@ -78,29 +78,34 @@ public final class RaftAdmin {
    * @return a copy of this object with the setting changed
    */
   public RaftAdmin at(long index) {
-    return new RaftAdmin(node, OptionalLong.of(index), force, timeout, bytes, progress);
+    return new RaftAdmin(node, OptionalLong.of(index), force, timeout, maxCatchUpBytes, progress);
   }
 
   /**
    * Sets the timeout for membership changes, backups and {@link #groups} calls. The leader checks
    * the timeout of a change once per heartbeat interval.
    *
-   * @param longest positive and at most one year; by default one minute
+   * @param maxDuration positive and at most one year; by default one minute
    * @return a copy of this object with the setting changed
    */
-  public RaftAdmin within(Duration longest) {
+  public RaftAdmin within(Duration maxDuration) {
     return new RaftAdmin(
-        node, readIndex, force, Objects.requireNonNull(longest, "longest"), bytes, progress);
+        node,
+        expectedIndex,
+        force,
+        Objects.requireNonNull(maxDuration, "longest"),
+        maxCatchUpBytes,
+        progress);
   }
 
   /**
    * Limits how much data a membership change may send to a learner that is catching up.
    *
-   * @param most bytes of entries and snapshots; positive; by default 64 GiB
+   * @param maxBytes bytes of entries and snapshots; positive; by default 64 GiB
    * @return a copy of this object with the setting changed
    */
-  public RaftAdmin withinBytes(long most) {
-    return new RaftAdmin(node, readIndex, force, timeout, most, progress);
+  public RaftAdmin withinBytes(long maxBytes) {
+    return new RaftAdmin(node, expectedIndex, force, timeout, maxBytes, progress);
   }
 
   /**
@@ -110,19 +115,24 @@ public final class RaftAdmin {
    * @return a copy of this object with the setting changed
    */
   public RaftAdmin forced() {
-    return new RaftAdmin(node, readIndex, true, timeout, bytes, progress);
+    return new RaftAdmin(node, expectedIndex, true, timeout, maxCatchUpBytes, progress);
   }
 
   /**
    * Sets a listener for the progress of the learners that a membership change is waiting for.
    *
-   * @param hears called once per heartbeat interval, on the callback executor; its exceptions are
-   *     logged
+   * @param listener called once per heartbeat interval, on the callback executor; its exceptions
+   *     are logged
    * @return a copy of this object with the setting changed
    */
-  public RaftAdmin onProgress(Consumer<CatchUp> hears) {
+  public RaftAdmin onProgress(Consumer<CatchUp> listener) {
     return new RaftAdmin(
-        node, readIndex, force, timeout, bytes, Objects.requireNonNull(hears, "hears"));
+        node,
+        expectedIndex,
+        force,
+        timeout,
+        maxCatchUpBytes,
+        Objects.requireNonNull(listener, "hears"));
   }
 
   /**
@@ -156,12 +166,12 @@ public final class RaftAdmin {
    * Subscribes to this node's future events. If the subscriber falls behind, only the newest 1,024
    * events are kept for it.
    *
-   * @param hears receives events one at a time and in order, on the callback executor; its
+   * @param listener receives events one at a time and in order, on the callback executor; its
    *     exceptions are logged
    * @return an action that unsubscribes; events that are already queued are still delivered
    */
-  public Runnable events(Consumer<RaftEvent> hears) {
-    return runtime.observer().events().follow(Objects.requireNonNull(hears, "hears"));
+  public Runnable events(Consumer<RaftEvent> listener) {
+    return runtime.observer().events().subscribe(Objects.requireNonNull(listener, "hears"));
   }
 
   /**
@@ -181,11 +191,12 @@ public final class RaftAdmin {
    */
   public CompletableFuture<Done> members() {
     StackSpaceProbe.require();
-    CompletableFuture<Done> told = new CompletableFuture<>();
+    CompletableFuture<Done> result = new CompletableFuture<>();
     runtime.status(
         core ->
-            told.complete(new Done(core.committed().id().index(), core.committed().membership())));
-    return told;
+            result.complete(
+                new Done(core.committed().id().index(), core.committed().membership())));
+    return result;
   }
 
   /**
@@ -338,19 +349,19 @@ public final class RaftAdmin {
     StackSpaceProbe.require();
     List<MemberChange> all = List.copyOf(changes);
     try {
-      MemberChangeValidator.require(all, timeout, bytes);
+      MemberChangeValidator.requireValid(all, timeout, maxCatchUpBytes);
     } catch (ConfigException e) {
       return CompletableFuture.completedFuture(
           new Refused(Reason.INVALID, String.valueOf(e.getMessage())));
     }
-    CompletableFuture<MembershipOutcome> told = new CompletableFuture<>();
+    CompletableFuture<MembershipOutcome> result = new CompletableFuture<>();
     runtime
         .adminRequests()
         .changeMembers(
             new AdminRequests.MembershipRequest(
-                all, readIndex, force, timeout.toNanos(), bytes, progress),
-            told::complete);
-    return told;
+                all, expectedIndex, force, timeout.toNanos(), maxCatchUpBytes, progress),
+            result::complete);
+    return result;
   }
 
   /**
@@ -378,9 +389,9 @@ public final class RaftAdmin {
 
   private CompletableFuture<TransferOutcome> transferTo(@Nullable NodeId to) {
     StackSpaceProbe.require();
-    CompletableFuture<TransferOutcome> told = new CompletableFuture<>();
-    runtime.adminRequests().transferLeadership(to, told::complete);
-    return told;
+    CompletableFuture<TransferOutcome> result = new CompletableFuture<>();
+    runtime.adminRequests().transferLeadership(to, result::complete);
+    return result;
   }
 
   /**
@@ -394,10 +405,10 @@ public final class RaftAdmin {
    */
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
     StackSpaceProbe.require();
-    CompletableFuture<BackupOutcome> told = new CompletableFuture<>();
+    CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
     long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365));
-    BackupJob.begin(runtime, Objects.requireNonNull(sink, "sink"), nanos, told::complete);
-    return told;
+    BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), nanos, result::complete);
+    return result;
   }
 
   /**

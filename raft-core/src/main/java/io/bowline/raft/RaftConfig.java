@@ -77,9 +77,9 @@ public record RaftConfig(
    */
   public RaftConfig {
     Problems problems = new Problems("RaftConfig");
-    boolean beats =
+    boolean heartbeatValid =
         problems.within("heartbeatInterval", heartbeatInterval, MILLI, Duration.ofMinutes(1));
-    if (problems.within("electionTimeout", electionTimeout, MILLI, HOUR) && beats) {
+    if (problems.within("electionTimeout", electionTimeout, MILLI, HOUR) && heartbeatValid) {
       problems.unless(
           electionTimeout.compareTo(heartbeatInterval.multipliedBy(3)) >= 0,
           "electionTimeout=%s is less than 3 heartbeat intervals of %s, so one lost"

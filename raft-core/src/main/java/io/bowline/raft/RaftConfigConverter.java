@@ -14,10 +14,10 @@ final class RaftConfigConverter {
 
   private RaftConfigConverter() {}
 
-  static CoreConfig ofCore(RaftConfig config, Identity own, long restAfterNanos) {
+  static CoreConfig toCoreConfig(RaftConfig config, Identity identity, long quiesceAfterNanos) {
     return new CoreConfig(
-        own.node(),
-        own.incarnation(),
+        identity.node(),
+        identity.incarnation(),
         config.heartbeatInterval().toNanos(),
         config.electionTimeout().toNanos(),
         config.maxInflightBytes(),
@@ -27,10 +27,10 @@ final class RaftConfigConverter {
         config.maxWaitingReads(),
         config.preVote(),
         config.checkQuorum(),
-        restAfterNanos);
+        quiesceAfterNanos);
   }
 
-  static RuntimeConfig ofRuntime(RaftConfig config, SnapshotConfig snapshots) {
+  static RuntimeConfig toRuntimeConfig(RaftConfig config, SnapshotConfig snapshots) {
     return new RuntimeConfig(
         config.maxMailboxItems(),
         MAX_MAILBOX_MESSAGES,

@@ -10,6 +10,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.Tracer;
+import io.bowline.raft.multigroup.HostServices;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -47,7 +48,7 @@ public final class RaftHost implements AutoCloseable {
   private final int maxMessageBytes;
   final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
-  final HostServices commons;
+  final HostServices services;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
@@ -55,25 +56,25 @@ public final class RaftHost implements AutoCloseable {
       NodeId node,
       Transport transport,
       NodeEnvironment environment,
-      Builder given) {
+      Builder builder) {
     this.cluster = cluster;
     this.node = node;
     this.transport = transport;
     this.environment = environment;
-    this.ownsEnvironment = given.environment == null;
-    this.metrics = given.metrics;
-    this.tracer = given.tracer;
-    this.maxMessageBytes = given.maxMessageBytes;
+    this.ownsEnvironment = builder.environment == null;
+    this.metrics = builder.metrics;
+    this.tracer = builder.tracer;
+    this.maxMessageBytes = builder.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
-    this.commons =
+    this.services =
         new HostServices(
             node,
             environment,
             transport,
             GuardedLogger.of(RaftHost.class),
-            given.quiesceAfter,
-            given.cacheBytes,
+            builder.quiesceAfter,
+            builder.cacheBytes,
             (guard, sender) -> new ReplicaRequestHandler(node, nodes, directories, guard, sender));
   }
 
@@ -194,8 +195,8 @@ public final class RaftHost implements AutoCloseable {
     return tracer;
   }
 
-  NodeMetrics metricsOf(GroupId group, UserCodeGuard foreign) {
-    return MetricsAdapter.of(metrics, group, node, foreign);
+  NodeMetrics metricsOf(GroupId group, UserCodeGuard guard) {
+    return MetricsAdapter.of(metrics, group, node, guard);
   }
 
   /**
@@ -211,12 +212,12 @@ public final class RaftHost implements AutoCloseable {
    * Closes all groups concurrently, then the transport and the threads. Leaders first try to
    * transfer their leadership.
    *
-   * @param patience the total time to wait for all groups
+   * @param timeout the total time to wait for all groups
    * @return true if every group closed in time, as defined by {@link RaftNode#close(Duration)}
    */
-  public boolean close(Duration patience) {
-    commons.stop();
-    boolean all = nodes.close(patience, () -> directories.forEach(HostDirectory::close));
+  public boolean close(Duration timeout) {
+    services.stop();
+    boolean all = nodes.close(timeout, () -> directories.forEach(HostDirectory::close));
     try {
       transport.close();
     } finally {
@@ -230,7 +231,8 @@ public final class RaftHost implements AutoCloseable {
   /** Configures and opens a {@link RaftHost}. Not thread-safe. */
   public static final class Builder {
     static {
-      EnvironmentInjector.leadsTo((builder, world) -> ((Builder) builder).environment(world));
+      EnvironmentInjector.register(
+          (builder, nodeEnvironment) -> ((Builder) builder).environment(nodeEnvironment));
     }
 
     private @Nullable ClusterId cluster;
@@ -244,7 +246,7 @@ public final class RaftHost implements AutoCloseable {
     private int maxMessageBytes = 8 << 20;
     private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
-    private boolean balances;
+    private boolean balancingEnabled;
 
     private Builder() {}
 
@@ -273,11 +275,11 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Sets the transport, which the host starts and closes. Required.
      *
-     * @param carrier a transport that has not been started
+     * @param hostTransport a transport that has not been started
      * @return this builder
      */
-    public Builder transport(Transport carrier) {
-      transport = carrier;
+    public Builder transport(Transport hostTransport) {
+      transport = hostTransport;
       return this;
     }
 
@@ -393,7 +395,7 @@ public final class RaftHost implements AutoCloseable {
      * @return this builder
      */
     public Builder balanceLeaders() {
-      balances = true;
+      balancingEnabled = true;
       return this;
     }
 
@@ -401,8 +403,8 @@ public final class RaftHost implements AutoCloseable {
      * Replaces the threads, clock, disk and random numbers, for tests and simulation. The caller
      * must close the environment.
      */
-    Builder environment(NodeEnvironment world) {
-      environment = world;
+    Builder environment(NodeEnvironment nodeEnvironment) {
+      environment = nodeEnvironment;
       return this;
     }
 
@@ -421,40 +423,40 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "set a node ID that is unique in the cluster");
       problems.given("transport", transport, "set a transport, such as GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
-      HostServices.check(problems, quiesceAfter, cacheBytes, balances ? transport : null);
+      HostServices.check(problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
           "environment=%s has its own executor and disk: do not also set "
               + "callbackExecutor or disk",
           environment);
       problems.throwIfAny();
-      String unusable = GuardedLogger.unusable(Logger.class);
+      String unusable = GuardedLogger.versionProblem(Logger.class);
       if (unusable != null) {
         throw new RaftException(unusable);
       }
-      ClusterId ofCluster = Objects.requireNonNull(cluster);
+      ClusterId clusterId = Objects.requireNonNull(cluster);
       NodeId self = Objects.requireNonNull(node);
-      Transport carrier = Objects.requireNonNull(transport);
-      NodeEnvironment world = environment;
-      boolean owns = world == null;
-      if (world == null) {
-        world =
+      Transport hostTransport = Objects.requireNonNull(transport);
+      NodeEnvironment nodeEnvironment = environment;
+      boolean owns = nodeEnvironment == null;
+      if (nodeEnvironment == null) {
+        nodeEnvironment =
             NodeEnvironment.real(
                 self.value(), callbackExecutor, disk == null ? new FileDisk() : disk);
       }
-      RaftHost host = new RaftHost(ofCluster, self, carrier, world, this);
+      RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
       try {
-        carrier.start(
-            new LocalNode(ofCluster, self, Membership.FEATURE_LEVEL, maxMessageBytes),
-            new InboundRouter(self, host.groups, host.commons));
+        hostTransport.start(
+            new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
+            new InboundRouter(self, host.groups, host.services));
       } catch (IOException e) {
         if (owns) {
-          world.close();
+          nodeEnvironment.close();
         }
         throw new RaftException("the transport did not start: " + e.getMessage(), e);
       }
-      if (balances) {
-        host.commons.balance(host.nodes);
+      if (balancingEnabled) {
+        host.services.startBalancing(host.nodes);
       }
       return host;
     }

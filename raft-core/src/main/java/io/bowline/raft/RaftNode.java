@@ -48,7 +48,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final RaftConfig config;
   private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
-  private final String place;
+  private final String storageName;
 
   /** Not thread-safe, so it is guarded by its own monitor. */
   private final RandomGenerator sessionKeys;
@@ -59,13 +59,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
       RaftConfig config,
       NodeRuntime runtime,
       StateMachineAdapter<C, R> adapter,
-      String place) {
+      String storageName) {
     this.host = host;
     this.group = group;
     this.config = config;
     this.runtime = runtime;
     this.adapter = adapter;
-    this.place = place;
+    this.storageName = storageName;
     this.sessionKeys = host.environment().random("session keys");
   }
 
@@ -88,13 +88,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     RaftConfig#maxCommandBytes()}
    */
   public CompletableFuture<Outcome<R>> propose(C command) {
-    return encoded(command, bytes -> propose(EntryType.COMMAND, null, bytes));
+    return withEncodedCommand(command, bytes -> propose(EntryType.COMMAND, null, bytes));
   }
 
   /**
    * Encodes the command and passes the bytes to {@code then}. Returns a refusal if the codec fails.
    */
-  CompletableFuture<Outcome<R>> encoded(
+  CompletableFuture<Outcome<R>> withEncodedCommand(
       C command, Function<byte[], CompletableFuture<Outcome<R>>> then) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     byte[] bytes;
@@ -102,9 +102,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
       bytes = adapter.encodeCommand(command);
     } catch (Exception | Error thrown) {
       return CompletableFuture.completedFuture(
-          LocalOutcomes.refused(runtime, StateMachineAdapter.encodeThrew(thrown)));
+          LocalOutcomes.refused(runtime, StateMachineAdapter.encodeFailure(thrown)));
     } finally {
-      UserCodeGuard.clean(interrupted); // clear any interrupt that the codec set
+      UserCodeGuard.clearInterrupt(interrupted); // clear any interrupt that the codec set
     }
     if (bytes.length > config.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, config.maxCommandBytes());
@@ -118,8 +118,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
     Payload bytes = Payload.of(payload);
     LocalProposal<R> proposal =
         new LocalProposal<>(runtime, adapter, type, session, bytes, deadline());
-    runtime.traces().submitted(proposal, proposal.outcome());
-    Refusal refusal = adapter.undecodable(bytes);
+    runtime.tracer().onSubmitted(proposal, proposal.outcome());
+    Refusal refusal = adapter.checkDecodable(bytes);
     if (refusal == null) {
       refusal = runtime.propose(List.of(proposal), false);
     }
@@ -193,7 +193,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<RaftSession<C, R>>> openSession() {
     StackSpaceProbe.require();
-    SessionKey key = drawKey();
+    SessionKey key = newSessionKey();
     OpenSessionProposal<RaftSession<C, R>> opening =
         new OpenSessionProposal<>(runtime, key, id -> new RaftSession<>(this, id, key), deadline());
     Refusal refusal = runtime.propose(List.of(opening), false);
@@ -227,7 +227,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return outcome;
   }
 
-  private SessionKey drawKey() {
+  private SessionKey newSessionKey() {
     synchronized (sessionKeys) {
       return SessionKey.draw(sessionKeys);
     }
@@ -241,10 +241,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * Processes a remote client's requests for this group. The caller must flush {@code replies}
    * afterwards.
    */
-  void requests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
+  void handleClientRequests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
     new ClientRequestBatch<>(
             group, runtime, adapter, config, host.environment().nanoTime(), replies)
-        .take(batch, greetings);
+        .process(batch, greetings);
   }
 
   NodeRuntime runtime() {
@@ -256,7 +256,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   GroupAdmin groupAdmin(Duration within) {
-    return new GroupAdmin(host.commons.errands, host.environment(), within);
+    return new GroupAdmin(host.services.groupRequests, host.environment(), within);
   }
 
   /**
@@ -309,13 +309,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<NodeStatus> status() {
     StackSpaceProbe.require();
-    CompletableFuture<NodeStatus> picture = new CompletableFuture<>();
+    CompletableFuture<NodeStatus> status = new CompletableFuture<>();
     runtime.status(
         core ->
-            picture.complete(
+            status.complete(
                 new StatusAssembler(runtime, core, host.environment().nanoTime(), config)
                     .status()));
-    return picture;
+    return status;
   }
 
   /**
@@ -337,30 +337,30 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * disk write keeps the directory locked, because it could still modify the files. A full disk
    * does not.
    *
-   * @param patience how long to wait
+   * @param timeout how long to wait
    * @return true if the log is closed, its directory is unlocked, and the last state machine call
    *     has returned. False on timeout: the shutdown then continues in the background, the state
    *     machine may still be running, and {@link #unclosed} gives the reason
    */
-  public boolean close(Duration patience) {
-    boolean closed = await(end(patience), patience);
+  public boolean close(Duration timeout) {
+    boolean closed = await(beginClose(timeout), timeout);
     if (!closed) {
-      warnUnclosed(patience);
+      warnUnclosed(timeout);
     }
     return closed;
   }
 
-  void warnUnclosed(Duration patience) {
+  void warnUnclosed(Duration timeout) {
     unclosed()
         .ifPresent(
             why ->
-                LOG.about(host.node(), group)
-                    .warn(null, "the node is not closed after " + patience + ": " + why));
+                LOG.withContext(host.node(), group)
+                    .warn(null, "the node is not closed after " + timeout + ": " + why));
   }
 
-  static boolean await(CompletableFuture<?> done, Duration patience) {
+  static boolean await(CompletableFuture<?> done, Duration timeout) {
     try {
-      done.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      done.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -376,8 +376,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * @return the storage location and what the node is waiting for; empty once it is closed
    */
   public Optional<String> unclosed() {
-    String why = runtime.unclosed();
-    return why == null ? Optional.empty() : Optional.of(place + ": " + why);
+    String why = runtime.closeBlocker();
+    return why == null ? Optional.empty() : Optional.of(storageName + ": " + why);
   }
 
   /**
@@ -387,22 +387,23 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     return true
    */
   public CompletableFuture<@Nullable Void> closeAsync() {
-    CompletableFuture<@Nullable Void> told = new CompletableFuture<>();
+    CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     CompletableFuture<?> unused =
-        end(CLOSE_TIMEOUT).thenRun(() -> runtime.callbacks().execute(() -> told.complete(null)));
-    return told;
+        beginClose(CLOSE_TIMEOUT)
+            .thenRun(() -> runtime.callbacks().execute(() -> result.complete(null)));
+    return result;
   }
 
   /**
    * Starts the shutdown. The future completes on an internal stage, so user code must not be
    * chained to it.
    */
-  CompletableFuture<@Nullable Void> end(Duration patience) {
+  CompletableFuture<@Nullable Void> beginClose(Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<@Nullable Void> closed =
-        runtime.close(TimeUnit.NANOSECONDS.convert(patience) / 2);
+        runtime.close(TimeUnit.NANOSECONDS.convert(timeout) / 2);
     return CompletableFuture.allOf(
-        runtime.released().thenRun(() -> host.nodes.released(this)),
-        closed.thenRun(() -> host.nodes.closed(this)));
+        runtime.logClosed().thenRun(() -> host.nodes.onStorageReleased(this)),
+        closed.thenRun(() -> host.nodes.onClosed(this)));
   }
 }

@@ -27,7 +27,7 @@ public final class RaftSession<C, R> {
    * The sequence numbers that may still be retried. The map and its values are guarded by {@code
    * this}.
    */
-  private final TreeMap<Long, Attempts> wanted = new TreeMap<>();
+  private final TreeMap<Long, Attempts> retryable = new TreeMap<>();
 
   /** Counts the attempts of one command that are in flight or may have been applied. */
   private static final class Attempts {
@@ -64,7 +64,7 @@ public final class RaftSession<C, R> {
    */
   public synchronized long nextSequence() {
     long sequence = nextSequence++;
-    wanted.put(sequence, new Attempts());
+    retryable.put(sequence, new Attempts());
     return sequence;
   }
 
@@ -79,20 +79,20 @@ public final class RaftSession<C, R> {
    * @throws IllegalArgumentException if the number was never reserved or has been forgotten
    */
   public CompletableFuture<Outcome<R>> propose(long sequence, C command) {
-    Attempts attempts = reserved(sequence);
+    Attempts attempts = requireReserved(sequence);
     boolean[] began = {false};
-    return node.encoded(
+    return node.withEncodedCommand(
             command,
             payload -> {
-              SessionHeader header = begin(sequence);
+              SessionHeader header = beginAttempt(sequence);
               began[0] = true;
               return node.propose(EntryType.SESSION_COMMAND, header, payload);
             })
-        .thenApply(outcome -> judge(attempts, began[0], outcome));
+        .thenApply(outcome -> combineWithOtherAttempts(attempts, began[0], outcome));
   }
 
-  private synchronized Attempts reserved(long sequence) {
-    Attempts attempts = wanted.get(sequence);
+  private synchronized Attempts requireReserved(long sequence) {
+    Attempts attempts = retryable.get(sequence);
     if (attempts == null) {
       throw new IllegalArgumentException(
           "sequence=" + sequence + " is not reserved: take one from nextSequence()");
@@ -100,16 +100,17 @@ public final class RaftSession<C, R> {
     return attempts;
   }
 
-  private synchronized SessionHeader begin(long sequence) {
-    reserved(sequence).uncertain++;
-    return new SessionHeader(id, key, sequence, wanted.firstKey());
+  private synchronized SessionHeader beginAttempt(long sequence) {
+    requireReserved(sequence).uncertain++;
+    return new SessionHeader(id, key, sequence, retryable.firstKey());
   }
 
   /**
    * Turns a refusal into an unknown outcome unless all other attempts of the command were refused
    * too.
    */
-  private synchronized Outcome<R> judge(Attempts attempts, boolean began, Outcome<R> outcome) {
+  private synchronized Outcome<R> combineWithOtherAttempts(
+      Attempts attempts, boolean began, Outcome<R> outcome) {
     if (began && outcome instanceof Outcome.NotCommitted<R>) {
       attempts.uncertain--;
     }
@@ -144,6 +145,6 @@ public final class RaftSession<C, R> {
    * @param sequence a number from {@link #nextSequence}
    */
   public synchronized void forget(long sequence) {
-    wanted.remove(sequence);
+    retryable.remove(sequence);
   }
 }

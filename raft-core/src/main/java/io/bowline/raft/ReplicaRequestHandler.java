@@ -5,6 +5,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessageSender;
+import io.bowline.raft.multigroup.HostServices;
 import io.bowline.raft.multigroup.OpenGroups;
 import io.bowline.raft.multigroup.RemoteGroupRequests;
 import io.bowline.raft.multigroup.ReplicaRequestGuard;
@@ -29,19 +30,19 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
   private final OpenGroups openGroups;
   private final List<HostDirectory> directories;
   private final ReplicaRequestGuard guard;
-  private final HostMessageSender line;
+  private final HostMessageSender sender;
 
   ReplicaRequestHandler(
       NodeId self,
       OpenGroups openGroups,
       List<HostDirectory> directories,
       ReplicaRequestGuard guard,
-      HostMessageSender line) {
+      HostMessageSender sender) {
     this.self = self;
     this.openGroups = openGroups;
     this.directories = directories;
     this.guard = guard;
-    this.line = line;
+    this.sender = sender;
   }
 
   /** Handles a request from an older release, which carries nothing that could show it is stale. */
@@ -62,7 +63,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
     if (from.equals(self) || openGroups.peerHosts().contains(from)) {
       CompletableFuture<HostMessage> reply = start(request, guarded);
       if (reply != null) {
-        var unused = reply.thenAccept(message -> line.tell(from, message));
+        var unused = reply.thenAccept(message -> sender.send(from, message));
       }
     }
   }
@@ -76,7 +77,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
       return CompletableFuture.completedFuture(
           answer(request, "the host has no host directory: open one with RaftHost.directory"));
     }
-    if (directory.worksOn(group)) {
+    if (directory.isBusyWith(group)) {
       return null;
     }
     Incarnation current = directory.incarnation(group);
@@ -87,13 +88,13 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
       }
       if (!guard.hasValidNonce(guarded)) {
         return CompletableFuture.completedFuture(
-            new HostMessage.Challenge(request.errand(), guard.issueNonce(), current));
+            new HostMessage.Challenge(request.requestId(), guard.issueNonce(), current));
       }
     }
     CompletableFuture<String> problem =
-        request instanceof HostMessage.Destroy destroy
-            ? directory.destroy(group, destroy.founding(), current)
-            : directory.make(group, ((HostMessage.Make) request).initial());
+        request instanceof HostMessage.DestroyReplica destroy
+            ? directory.destroy(group, destroy.bootstrapId(), current)
+            : directory.createReplica(group, ((HostMessage.CreateReplica) request).initial());
     return problem.thenApply(text -> answer(request, text));
   }
 
@@ -101,7 +102,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
   private @Nullable HostDirectory directoryFor(GroupId group) {
     return directories.stream()
         .min(
-            Comparator.comparing((HostDirectory one) -> !one.holds(group) && !one.worksOn(group))
+            Comparator.comparing((HostDirectory one) -> !one.holds(group) && !one.isBusyWith(group))
                 .thenComparing(one -> !one.awaitsCleanup(group))
                 .thenComparingInt(one -> one.groups().size()))
         .orElse(null);
@@ -109,7 +110,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
 
   /** Explains why the request is stale, or returns null if it may proceed. */
   private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
-    boolean destroys = guarded.request() instanceof HostMessage.Destroy;
+    boolean destroys = guarded.request() instanceof HostMessage.DestroyReplica;
     boolean exists = current != null;
     if (destroys != exists) {
       // The request creates and erases nothing. It may be a retry after a lost answer.
@@ -136,7 +137,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
   }
 
   private static HostMessage answer(HostMessage.Request request, String problem) {
-    return new HostMessage.Answer(
-        request.errand(), problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)));
+    return new HostMessage.Reply(
+        request.requestId(), problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)));
   }
 }

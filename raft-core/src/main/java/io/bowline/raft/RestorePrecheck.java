@@ -16,7 +16,7 @@ final class RestorePrecheck {
    * Requires a {@link Snapshottable} state machine if the storage has snapshots or a compacted log.
    * Any other state machine would start empty and miss the compacted entries.
    */
-  static void require(
+  static void requireRestorable(
       NodeId node, GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
       throws RaftException {
     if (stateMachine instanceof Snapshottable) {
@@ -36,7 +36,7 @@ final class RestorePrecheck {
               + Snapshottable.class.getName()
               + " to be restored from them");
     }
-    LOG.about(node, group)
+    LOG.withContext(node, group)
         .info("the state machine is not Snapshottable, so the log will grow without limit");
   }
 }

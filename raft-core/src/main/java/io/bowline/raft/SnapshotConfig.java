@@ -23,9 +23,9 @@ public record SnapshotConfig(
     long bytesPerSecond,
     long maxPinnedLogBytes,
     SnapshotCompression compression) {
-  private static final long LEAST_LOG = 4 << 10;
-  private static final long LEAST_SPEED = 64 << 10;
-  private static final long MOST = 1L << 50;
+  private static final long MIN_LOG_BYTES = 4 << 10;
+  private static final long MIN_BYTES_PER_SECOND = 64 << 10;
+  private static final long MAX_LOG_BYTES = 1L << 50;
 
   /**
    * Validates all settings.
@@ -39,9 +39,9 @@ public record SnapshotConfig(
    */
   public SnapshotConfig {
     Problems problems = new Problems("SnapshotConfig");
-    problems.within("everyLogBytes", everyLogBytes, LEAST_LOG, MOST);
-    problems.within("bytesPerSecond", bytesPerSecond, LEAST_SPEED, 1L << 40);
-    problems.within("maxPinnedLogBytes", maxPinnedLogBytes, LEAST_LOG, MOST);
+    problems.within("everyLogBytes", everyLogBytes, MIN_LOG_BYTES, MAX_LOG_BYTES);
+    problems.within("bytesPerSecond", bytesPerSecond, MIN_BYTES_PER_SECOND, 1L << 40);
+    problems.within("maxPinnedLogBytes", maxPinnedLogBytes, MIN_LOG_BYTES, MAX_LOG_BYTES);
     problems.unless(
         maxPinnedLogBytes >= everyLogBytes,
         "maxPinnedLogBytes=%d is less than everyLogBytes=%d, so a member could not "
@@ -52,8 +52,9 @@ public record SnapshotConfig(
     problems.given(
         "compression", compression, "use SnapshotCompression.NONE to disable compression");
     if (compression != null && !SnapshotCompression.isBuiltIn(compression)) {
-      int least = SnapshotCompression.LEAST_OWN_CODE;
-      problems.within("compression.code", compression.code(), least, SnapshotCompression.MOST_CODE);
+      int minCode = SnapshotCompression.LEAST_OWN_CODE;
+      problems.within(
+          "compression.code", compression.code(), minCode, SnapshotCompression.MOST_CODE);
     }
     problems.throwIfAny();
   }

@@ -23,12 +23,12 @@ record StateMachineAdapter<C, R>(
   @Override
   @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
   public byte[] encodeReply(Object reply) {
-    return require(replies.encode((R) reply), "encoded a reply to null");
+    return requireEncoded(replies.encode((R) reply), "encoded a reply to null");
   }
 
   @Override
   public @Nullable Snapshots snapshots() {
-    return stateMachine instanceof Snapshottable machine ? new Source(machine) : null;
+    return stateMachine instanceof Snapshottable machine ? new SnapshotAdapter(machine) : null;
   }
 
   @Override
@@ -55,7 +55,7 @@ record StateMachineAdapter<C, R>(
   }
 
   /** Adapts a {@link Snapshottable} to the runtime's snapshot interface. */
-  private record Source(Snapshottable machine) implements Snapshots {
+  private record SnapshotAdapter(Snapshottable machine) implements Snapshots {
     @Override
     public Captured capture() throws Exception {
       StateSnapshot taken = machine.snapshot();
@@ -83,7 +83,7 @@ record StateMachineAdapter<C, R>(
   }
 
   byte[] encodeCommand(C command) {
-    return require(commands.encode(command), "encoded a command to null");
+    return requireEncoded(commands.encode(command), "encoded a command to null");
   }
 
   /**
@@ -92,7 +92,7 @@ record StateMachineAdapter<C, R>(
    *
    * @return the refusal, or null if the command decodes
    */
-  @Nullable Refusal undecodable(Payload command) {
+  @Nullable Refusal checkDecodable(Payload command) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       if (commands.decode(command.view()) != null) {
@@ -100,26 +100,26 @@ record StateMachineAdapter<C, R>(
       }
       return new Refusal.Invalid("the codec decoded the command to null");
     } catch (Throwable e) {
-      requireBearable(e);
+      rethrowIfFatal(e);
       return new Refusal.Invalid("the codec cannot decode the command: " + e);
     } finally {
-      UserCodeGuard.clean(interrupted); // clear any interrupt that the codec set
+      UserCodeGuard.clearInterrupt(interrupted); // clear any interrupt that the codec set
     }
   }
 
   /** Returns the refusal for a command that the codec failed to encode. */
-  static Refusal encodeThrew(Throwable thrown) {
-    requireBearable(thrown);
+  static Refusal encodeFailure(Throwable thrown) {
+    rethrowIfFatal(thrown);
     return new Refusal.Invalid("the codec threw on encode: " + thrown);
   }
 
   /** Returns the refusal for a query that threw. The failure affects only that read. */
-  static Refusal queryThrew(Throwable thrown) {
-    requireBearable(thrown);
+  static Refusal queryFailure(Throwable thrown) {
+    rethrowIfFatal(thrown);
     return new Refusal.Invalid("the query threw " + thrown);
   }
 
-  private static void requireBearable(Throwable thrown) {
+  private static void rethrowIfFatal(Throwable thrown) {
     if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
       throw error;
     }
@@ -138,7 +138,7 @@ record StateMachineAdapter<C, R>(
   }
 
   /** Rejects null, because a user's codec may ignore the nullness annotations. */
-  private static byte[] require(byte[] bytes, String what) {
+  private static byte[] requireEncoded(byte[] bytes, String what) {
     if (bytes == null) {
       throw new IllegalArgumentException("the codec " + what);
     }

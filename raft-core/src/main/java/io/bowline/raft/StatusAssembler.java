@@ -35,7 +35,7 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
             ? core.effective().members().stream().map(this::member).toList()
             : List.of(),
         runtime.removedAt(),
-        runtime.founding(),
+        runtime.bootstrapStatus(),
         snapshots(),
         service(),
         runtime.observer().incarnation(),
@@ -48,7 +48,7 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
     return new ServiceStatus(
         Optional.ofNullable(observer.notServingReason()),
         observer.sessionCount(),
-        runtime.refusals().sums().stream()
+        runtime.refusals().totals().stream()
             .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
             .toList(),
         times.count(),
@@ -80,39 +80,40 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
   }
 
   private MemberStatus follower(Member member, CoreStatus.Replication peer) {
-    Optional<CoreStatus.Condition> said = Optional.ofNullable(peer.condition());
-    Optional<Duration> heard =
-        said.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
-    boolean alive = heard.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
+    Optional<CoreStatus.Condition> condition = Optional.ofNullable(peer.condition());
+    Optional<Duration> sinceResponse =
+        condition.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
+    boolean alive =
+        sinceResponse.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
     long lag = core.last().index() - peer.matchIndex();
     return new MemberStatus(
         member,
         alive,
-        heard,
+        sinceResponse,
         peer.matchIndex(),
-        said.map(CoreStatus.Condition::applied).orElse(0L),
+        condition.map(CoreStatus.Condition::applied).orElse(0L),
         lag,
         lag == 0 ? 0 : runtime.logBytesFrom(peer.matchIndex() + 1),
         Replication.valueOf(peer.state().toUpperCase(Locale.ROOT)),
-        runtime.snapshots().underWay().stream()
+        runtime.snapshots().inProgress().stream()
             .filter(
                 work -> work.kind() == SnapshotWork.Kind.SENDING && member.id().equals(work.peer()))
             .findFirst(),
-        alive ? said.flatMap(StatusAssembler::trouble) : whySilent(member, peer));
+        alive ? condition.flatMap(StatusAssembler::trouble) : unresponsiveReason(member, peer));
   }
 
-  private static Optional<String> trouble(CoreStatus.Condition said) {
-    if (said.stateLost()) {
+  private static Optional<String> trouble(CoreStatus.Condition condition) {
+    if (condition.stateLost()) {
       return Optional.of(
           "the member's snapshots are corrupt; it is waiting for one from the leader");
     }
-    return said.full()
+    return condition.full()
         ? Optional.of("the member's disk is full, so it accepts no entries")
         : Optional.empty();
   }
 
-  private Optional<String> whySilent(Member member, CoreStatus.Replication peer) {
-    Incarnation other = peer.stranger();
+  private Optional<String> unresponsiveReason(Member member, CoreStatus.Replication peer) {
+    Incarnation other = peer.unexpectedIncarnation();
     return other == null
         ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
         : Optional.of(
@@ -122,17 +123,17 @@ record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, Raft
   }
 
   private SnapshotStatus snapshots() {
-    SnapshotProgress board = runtime.snapshots();
-    SnapshotProgress.Newest newest = board.newest();
-    SnapshotStatus.Newest told = null;
+    SnapshotProgress progress = runtime.snapshots();
+    SnapshotProgress.Newest newest = progress.newest();
+    SnapshotStatus.Newest newestStatus = null;
     if (newest != null) {
-      told =
+      newestStatus =
           new SnapshotStatus.Newest(
               newest.index(),
               newest.bytes(),
               Duration.ofNanos(nowNanos - newest.atNanos()),
               Duration.ofNanos(newest.tookNanos()));
     }
-    return new SnapshotStatus(told, runtime.logBytes(), board.underWay());
+    return new SnapshotStatus(newestStatus, runtime.logBytes(), progress.inProgress());
   }
 }

@@ -16,14 +16,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param owner the stored identity, or {@code null} if the storage is empty
  */
-record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Identity owner) {
+record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
   // the public class
   private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
-  static StoragePrecheck at(StorageProvider storage, String place, GroupId group, NodeId self)
+  static StoragePrecheck inspect(
+      StorageProvider storage, String storageName, GroupId group, NodeId self)
       throws RaftException {
     try {
-      return new StoragePrecheck(place, group, self, storage.exists() ? storage.owner() : null);
+      return new StoragePrecheck(
+          storageName, group, self, storage.exists() ? storage.owner() : null);
     } catch (StorageException e) {
       throw RaftException.of(e);
     }
@@ -41,7 +43,7 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
       boolean joined = owner.past().joined();
       throw new RaftException(
           joined ? Reason.MADE_BY_JOIN : Reason.MADE_BY_BOOTSTRAP,
-          holds(owner)
+          describeContents(owner)
               + (joined ? ". Call join() or resume()" : ". Call resume()")
               + ", or choose an empty directory");
     }
@@ -51,28 +53,28 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
    * Rejects a join on storage that bootstrap created. Resuming it silently would hide that the node
    * is not new and may belong to a different group.
    */
-  void requireNoFounderToJoin() throws RaftException {
+  void requireJoinable() throws RaftException {
     if (owner != null && !owner.past().joined()) {
       throw new RaftException(
           Reason.MADE_BY_BOOTSTRAP,
-          holds(owner)
+          describeContents(owner)
               + ": resume it; to join, choose an empty directory, or run `tools renew` on this one");
     }
   }
 
-  void requireOneToResume() throws RaftException {
+  void requireResumable() throws RaftException {
     if (owner == null) {
       throw new RaftException(
           Reason.NO_DIRECTORY,
-          place
+          storageName
               + " holds no storage. If data is expected, the path is wrong or the disk is"
               + " not mounted."
               + " Otherwise use bootstrap for a new group, or join for an existing one");
     }
   }
 
-  private String holds(Identity found) {
-    return place
+  private String describeContents(Identity found) {
+    return storageName
         + " holds node "
         + found.node()
         + " of group "
@@ -80,21 +82,21 @@ record StoragePrecheck(String place, GroupId group, NodeId self, @Nullable Ident
         + " and cluster "
         + found.cluster()
         + " already, "
-        + life(found);
+        + describeHistory(found);
   }
 
   /** Logs whether the replica was created or resumed. */
-  void say(String call, Identity opened) {
+  void logOpened(String call, Identity opened) {
     String done =
         owner != null
-            ? "is resuming incarnation " + opened.incarnation() + ", " + life(owner)
+            ? "is resuming incarnation " + opened.incarnation() + ", " + describeHistory(owner)
             : "found no data and created incarnation "
                 + opened.incarnation()
                 + (opened.past().joined() ? ", which is waiting to be added" : " for a new group");
-    LOG.about(self, group).info(call + " in " + place + " " + done);
+    LOG.withContext(self, group).info(call + " in " + storageName + " " + done);
   }
 
-  private static String life(Identity found) {
+  private static String describeHistory(Identity found) {
     String made =
         !found.past().joined()
             ? "made by bootstrap"

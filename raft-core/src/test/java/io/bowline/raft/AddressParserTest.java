@@ -9,7 +9,7 @@ class AddressParserTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"host:1", "10.0.0.1:65535", "[::1]:4000", "my_host.example:80", "local:n1"})
-  void isAnAddress(String text) {
+  void acceptsValidAddress(String text) {
     assertThat(AddressParser.problem(text)).isNull();
   }
 
@@ -30,7 +30,7 @@ class AddressParserTest {
         "host:65536",
         "host:99999999999"
       })
-  void isNoAddress(String text) {
+  void rejectsMalformedAddress(String text) {
     assertThat(AddressParser.problem(text)).isNotNull();
   }
 }

@@ -16,7 +16,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -34,8 +34,10 @@ import org.junit.jupiter.api.Test;
  */
 class ApplicationLevelTest {
   private static final NodeId N1 = NodeId.of("n1");
-  private static final Membership ALONE = Membership.of(Member.voter(N1, "local:1"));
-  private static final String[] WORDS = {"needs application level 2", "has level 1", "upgrade.md"};
+  private static final Membership SINGLE_MEMBER = Membership.of(Member.voter(N1, "local:1"));
+  private static final String[] LEVEL_ERROR_PARTS = {
+    "needs application level 2", "has level 1", "upgrade.md"
+  };
 
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final CrashDisk disk = new CrashDisk();
@@ -53,7 +55,7 @@ class ApplicationLevelTest {
             .open();
   }
 
-  private class Noting implements StateMachine<String, Long>, Snapshottable {
+  private class RecordingMachine implements StateMachine<String, Long>, Snapshottable {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       while (batch.next()) {
@@ -79,7 +81,7 @@ class ApplicationLevelTest {
   }
 
   /** A state machine whose library records survive a node restart. */
-  private final class Durable extends Noting implements DurableState {
+  private final class Durable extends RecordingMachine implements DurableState {
     private final Map<String, StateRecord> records = new ConcurrentHashMap<>();
 
     @Override
@@ -105,16 +107,16 @@ class ApplicationLevelTest {
     network.close();
   }
 
-  private GroupBuilder<String, Long> group(Noting machine, int level) {
+  private GroupBuilder<String, Long> group(RecordingMachine machine, int level) {
     return host.group(GroupId.of("g"), machine)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .storage(Fixture.on(disk, Fixture.SMALL))
+        .storage(StorageFixture.on(disk, StorageFixture.SMALL))
         .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
         .applicationLevel(level);
   }
 
-  private static ConditionFactory soon() {
+  private static ConditionFactory eventually() {
     return await()
         .atMost(Duration.ofSeconds(30))
         .pollDelay(Duration.ZERO)
@@ -122,7 +124,7 @@ class ApplicationLevelTest {
   }
 
   private static void commit(RaftNode<String, Long> node, String command) {
-    soon().until(() -> OneNode.outcome(node.read("")) instanceof Outcome.Committed);
+    eventually().until(() -> OneNode.outcome(node.read("")) instanceof Outcome.Committed);
     OneNode.committed(node.propose(command));
   }
 
@@ -130,8 +132,9 @@ class ApplicationLevelTest {
    * Bootstraps at level 1 and raises the level between two commands. Returns the index of the
    * raise.
    */
-  private long raised(Noting machine, boolean withSnapshot) throws RaftException {
-    try (RaftNode<String, Long> node = group(machine, 1).bootstrap(ALONE)) {
+  private long bootstrapAndRaiseLevel(RecordingMachine machine, boolean withSnapshot)
+      throws RaftException {
+    try (RaftNode<String, Long> node = group(machine, 1).bootstrap(SINGLE_MEMBER)) {
       commit(node, "a");
     }
     try (RaftNode<String, Long> node = group(machine, 2).resume()) {
@@ -149,7 +152,8 @@ class ApplicationLevelTest {
     }
   }
 
-  private void goesOn(Noting machine, String... expected) throws RaftException {
+  private void assertResumesAndApplies(RecordingMachine machine, String... expected)
+      throws RaftException {
     try (RaftNode<String, Long> node = group(machine, 3).resume()) {
       commit(node, "d");
       assertThat(applied).containsExactly(expected);
@@ -157,80 +161,82 @@ class ApplicationLevelTest {
     }
   }
 
-  private void assertOldVersionIsRefusedWithoutWriting(Noting machine) {
+  private void assertOldVersionIsRefusedWithoutWriting(RecordingMachine machine) {
     long written = disk.written();
     assertThatThrownBy(group(machine, 1)::resume)
         .isInstanceOf(RaftException.class)
-        .hasMessageContainingAll(WORDS);
+        .hasMessageContainingAll(LEVEL_ERROR_PARTS);
     assertThat(disk.written()).isEqualTo(written);
   }
 
   @Test
   void oldVersionIsRefusedWhenTheLogRecordsTheCommitOfTheRaise() throws RaftException {
-    raised(new Noting(), false);
+    bootstrapAndRaiseLevel(new RecordingMachine(), false);
 
-    assertOldVersionIsRefusedWithoutWriting(new Noting());
+    assertOldVersionIsRefusedWithoutWriting(new RecordingMachine());
 
-    goesOn(new Noting(), "a at 1", "b at 1", "c at 2", "d at 2");
+    assertResumesAndApplies(new RecordingMachine(), "a at 1", "b at 1", "c at 2", "d at 2");
   }
 
   @Test
-  void fromTheLogAnOldOneHaltsJustBeforeTheRaise() throws RaftException {
-    try (RaftNode<String, Long> node = group(new Noting(), 1).bootstrap(ALONE)) {
+  void oldVersionHaltsBeforeReplayingTheLevelRaise() throws RaftException {
+    try (RaftNode<String, Long> node = group(new RecordingMachine(), 1).bootstrap(SINGLE_MEMBER)) {
       commit(node, "a");
     }
     long raise;
-    try (RaftNode<String, Long> node = group(new Noting(), 2).resume()) {
+    try (RaftNode<String, Long> node = group(new RecordingMachine(), 2).resume()) {
       commit(node, "b");
       // No later write records that the raise was committed.
       raise = ((MembershipOutcome.Done) node.admin().raiseApplicationLevel(2).join()).index();
     }
     applied.clear();
 
-    try (RaftNode<String, Long> old = group(new Noting(), 1).resume()) {
-      NodeStatus halted = soon().until(() -> old.status().join(), s -> s.haltedBecause() != null);
-      assertThat(halted.haltedBecause()).contains(WORDS).contains("index " + raise);
+    try (RaftNode<String, Long> old = group(new RecordingMachine(), 1).resume()) {
+      NodeStatus halted =
+          eventually().until(() -> old.status().join(), s -> s.haltedBecause() != null);
+      assertThat(halted.haltedBecause()).contains(LEVEL_ERROR_PARTS).contains("index " + raise);
       assertThat(halted.lastApplied()).isEqualTo(raise - 1);
       assertThat(old.applicationLevel()).isEqualTo(1);
     }
 
-    goesOn(new Noting(), "a at 1", "b at 1", "a at 1", "b at 1", "d at 2");
+    assertResumesAndApplies(
+        new RecordingMachine(), "a at 1", "b at 1", "a at 1", "b at 1", "d at 2");
   }
 
   @Test
-  void fromASnapshotAnOldOneIsGivenNothing() throws RaftException {
-    raised(new Noting(), true);
+  void oldVersionIsRefusedWhenSnapshotHasHigherLevel() throws RaftException {
+    bootstrapAndRaiseLevel(new RecordingMachine(), true);
 
-    assertOldVersionIsRefusedWithoutWriting(new Noting());
+    assertOldVersionIsRefusedWithoutWriting(new RecordingMachine());
 
-    goesOn(new Noting(), "restored", "d at 2");
+    assertResumesAndApplies(new RecordingMachine(), "restored", "d at 2");
   }
 
   @Test
-  void withAStateOfItsOwnAnOldOneDoesNotOpen() throws RaftException {
+  void oldVersionIsRefusedWhenDurableStateHasHigherLevel() throws RaftException {
     Durable machine = new Durable();
-    raised(machine, false);
+    bootstrapAndRaiseLevel(machine, false);
 
     assertOldVersionIsRefusedWithoutWriting(machine);
 
-    goesOn(machine, "d at 2");
+    assertResumesAndApplies(machine, "d at 2");
   }
 
   @Test
-  void aNewGroupBeginsAtTheLevelOfItsFounders() throws RaftException {
-    try (RaftNode<String, Long> node = group(new Noting(), 2).bootstrap(ALONE)) {
+  void newGroupStartsAtTheLevelOfItsInitialMembers() throws RaftException {
+    try (RaftNode<String, Long> node = group(new RecordingMachine(), 2).bootstrap(SINGLE_MEMBER)) {
       commit(node, "a");
       assertThat(node.applicationLevel()).isEqualTo(2);
     }
 
-    assertOldVersionIsRefusedWithoutWriting(new Noting());
+    assertOldVersionIsRefusedWithoutWriting(new RecordingMachine());
 
-    goesOn(new Noting(), "a at 2", "a at 2", "d at 2");
+    assertResumesAndApplies(new RecordingMachine(), "a at 2", "a at 2", "d at 2");
   }
 
   @Test
-  void levelsBeginWithOne() {
-    assertThatThrownBy(() -> group(new Noting(), 0).bootstrap(ALONE))
+  void rejectsApplicationLevelZero() {
+    assertThatThrownBy(() -> group(new RecordingMachine(), 0).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("applicationLevel=0");
   }

@@ -45,11 +45,11 @@ class ArchitectureTest {
 
   /** The storage interfaces may refer to snapshot files, but not to a log implementation. */
   @ArchTest
-  static final ArchRule storageUsesNoFileOfItsOwn =
+  static final ArchRule storageApiDoesNotUseItsImplementations =
       mayUse(RAFT + ".storage", RAFT + ".disk", RAFT + ".model", RAFT + ".storage.snapshot");
 
   @ArchTest
-  static final ArchRule theLogKnowsNoDirectory =
+  static final ArchRule logDoesNotUseDirectoryPackage =
       mayUse(
           RAFT + ".storage.log",
           RAFT + ".disk",
@@ -81,7 +81,7 @@ class ArchitectureTest {
           RAFT + ".threads");
 
   @ArchTest
-  static final ArchRule theWorkBetweenHostsKnowsNoNode =
+  static final ArchRule multigroupDoesNotUsePublicApi =
       mayUse(
           RAFT + ".multigroup",
           RAFT + ".core",
@@ -106,7 +106,7 @@ class ArchitectureTest {
 
   /** Bootstrap needs the transport package for the handshake message types. */
   @ArchTest
-  static final ArchRule foundingUsesModelAndTransport =
+  static final ArchRule bootstrapUsesModelAndTransport =
       mayUse(RAFT + ".bootstrap", RAFT + ".model", RAFT + ".transport");
 
   /** The runtime declares its own interfaces for user code, and the public API adapts to them. */
@@ -145,7 +145,7 @@ class ArchitectureTest {
 
   /** The core and bootstrap logic use no I/O, threads, clock or random source of their own. */
   @ArchTest
-  static final ArchRule coreAndFoundingArePure =
+  static final ArchRule coreAndBootstrapArePure =
       noClasses()
           .that()
           .resideInAnyPackage(RAFT + ".core", RAFT + ".bootstrap")
@@ -200,7 +200,7 @@ class ArchitectureTest {
 
   /** The logging backend is user code that may throw, so all logging must go through the guard. */
   @ArchTest
-  static final ArchRule onlyTheGuardedLogLogs =
+  static final ArchRule onlyGuardedLoggerCreatesLoggers =
       noClasses()
           .that()
           .doNotHaveSimpleName("GuardedLogger")
@@ -232,7 +232,7 @@ class ArchitectureTest {
 
   /** Guards against rules that pass only because they match no classes. */
   @ArchTest
-  static void allPackagesAreThere(JavaClasses all) {
+  static void analysisCoversTheExpectedPackages(JavaClasses all) {
     Set<String> packages = new TreeSet<>();
     all.forEach(one -> packages.add(one.getPackageName()));
     org.assertj.core.api.Assertions.assertThat(packages)

@@ -32,15 +32,15 @@ class ChangingMembersTest {
   private ThreeMembers members = new ThreeMembers(Path.of("."));
 
   @BeforeEach
-  void begin() throws Exception {
+  void setUp() throws Exception {
     members = new ThreeMembers(root);
-    members.openAll(ThreeMembers.FIRST);
+    members.openAll(ThreeMembers.BOOTSTRAP);
     members.leader();
-    await().until(() -> members.anyLeaderTakes("first"));
+    await().until(() -> members.tryCommit("first"));
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     members.close();
   }
 
@@ -48,40 +48,40 @@ class ChangingMembersTest {
     return call.orTimeout(60, TimeUnit.SECONDS).join();
   }
 
-  private static Membership done(CompletableFuture<MembershipOutcome> call) {
+  private static Membership assertDone(CompletableFuture<MembershipOutcome> call) {
     MembershipOutcome outcome = outcome(call);
     assertThat(outcome).isInstanceOf(Done.class);
     return ((Done) outcome).membership();
   }
 
-  private static Member fourth(CompletableFuture<MembershipOutcome> call) {
-    return Objects.requireNonNull(done(call).member(N4));
+  private static Member n4After(CompletableFuture<MembershipOutcome> call) {
+    return Objects.requireNonNull(assertDone(call).member(N4));
   }
 
-  private MemberStatus seen(NodeId id) {
+  private MemberStatus statusAtLeader(NodeId id) {
     return members.leader().status().join().members().stream()
         .filter(one -> one.member().id().equals(id))
         .findFirst()
         .orElseThrow();
   }
 
-  private void hasApplied(String id, String command) {
+  private void awaitApplied(String id, String command) {
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(id).contains(command));
   }
 
   @Test
-  void aFourthNodeIsAddedAndAVoterGoes() throws Exception {
+  void groupKeepsServingWhenVotersAreAddedAndRemoved() throws Exception {
     members.open("n4", GroupBuilder::join);
 
-    Membership four = done(members.leader().admin().add(N4, "local:4"));
+    Membership four = assertDone(members.leader().admin().add(N4, "local:4"));
 
     assertThat(four.members()).hasSize(4).allMatch(m -> m.role() == Member.Role.VOTER);
-    assertThat(members.anyLeaderTakes("second")).isTrue();
-    hasApplied("n4", "first");
-    hasApplied("n4", "second");
+    assertThat(members.tryCommit("second")).isTrue();
+    awaitApplied("n4", "first");
+    awaitApplied("n4", "second");
 
     NodeId gone = NodeId.of(members.follower());
-    Membership three = done(members.leader().admin().remove(gone));
+    Membership three = assertDone(members.leader().admin().remove(gone));
 
     assertThat(three.members()).hasSize(3).noneMatch(m -> m.id().equals(gone));
     long index = members.leader().admin().members().join().index();
@@ -98,23 +98,23 @@ class ChangingMembersTest {
             () ->
                 assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
     members.close(gone.value());
-    assertThat(members.anyLeaderTakes("third")).isTrue();
-    hasApplied("n4", "third");
+    assertThat(members.tryCommit("third")).isTrue();
+    awaitApplied("n4", "third");
   }
 
   @Test
-  void aLeaderThatIsRemovedMakesRoom() throws Exception {
+  void removedLeaderStepsDown() throws Exception {
     RaftNode<String, Long> old = members.leader();
     NodeId gone = NodeId.of(members.idOf(old));
 
-    assertThat(done(old.admin().remove(gone)).members()).hasSize(2);
+    assertThat(assertDone(old.admin().remove(gone)).members()).hasSize(2);
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.anyLeaderTakes("after"));
+    await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit("after"));
     assertThat(old.isLeader()).isFalse();
   }
 
   @Test
-  void aWishThatCannotBeIsRefusedByName() throws Exception {
+  void impossibleChangeIsRefusedWithItsReason() throws Exception {
     RaftNode<String, Long> leader = members.leader();
 
     assertThat(outcome(leader.admin().remove(N4)))
@@ -126,31 +126,31 @@ class ChangingMembersTest {
   }
 
   @Test
-  void aNodeWhoseDiskWasLostIsBackUnderItsOwnId() throws Exception {
+  void nodeThatLostItsDiskIsReplacedUnderTheSameId() throws Exception {
     String lost = members.follower();
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
-    members.open(lost, "empty", ThreeMembers.FIRST); // a new incarnation
+    members.open(lost, "empty", ThreeMembers.BOOTSTRAP); // a new incarnation
     assertThat(members.applied(lost)).isEmpty();
 
-    await().until(() -> seen(id).trouble().orElse("").contains("another incarnation"));
+    await().until(() -> statusAtLeader(id).trouble().orElse("").contains("another incarnation"));
     assertThat(members.leader().status().join().mayFail()).hasValue(0);
-    assertThat(done(members.leader().admin().replace(id, id, address)).members()).hasSize(3);
-    assertThat(seen(id).alive()).isTrue();
+    assertThat(assertDone(members.leader().admin().replace(id, id, address)).members()).hasSize(3);
+    assertThat(statusAtLeader(id).alive()).isTrue();
 
-    assertThat(members.anyLeaderTakes("after")).isTrue();
-    hasApplied(lost, "first");
-    hasApplied(lost, "after");
+    assertThat(members.tryCommit("after")).isTrue();
+    awaitApplied(lost, "first");
+    awaitApplied(lost, "after");
   }
 
   @Test
-  void whatIsToldOfAMemberAndItsPartChange() throws Exception {
+  void changesMemberAttributesRoleAndGroupSettings() throws Exception {
     members.open("n4", GroupBuilder::join);
     RaftAdmin admin = members.leader().admin();
-    done(admin.addLearner(N4, "local:4"));
+    assertDone(admin.addLearner(N4, "local:4"));
 
-    Membership described = done(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
-    Membership again = done(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
+    Membership described = assertDone(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
+    Membership again = assertDone(admin.describe(N4, 3, List.of("zone-a", "http://n4:80")));
 
     assertThat(again).as("repeating a change has no effect").isEqualTo(described);
     assertThat(described.member(N4))
@@ -161,35 +161,36 @@ class ChangingMembersTest {
               assertThat(n4.priority()).isEqualTo(3);
               assertThat(n4.attributes()).containsExactly("zone-a", "http://n4:80");
             });
-    assertThat(fourth(admin.promote(N4)).role()).isEqualTo(Member.Role.VOTER);
-    assertThat(fourth(admin.demote(N4)).role()).isEqualTo(Member.Role.LEARNER);
+    assertThat(n4After(admin.promote(N4)).role()).isEqualTo(Member.Role.VOTER);
+    assertThat(n4After(admin.demote(N4)).role()).isEqualTo(Member.Role.LEARNER);
     assertThat(outcome(admin.move(N4, "local:4"))).extracting("reason").isEqualTo(Reason.UNCHANGED);
     GroupSettings fewer = new GroupSettings(60_000_000_000L, 7, 16, 0, 1);
-    assertThat(done(admin.set(fewer)).settings()).isEqualTo(fewer);
+    assertThat(assertDone(admin.set(fewer)).settings()).isEqualTo(fewer);
     assertThat(outcome(admin.set(new GroupSettings(1, 7, 16, 0, 1))))
         .isInstanceOfSatisfying(
             Refused.class, no -> assertThat(no.message()).contains("sessionLifetime"));
   }
 
   @Test
-  void aLeaderShowsHowFarAMemberLags() throws Exception {
+  void leaderReportsFollowerLag() throws Exception {
     NodeId away = NodeId.of(members.follower());
-    await().until(() -> seen(away).lagEntries() == 0 && seen(away).applied() > 0);
-    assertThat(seen(away))
+    await()
+        .until(() -> statusAtLeader(away).lagEntries() == 0 && statusAtLeader(away).applied() > 0);
+    assertThat(statusAtLeader(away))
         .extracting("alive", "lagBytes", "replication")
         .containsExactly(true, 0L, MemberStatus.Replication.REPLICATE);
 
     members.close(away.value());
-    assertThat(members.anyLeaderTakes("x".repeat(200_000))).isTrue();
-    await().until(() -> !seen(away).alive());
+    assertThat(members.tryCommit("x".repeat(200_000))).isTrue();
+    await().until(() -> !statusAtLeader(away).alive());
 
-    assertThat(seen(away).lagEntries()).isOne();
-    assertThat(seen(away).lagBytes()).isBetween(60_000L, 270_000L);
-    assertThat(seen(away).lastHeard()).isPresent();
+    assertThat(statusAtLeader(away).lagEntries()).isOne();
+    assertThat(statusAtLeader(away).lagBytes()).isBetween(60_000L, 270_000L);
+    assertThat(statusAtLeader(away).lastHeard()).isPresent();
   }
 
   @Test
-  void aWishIsCheckedBeforeItIsAsked() {
+  void refusesChangeWithInvalidArgumentsOrWrongIndex() {
     RaftAdmin admin = members.leader().admin();
 
     assertThat(outcome(admin.within(Duration.ZERO).withinBytes(0).add(N4, "http://n4")).toString())
@@ -200,35 +201,35 @@ class ChangingMembersTest {
   }
 
   @Test
-  void oneTakesThePlaceOfAnother() throws Exception {
+  void newNodeReplacesStoppedVoter() throws Exception {
     String old = members.follower();
     members.open("n4", GroupBuilder::join);
     members.close(old);
 
-    Membership now = done(members.leader().admin().replace(NodeId.of(old), N4, "local:4"));
+    Membership now = assertDone(members.leader().admin().replace(NodeId.of(old), N4, "local:4"));
 
     assertThat(now.members())
         .hasSize(3)
         .noneMatch(m -> m.id().value().equals(old))
         .anyMatch(m -> m.id().equals(N4) && m.role() == Member.Role.VOTER);
-    assertThat(members.anyLeaderTakes("after")).isTrue();
-    hasApplied("n4", "after");
+    assertThat(members.tryCommit("after")).isTrue();
+    awaitApplied("n4", "after");
   }
 
   @Test
-  void anotherDirectoryOrAddressUnderAMembersIdIsNotCalledAdded() throws Exception {
+  void addRefusesExistingIdWithDifferentIncarnationOrAddress() throws Exception {
     String lost = members.follower();
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
-    assertThat(done(members.leader().admin().add(id, address)).members()).hasSize(3);
-    isTaken(members.leader().admin().add(id, "local:9"));
+    assertThat(assertDone(members.leader().admin().add(id, address)).members()).hasSize(3);
+    assertIdTaken(members.leader().admin().add(id, "local:9"));
 
-    members.open(lost, "empty", ThreeMembers.FIRST);
+    members.open(lost, "empty", ThreeMembers.BOOTSTRAP);
 
-    await().untilAsserted(() -> isTaken(members.leader().admin().add(id, address)));
+    await().untilAsserted(() -> assertIdTaken(members.leader().admin().add(id, address)));
   }
 
-  private static void isTaken(CompletableFuture<MembershipOutcome> call) {
+  private static void assertIdTaken(CompletableFuture<MembershipOutcome> call) {
     assertThat(outcome(call))
         .isInstanceOfSatisfying(
             Refused.class, no -> assertThat(no.reason()).isEqualTo(Reason.ID_TAKEN));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ClassCommentTest {
   private static final String RAFT = "src/main/java/io/bowline/raft";
 
-  private static final List<Path> PLACES =
+  private static final List<Path> SOURCE_ROOTS =
       List.of(
           Path.of(RAFT),
           Path.of("..", "raft-grpc-transport", RAFT),
@@ -32,32 +32,32 @@ class ClassCommentTest {
               + "(?:class|interface|record|enum|@interface) (\\w+)",
           Pattern.DOTALL);
 
-  private static final Pattern RIDDLE =
+  private static final Pattern QUESTION_WORD =
       Pattern.compile("[\\s*]*(?:What|Who|Whom|Whose)(?:ever)?\\b.*", Pattern.DOTALL);
 
   /** Returns the classes in the source whose comment starts with a question word. */
-  private static List<String> riddles(String source) {
-    List<String> riddles = new ArrayList<>();
+  private static List<String> offendingClasses(String source) {
+    List<String> offendingClasses = new ArrayList<>();
     Matcher named = CLASS.matcher(source);
     while (named.find()) {
       String comments = named.group(1); // may include the comments of earlier members
       String own = comments.substring(comments.lastIndexOf("/**") + 1);
-      if (RIDDLE.matcher(own).matches()) {
-        riddles.add(named.group(2));
+      if (QUESTION_WORD.matcher(own).matches()) {
+        offendingClasses.add(named.group(2));
       }
     }
-    return riddles;
+    return offendingClasses;
   }
 
   @Test
-  void noClassCommentBeginsWithARiddle() throws IOException {
+  void noClassCommentStartsWithAQuestionWord() throws IOException {
     List<String> found = new ArrayList<>();
     int files = 0;
-    for (Path place : PLACES) {
+    for (Path place : SOURCE_ROOTS) {
       try (Stream<Path> all = Files.walk(place)) {
         for (Path file : all.filter(f -> f.toString().endsWith(".java")).toList()) {
           files++;
-          riddles(Files.readString(file)).forEach(name -> found.add(file + ": " + name));
+          offendingClasses(Files.readString(file)).forEach(name -> found.add(file + ": " + name));
         }
       }
     }
@@ -67,7 +67,7 @@ class ClassCommentTest {
   }
 
   @Test
-  void aRiddleIsSeenBehindOtherComments() {
+  void checkFindsNestedClassAfterOtherComments() {
     String source =
         """
         /** A list. */
@@ -81,6 +81,6 @@ class ClassCommentTest {
         }
         """;
 
-    assertThat(riddles(source)).containsExactly("Item");
+    assertThat(offendingClasses(source)).containsExactly("Item");
   }
 }

@@ -63,7 +63,7 @@ class ClientRequestBatchTest {
   private RaftNode<String, Long> open(String name) throws RaftException {
     RaftNode<String, Long> opened =
         host.group(GROUP, new RegisterMachine())
-            .commands(new Picky())
+            .commands(new FailingCodec())
             .replies(Codec.int64())
             .directory(directory.resolve(name))
             .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), "local:1")));
@@ -78,46 +78,46 @@ class ClientRequestBatchTest {
   }
 
   @Test
-  void nothingIsDoneBeforeTheGreeting() throws Exception {
+  void refusesRequestsBeforeTheHandshake() throws Exception {
     Client client = new Client();
 
-    client.ask(query(1), new ClientRequest.Greet(2, GROUP, TIMEOUT, null), query(3));
+    client.send(query(1), new ClientRequest.Greet(2, GROUP, TIMEOUT, null), query(3));
 
-    assertThat(client.answer(1)).isInstanceOf(ClientReply.Refused.class);
-    assertThat(client.answer(2)).isEqualTo(new ClientReply.Founded(2, founding()));
-    assertThat(client.answer(3)).isInstanceOf(ClientReply.Done.class);
+    assertThat(client.awaitReply(1)).isInstanceOf(ClientReply.Refused.class);
+    assertThat(client.awaitReply(2)).isEqualTo(new ClientReply.Founded(2, bootstrapId()));
+    assertThat(client.awaitReply(3)).isInstanceOf(ClientReply.Done.class);
   }
 
   @Test
-  void clientOfAnotherFoundingIsRefusedWithBothAndGetsNothingDone() throws Exception {
+  void refusesClientPinnedToAnotherBootstrapId() throws Exception {
     Client client = new Client();
 
-    client.ask(
+    client.send(
         new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
         new ClientRequest.Greet(2, GROUP, TIMEOUT, OTHER),
         query(3));
 
-    Refusal refusal = ((ClientReply.Refused) client.answer(2)).refusal();
-    assertThat(refusal).isEqualTo(new Refusal.OtherFounding(OTHER, founding()));
+    Refusal refusal = ((ClientReply.Refused) client.awaitReply(2)).refusal();
+    assertThat(refusal).isEqualTo(new Refusal.OtherFounding(OTHER, bootstrapId()));
     assertThat(refusal.retryable()).isFalse();
-    assertThat(client.answer(3)).isInstanceOf(ClientReply.Refused.class);
+    assertThat(client.awaitReply(3)).isInstanceOf(ClientReply.Refused.class);
   }
 
   @Test
-  void greetingCoversTheFoundingAndNotTheGroupsName() throws Exception {
+  void handshakeDoesNotCarryOverToARecreatedGroup() throws Exception {
     Client client = new Client();
-    client.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, founding()), query(2));
-    assertThat(client.answer(2)).isInstanceOf(ClientReply.Done.class);
+    client.send(new ClientRequest.Greet(1, GROUP, TIMEOUT, bootstrapId()), query(2));
+    assertThat(client.awaitReply(2)).isInstanceOf(ClientReply.Done.class);
     client.greetings.tell(GROUP, OTHER); // as if the group had been recreated since the handshake
 
-    client.ask(query(3));
+    client.send(query(3));
 
-    Refusal refusal = ((ClientReply.Refused) client.answer(3)).refusal();
-    assertThat(refusal).isEqualTo(new Refusal.OtherFounding(OTHER, founding()));
+    Refusal refusal = ((ClientReply.Refused) client.awaitReply(3)).refusal();
+    assertThat(refusal).isEqualTo(new Refusal.OtherFounding(OTHER, bootstrapId()));
   }
 
   @Test
-  void sessionNeverSaysNotCommittedOfANumberThatAnotherAttemptMayHaveUsed() throws Exception {
+  void refusedRetryIsUnknownIfAnEarlierAttemptWasApplied() throws Exception {
     RaftSession<String, Long> session =
         ((Outcome.Committed<RaftSession<String, Long>>) node.openSession().get()).reply();
     long applied = session.nextSequence();
@@ -133,16 +133,16 @@ class ClientRequestBatchTest {
 
   /** An undecodable command in the log would halt every replica permanently. */
   @Test
-  void aCommandThatDoesNotDecodeIsRefusedBeforeItIsAppended() throws Exception {
+  void undecodableCommandIsRefusedBeforeAppend() throws Exception {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
     long last = node.status().get().lastIndex();
 
-    client.ask(
+    client.send(
         new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
         new ClientRequest.Command(2, GROUP, TIMEOUT, any, bytes("bad")));
 
-    assertThat(((ClientReply.Refused) client.answer(2)).refusal())
+    assertThat(((ClientReply.Refused) client.awaitReply(2)).refusal())
         .isInstanceOf(Refusal.Invalid.class);
     assertThat(node.status().get().lastIndex()).isEqualTo(last);
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
@@ -150,11 +150,11 @@ class ClientRequestBatchTest {
 
   /** The calling thread belongs to the transport and also serves other groups. */
   @Test
-  void memoryThatRunsOutInACodecEndsTheNodeAndNotTheThread() throws Exception {
+  void outOfMemoryInCodecHaltsNodeButSparesTransportThread() throws Exception {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
 
-    new InboundRouter(host.node(), host.groups, host.commons)
+    new InboundRouter(host.node(), host.groups, host.services)
         .requests(
             List.of(
                 new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
@@ -169,19 +169,19 @@ class ClientRequestBatchTest {
   }
 
   @Test
-  void aConnectionThatThrowsCostsItsOwnAnswersOnly() throws Exception {
+  void throwingConnectionDoesNotAffectOtherClients() throws Exception {
     for (Error thrown : List.of(new AssertionError("gone"), new StackOverflowError())) {
       Client broken = new Client();
       Client other = new Client();
-      broken.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, null));
-      other.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, null));
-      broken.answer(1);
+      broken.send(new ClientRequest.Greet(1, GROUP, TIMEOUT, null));
+      other.send(new ClientRequest.Greet(1, GROUP, TIMEOUT, null));
+      broken.awaitReply(1);
       broken.thrown = thrown;
 
-      broken.ask(query(2));
-      other.ask(query(2));
+      broken.send(query(2));
+      other.send(query(2));
 
-      assertThat(other.answer(2)).isInstanceOf(ClientReply.Done.class);
+      assertThat(other.awaitReply(2)).isInstanceOf(ClientReply.Done.class);
       assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
     }
   }
@@ -194,7 +194,7 @@ class ClientRequestBatchTest {
     broken.thrown = new AssertionError("gone");
     ClientRequest ungreeted = new ClientRequest.Query(1, GroupId.of(group), TIMEOUT, bytes("sum"));
 
-    assertThatCode(() -> broken.ask(ungreeted)).doesNotThrowAnyException();
+    assertThatCode(() -> broken.send(ungreeted)).doesNotThrowAnyException();
   }
 
   @Test
@@ -207,26 +207,26 @@ class ClientRequestBatchTest {
           }
         };
 
-    broken.ask(new ClientRequest.Greet(1, GROUP, TIMEOUT, null), query(2));
+    broken.send(new ClientRequest.Greet(1, GROUP, TIMEOUT, null), query(2));
 
-    assertThat(broken.answer(2)).isInstanceOf(ClientReply.Refused.class);
+    assertThat(broken.awaitReply(2)).isInstanceOf(ClientReply.Refused.class);
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
   /** A client cannot use a session unless it knows the session key. */
   @Test
-  void whoGuessesASessionsIndexMovesNothing() throws Exception {
+  void commandWithWrongSessionKeyHasNoEffect() throws Exception {
     RaftSession<String, Long> session =
         ((Outcome.Committed<RaftSession<String, Long>>) node.openSession().get()).reply();
-    Client stranger = new Client();
+    Client impostor = new Client();
     SessionHeader guessed =
         new SessionHeader(session.id(), new SessionKey(1, 2), 1, Long.MAX_VALUE >>> 2);
 
-    stranger.ask(
+    impostor.send(
         new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
         new ClientRequest.Command(2, GROUP, TIMEOUT, guessed, bytes("100")));
 
-    assertThat(((ClientReply.Refused) stranger.answer(2)).refusal())
+    assertThat(((ClientReply.Refused) impostor.awaitReply(2)).refusal())
         .isInstanceOf(Refusal.SessionExpired.class);
     assertThat(session.propose("5").get()).isInstanceOf(Outcome.Committed.class);
     assertThat(node.read("sum").get())
@@ -234,8 +234,8 @@ class ClientRequestBatchTest {
             Outcome.Committed.class, sum -> assertThat(sum.reply()).isEqualTo(5L));
   }
 
-  private FoundingId founding() {
-    return Objects.requireNonNull(node.runtime().foundingId());
+  private FoundingId bootstrapId() {
+    return Objects.requireNonNull(node.runtime().bootstrapId());
   }
 
   private static Payload bytes(String text) {
@@ -247,7 +247,7 @@ class ClientRequestBatchTest {
   }
 
   /** A codec that fails to decode the commands "bad" and "huge". */
-  private static final class Picky implements Codec<String> {
+  private static final class FailingCodec implements Codec<String> {
     @Override
     public byte[] encode(String value) {
       return Codec.utf8().encode(value);
@@ -273,11 +273,11 @@ class ClientRequestBatchTest {
     private final List<ClientReply> seen = new ArrayList<>();
     volatile @Nullable Error thrown;
 
-    void ask(ClientRequest... requests) {
-      new InboundRouter(host.node(), host.groups, host.commons).requests(List.of(requests), this);
+    void send(ClientRequest... requests) {
+      new InboundRouter(host.node(), host.groups, host.services).requests(List.of(requests), this);
     }
 
-    ClientReply answer(long id) throws InterruptedException {
+    ClientReply awaitReply(long id) throws InterruptedException {
       while (seen.stream().noneMatch(reply -> reply.id() == id)) {
         seen.add(Objects.requireNonNull(replies.poll(10, TimeUnit.SECONDS), "no answer"));
       }

@@ -1,9 +1,9 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNodeGroups.ALONE;
+import static io.bowline.raft.OneNodeGroups.SINGLE_MEMBER;
+import static io.bowline.raft.OneNodeGroups.awaitServing;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
-import static io.bowline.raft.OneNodeGroups.served;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -48,7 +48,7 @@ class ClosingTest {
     groups.close();
   }
 
-  private void waitInside() {
+  private void blockUntilReleased() {
     inside.countDown();
     try {
       stuck.await();
@@ -61,45 +61,48 @@ class ClosingTest {
     assertThat(latch.await(20, SECONDS)).isTrue();
   }
 
-  private static void isStill(RaftNode<?, ?> node) {
-    Awaitility.await().until(() -> node.runtime().isStill());
+  private static void awaitIdle(RaftNode<?, ?> node) {
+    Awaitility.await().until(() -> node.runtime().isIdle());
   }
 
   @Test
-  void aNodeThatWasClosedIsStill() throws Exception {
+  void closedNodeHasNoRunningTasks() throws Exception {
     RaftNode<String, Long> node =
-        served(groups.group(groups.host(h -> {}), "g", machine).bootstrap(ALONE));
+        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
 
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();
 
-    isStill(node);
+    awaitIdle(node);
     assertThat(node.unclosed()).isEmpty();
   }
 
   @Test
-  void aLeaderThatIsClosedSaysSo() throws Exception {
-    List<String> heard = new CopyOnWriteArrayList<>();
+  void closedLeaderReportsLossOfLeadership() throws Exception {
+    List<String> events = new CopyOnWriteArrayList<>();
     RaftListener listener =
         new RaftListener() {
           @Override
           public void leadershipGained(long term) {
-            heard.add("gained");
+            events.add("gained");
           }
 
           @Override
           public void leadershipLost(long term) {
-            heard.add("lost");
+            events.add("lost");
           }
 
           @Override
           public void healthChanged(boolean serving) {
-            heard.add(serving ? "serves" : "does not serve");
+            events.add(serving ? "serves" : "does not serve");
           }
         };
     RaftNode<String, Long> node =
-        served(
-            groups.group(groups.host(h -> {}), "g", machine).listener(listener).bootstrap(ALONE));
-    Awaitility.await().until(() -> heard.contains("serves"));
+        awaitServing(
+            groups
+                .group(groups.host(h -> {}), "g", machine)
+                .listener(listener)
+                .bootstrap(SINGLE_MEMBER));
+    Awaitility.await().until(() -> events.contains("serves"));
 
     node.close();
 
@@ -107,14 +110,14 @@ class ClosingTest {
     assertThat(node.leader()).isNull();
     Awaitility.await()
         .untilAsserted(
-            () -> assertThat(heard).containsExactly("gained", "serves", "lost", "does not serve"));
+            () -> assertThat(events).containsExactly("gained", "serves", "lost", "does not serve"));
   }
 
   @Test
-  void aNodeThatStillWritesASnapshotIsNotStill() throws Exception {
+  void closedNodeIsNotIdleUntilSnapshotWriteReturns() throws Exception {
     RaftNode<String, Long> node =
-        served(groups.group(groups.host(h -> {}), "g", machine).bootstrap(ALONE));
-    machine.onSnapshot = this::waitInside;
+        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
+    machine.onSnapshot = this::blockUntilReleased;
     committed(node.propose("x"));
     CompletableFuture<?> asked = node.snapshot();
     await(inside);
@@ -122,17 +125,17 @@ class ClosingTest {
 
     Awaitility.await()
         .during(SHORT)
-        .untilAsserted(() -> assertThat(node.runtime().isStill()).isFalse());
+        .untilAsserted(() -> assertThat(node.runtime().isIdle()).isFalse());
 
     stuck.countDown();
-    isStill(node);
+    awaitIdle(node);
     assertThat(asked.orTimeout(20, SECONDS).join()).isNotNull();
   }
 
   @Test
-  void everyCallOfAClosedNodeEnds() throws Exception {
+  void callsOnClosedNodeComplete() throws Exception {
     RaftNode<String, Long> node =
-        served(groups.group(groups.host(h -> {}), "g", machine).bootstrap(ALONE));
+        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
     node.close();
 
     assertThat(outcome(node.propose("x"))).isInstanceOf(Outcome.NotCommitted.class);
@@ -144,20 +147,23 @@ class ClosingTest {
 
   /** The status future must complete although the host's threads have stopped. */
   @Test
-  void aNodeOfAClosedHostStillTellsWhatItWas() throws Exception {
+  void statusIsAvailableAfterHostCloses() throws Exception {
     RaftHost host = groups.host(h -> {});
-    RaftNode<String, Long> node = served(groups.group(host, "g", machine).bootstrap(ALONE));
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     host.close();
 
     assertThat(node.status().orTimeout(20, SECONDS).join().lastIndex()).isPositive();
   }
 
   @Test
-  void aSecondCloseDoesNotTouchTheGroupThatWasOpenedAgain() throws Exception {
+  void closingOldNodeAgainDoesNotAffectReopenedGroup() throws Exception {
     RaftHost host = groups.host(h -> {});
-    RaftNode<String, Long> old = served(groups.group(host, "g", machine).bootstrap(ALONE));
+    RaftNode<String, Long> old =
+        awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     old.close();
-    RaftNode<String, Long> again = served(groups.group(host, "g", new CountingMachine()).resume());
+    RaftNode<String, Long> again =
+        awaitServing(groups.group(host, "g", new CountingMachine()).resume());
 
     assertThat(old.close(SHORT)).isTrue();
 
@@ -166,10 +172,11 @@ class ClosingTest {
   }
 
   @Test
-  void whatAStuckStateMachineHoldsEndsAndTheDirectoryIsFree() throws Exception {
+  void closeCompletesCallsAndUnlocksDirectoryWhileApplyIsStuck() throws Exception {
     RaftHost host = groups.host(h -> {});
-    RaftNode<String, Long> node = served(groups.group(host, "g", machine).bootstrap(ALONE));
-    machine.onApply = command -> waitInside();
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
+    machine.onApply = command -> blockUntilReleased();
     List<CompletableFuture<?>> calls = new ArrayList<>();
     calls.add(node.propose("stuck"));
     await(inside);
@@ -188,28 +195,30 @@ class ClosingTest {
       assertThat(call.orTimeout(20, SECONDS).join()).isNotNull();
     }
     AtomicBoolean calledLate = new AtomicBoolean();
-    RaftNode<String, Long> again = served(groups.group(host, "g", new CountingMachine()).resume());
+    RaftNode<String, Long> again =
+        awaitServing(groups.group(host, "g", new CountingMachine()).resume());
     assertThat(again.isLeader()).isTrue();
     machine.onApply = command -> calledLate.set(true);
     stuck.countDown();
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();
     assertThat(calls.get(0).orTimeout(20, SECONDS).join()).isNotNull();
-    isStill(node);
+    awaitIdle(node);
     assertThat(calledLate).as("the state machine was called again after close").isFalse();
   }
 
   @Test
-  void aHostWithManyStuckGroupsHasOneDeadline() throws Exception {
+  void hostCloseUsesOneDeadlineForAllStuckGroups() throws Exception {
     RaftHost host = groups.host(h -> {});
     CountDownLatch all = new CountDownLatch(5);
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      CountingMachine bent = new CountingMachine();
-      RaftNode<String, Long> node = served(groups.group(host, "g" + i, bent).bootstrap(ALONE));
-      bent.onApply =
+      CountingMachine blocking = new CountingMachine();
+      RaftNode<String, Long> node =
+          awaitServing(groups.group(host, "g" + i, blocking).bootstrap(SINGLE_MEMBER));
+      blocking.onApply =
           command -> {
             all.countDown();
-            waitInside();
+            blockUntilReleased();
           };
       calls.add(node.propose("stuck"));
     }
@@ -223,29 +232,31 @@ class ClosingTest {
   }
 
   @Test
-  void closingFromAStateMachineOrACallbackComesBack() throws Exception {
+  void closeFromApplyOrCallbackDoesNotDeadlock() throws Exception {
     RaftHost host = groups.host(h -> {});
     CompletableFuture<Boolean> fromCallback = new CompletableFuture<>();
-    RaftNode<String, Long> node = served(groups.group(host, "g", machine).bootstrap(ALONE));
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     CompletableFuture<Boolean> fromApply = new CompletableFuture<>();
     machine.onApply = command -> fromApply.complete(node.close(SHORT));
 
-    CompletableFuture<Void> told =
+    CompletableFuture<Void> callback =
         node.propose("x").thenAccept(o -> fromCallback.complete(host.close(Duration.ofSeconds(5))));
 
     assertThat(fromApply.orTimeout(20, SECONDS).join())
         .as("close cannot finish while it is called from apply")
         .isFalse();
     assertThat(fromCallback.orTimeout(20, SECONDS).join()).isTrue();
-    told.orTimeout(20, SECONDS).join();
+    callback.orTimeout(20, SECONDS).join();
   }
 
   @Test
-  void aForceThatDoesNotComeBackKeepsTheDirectory() throws Exception {
+  void hungFsyncKeepsDirectoryLocked() throws Exception {
     AtomicBoolean hangs = new AtomicBoolean();
-    Disk disk = new StallingDisk(hangs::get, this::waitInside);
+    Disk disk = new StallingDisk(hangs::get, this::blockUntilReleased);
     RaftHost host = groups.host(h -> h.disk(disk));
-    RaftNode<String, Long> node = served(groups.group(host, "g", machine).bootstrap(ALONE));
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     hangs.set(true);
     CompletableFuture<Outcome<Long>> call = node.propose("x");
     await(inside);
@@ -261,15 +272,15 @@ class ClosingTest {
     hangs.set(false);
     stuck.countDown();
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();
-    served(groups.group(host, "g", new CountingMachine()).resume());
+    awaitServing(groups.group(host, "g", new CountingMachine()).resume());
   }
 
   @Test
-  void nothingIsOpenedOnAClosedHost() throws Exception {
+  void closedHostRefusesToOpenGroups() throws Exception {
     RaftHost host = groups.host(h -> {});
     host.close();
 
-    assertThatThrownBy(() -> groups.group(host, "g", machine).bootstrap(ALONE))
+    assertThatThrownBy(() -> groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("closed");
     assertThat(directory.resolve("g")).doesNotExist();

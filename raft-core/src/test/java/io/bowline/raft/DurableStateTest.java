@@ -42,22 +42,23 @@ class DurableStateTest {
   private final List<AutoCloseable> opened = new ArrayList<>();
 
   /** A node and its database, both in one directory. */
-  private record Served(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {
+  private record RunningNode(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {
     void close() {
       host.close();
       machine.close();
     }
   }
 
-  private Served open(Path place, boolean isNew, Runnable step) throws Exception {
-    Served served = begin(place, isNew, step);
+  private RunningNode open(Path directory, boolean isNew, Runnable crashPoint) throws Exception {
+    RunningNode served = openWithoutWaiting(directory, isNew, crashPoint);
     await().until(() -> outcome(served.node().propose("begins")) instanceof Outcome.Committed);
     return served;
   }
 
-  private Served begin(Path place, boolean isNew, Runnable step) throws Exception {
-    Files.createDirectories(place);
-    StoredMachine machine = new StoredMachine(place.resolve(STATE), step);
+  private RunningNode openWithoutWaiting(Path directory, boolean isNew, Runnable crashPoint)
+      throws Exception {
+    Files.createDirectories(directory);
+    StoredMachine machine = new StoredMachine(directory.resolve(STATE), crashPoint);
     opened.add(machine);
     RaftHost host =
         RaftHost.builder()
@@ -71,12 +72,12 @@ class DurableStateTest {
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
-            .directory(place.resolve("n1"))
+            .directory(directory.resolve("n1"))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(SnapshotConfig.defaults().withEveryLogBytes(20_000));
     RaftNode<String, Long> node =
         isNew ? group.bootstrap(Membership.of(Member.voter(SELF, "local:1"))) : group.resume();
-    return new Served(host, machine, node);
+    return new RunningNode(host, machine, node);
   }
 
   @AfterEach
@@ -88,11 +89,11 @@ class DurableStateTest {
   }
 
   /** Copies the files as they are now, which simulates killing the process. */
-  private Path copy(Path place, String name) {
+  private Path copy(Path directory, String name) {
     Path to = root.resolve(name);
     // Copy the state first, so that it is never ahead of the copied log.
-    copyTree(place.resolve(STATE), to.resolve(STATE));
-    copyTree(place.resolve("n1"), to.resolve("n1"));
+    copyTree(directory.resolve(STATE), to.resolve(STATE));
+    copyTree(directory.resolve("n1"), to.resolve("n1"));
     return to;
   }
 
@@ -113,16 +114,16 @@ class DurableStateTest {
   }
 
   @Test
-  void aStartGoesOnBehindWhatTheStateHolds() throws Exception {
-    Path place = root.resolve("a");
-    Served first = open(place, true, () -> {});
+  void restartResumesAfterTheLastStoredEntry() throws Exception {
+    Path directory = root.resolve("a");
+    RunningNode first = open(directory, true, () -> {});
     for (int i = 0; i < 50; i++) {
       committed(first.node().propose("x" + i));
     }
     long sum = first.machine().sum();
     first.close();
 
-    Served second = open(place, false, () -> {});
+    RunningNode second = open(directory, false, () -> {});
 
     assertThat(second.machine().applied).isEqualTo(1);
     assertThat(committed(second.node().read("count"))).isEqualTo(52);
@@ -130,21 +131,21 @@ class DurableStateTest {
   }
 
   @Test
-  void killedAtEachStepItSkipsNothingAndAppliesNothingTwice() throws Exception {
-    Path place = root.resolve("a");
+  void crashAtAnyStepAppliesEachEntryExactlyOnce() throws Exception {
+    Path directory = root.resolve("a");
     List<Path> copies = new ArrayList<>();
     List<Integer> acknowledged = new ArrayList<>();
-    int[] told = new int[1];
-    Served first =
+    int[] acknowledgedCount = new int[1];
+    RunningNode first =
         open(
-            place,
+            directory,
             true,
             () -> {
-              copies.add(copy(place, "copy" + copies.size()));
-              acknowledged.add(told[0]);
+              copies.add(copy(directory, "copy" + copies.size()));
+              acknowledged.add(acknowledgedCount[0]);
             });
     for (int i = 0; i < 12; i++) {
-      told[0] = Math.toIntExact(committed(first.node().propose("x" + i)));
+      acknowledgedCount[0] = Math.toIntExact(committed(first.node().propose("x" + i)));
     }
     first.close();
 
@@ -152,7 +153,7 @@ class DurableStateTest {
     IntStream.range(0, 12).forEach(i -> commands.add("x" + i));
     assertThat(copies).hasSizeGreaterThan(20);
     for (int i = 1; i < copies.size(); i++) {
-      Served again = open(copies.get(i), false, () -> {});
+      RunningNode again = open(copies.get(i), false, () -> {});
       int count = Math.toIntExact(committed(again.node().read("count")));
       assertThat(count - 1).isBetween(acknowledged.get(i), commands.size());
       List<String> all = new ArrayList<>(commands.subList(0, count - 1));
@@ -163,9 +164,9 @@ class DurableStateTest {
   }
 
   @Test
-  void aRestoreThatWasBrokenOffIsBegunAnew() throws Exception {
-    Path place = root.resolve("a");
-    Served first = open(place, true, () -> {});
+  void interruptedRestoreIsRepeatedAtStartup() throws Exception {
+    Path directory = root.resolve("a");
+    RunningNode first = open(directory, true, () -> {});
     for (int i = 0; i < 100; i++) {
       committed(first.node().propose("x".repeat(1_000) + i));
     }
@@ -173,15 +174,16 @@ class DurableStateTest {
     await().until(() -> first.node().snapshot().join() instanceof SnapshotOutcome.Taken);
     long sum = first.machine().sum();
     first.close();
-    Files.delete(place.resolve(STATE)); // forces a restore from the newest snapshot
+    Files.delete(directory.resolve(STATE)); // forces a restore from the newest snapshot
 
     List<Path> copies = new ArrayList<>();
-    Served second = open(place, false, () -> copies.add(copy(place, "copy" + copies.size())));
+    RunningNode second =
+        open(directory, false, () -> copies.add(copy(directory, "copy" + copies.size())));
     assertThat(second.machine().restored).isEqualTo(1);
     second.close();
 
     for (Path copy : copies.subList(0, 6)) {
-      Served again = open(copy, false, () -> {});
+      RunningNode again = open(copy, false, () -> {});
       assertThat(committed(again.node().read("count"))).isBetween(102L, 103L);
       assertThat(again.machine().sum())
           .isIn(
@@ -193,14 +195,14 @@ class DurableStateTest {
 
   /** The log is complete, but a partly restored state matches no index from which to replay it. */
   @Test
-  void nothingIsAppliedToAStateWhoseRestoreWasBrokenOff() throws Exception {
-    Path place = root.resolve("a");
-    Served first = open(place, true, () -> {});
+  void noEntryIsAppliedToPartlyRestoredState() throws Exception {
+    Path directory = root.resolve("a");
+    RunningNode first = open(directory, true, () -> {});
     await().until(() -> first.node().snapshot().join() instanceof SnapshotOutcome.Taken);
     first.close();
-    Files.delete(place.resolve(STATE));
+    Files.delete(directory.resolve(STATE));
     List<Path> copies = new ArrayList<>();
-    open(place, false, () -> copies.add(copy(place, "copy" + copies.size()))).close();
+    open(directory, false, () -> copies.add(copy(directory, "copy" + copies.size()))).close();
     Path torn = copies.get(2); // the count is restored, the sum is not
     try (Stream<Path> snapshots = Files.list(torn.resolve("n1/snapshots"))) {
       for (Path snapshot : snapshots.toList()) {
@@ -208,7 +210,7 @@ class DurableStateTest {
       }
     }
 
-    Served again = begin(torn, false, () -> {});
+    RunningNode again = openWithoutWaiting(torn, false, () -> {});
 
     await() // long enough for a healthy node to be elected
         .during(Duration.ofSeconds(2))
@@ -220,14 +222,14 @@ class DurableStateTest {
   }
 
   @Test
-  void aStateOfAnotherLogIsRefusedByName() throws Exception {
-    Path place = root.resolve("a");
-    Served first = open(place, true, () -> {});
-    Path old = copy(place, "old");
+  void refusesStateThatDoesNotMatchTheLog() throws Exception {
+    Path directory = root.resolve("a");
+    RunningNode first = open(directory, true, () -> {});
+    Path old = copy(directory, "old");
     committed(first.node().propose("later"));
     first.close();
     Files.copy(
-        place.resolve(STATE),
+        directory.resolve(STATE),
         old.resolve(STATE),
         java.nio.file.StandardCopyOption.REPLACE_EXISTING);
 
@@ -239,7 +241,7 @@ class DurableStateTest {
 
     Path other = root.resolve("b");
     Files.createDirectories(other);
-    Files.copy(place.resolve(STATE), other.resolve(STATE));
+    Files.copy(directory.resolve(STATE), other.resolve(STATE));
     assertThatThrownBy(() -> open(other, true, () -> {}))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("holds state with bootstrap ID");

@@ -55,7 +55,7 @@ class EvolvingACodecTest {
   }
 
   /** Stops the node if it is running, and returns a builder for the old application version. */
-  private GroupBuilder<Add, Long> first(NodeId id) throws RaftException {
+  private GroupBuilder<Add, Long> oldVersion(NodeId id) throws RaftException {
     if (hosts.containsKey(id)) {
       Objects.requireNonNull(hosts.remove(id)).close();
     }
@@ -74,17 +74,18 @@ class EvolvingACodecTest {
         .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build());
   }
 
-  private RaftNode<Add, Long> second(NodeId id) throws RaftException {
-    GroupBuilder<Add, Long> group = first(id);
+  private RaftNode<Add, Long> restartWithNewVersion(NodeId id) throws RaftException {
+    GroupBuilder<Add, Long> group = oldVersion(id);
     return group.commands(Stock.CODEC).applicationLevel(Stock.LEVEL).resume();
   }
 
-  private static ConditionFactory soon() {
+  private static ConditionFactory eventually() {
     return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
   }
 
-  private static void serves(RaftNode<Add, Long> node) {
-    soon().until(() -> OneNode.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
+  private static void awaitServing(RaftNode<Add, Long> node) {
+    eventually()
+        .until(() -> OneNode.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
   /** Adds the items and returns one reply for each command that was needed. */
@@ -94,9 +95,9 @@ class EvolvingACodecTest {
         .toList();
   }
 
-  private static void hasAllOf(RaftNode<Add, Long> leader, RaftNode<Add, Long> other) {
+  private static void awaitCaughtUp(RaftNode<Add, Long> leader, RaftNode<Add, Long> other) {
     long applied = leader.status().join().commitIndex();
-    soon().until(() -> other.status().join().lastApplied() >= applied);
+    eventually().until(() -> other.status().join().lastApplied() >= applied);
   }
 
   private static MembershipOutcome raise(RaftNode<Add, Long> leader) {
@@ -104,38 +105,39 @@ class EvolvingACodecTest {
   }
 
   @Test
-  void theNewCommandAndTheNewRuleComeWithTheRaise() throws Exception {
-    RaftNode<Add, Long> leader = first(N1).bootstrap(Membership.of(Member.voter(N1, "local:1")));
-    RaftNode<Add, Long> learner = first(N2).join();
-    serves(leader);
+  void newBehaviorStartsOnlyAfterApplicationLevelIsRaised() throws Exception {
+    RaftNode<Add, Long> leader =
+        oldVersion(N1).bootstrap(Membership.of(Member.voter(N1, "local:1")));
+    RaftNode<Add, Long> learner = oldVersion(N2).join();
+    awaitServing(leader);
     assertThat(leader.admin().addLearner(N2, "local:2").join())
         .isInstanceOf(MembershipOutcome.Done.class);
 
-    RaftNode<Add, Long> upgraded = second(N1);
-    serves(upgraded);
+    RaftNode<Add, Long> upgraded = restartWithNewVersion(N1);
+    awaitServing(upgraded);
     assertThat(add(upgraded, "Pear", 3)).containsExactly(1L, 2L, 3L);
-    hasAllOf(upgraded, learner);
+    awaitCaughtUp(upgraded, learner);
     assertThat(raise(upgraded))
         .isInstanceOfSatisfying(
             MembershipOutcome.Refused.class,
             refused -> assertThat(refused.reason()).isEqualTo(MembershipOutcome.Reason.TOO_OLD));
 
-    learner = second(N2);
+    learner = restartWithNewVersion(N2);
     assertThat(add(upgraded, "pear", 1)).containsExactly(1L);
-    hasAllOf(upgraded, learner);
-    soon().until(() -> raise(upgraded) instanceof MembershipOutcome.Done);
-    soon().until(() -> upgraded.applicationLevel() == 2);
+    awaitCaughtUp(upgraded, learner);
+    eventually().until(() -> raise(upgraded) instanceof MembershipOutcome.Done);
+    eventually().until(() -> upgraded.applicationLevel() == 2);
 
     assertThat(add(upgraded, "PEAR", 5)).containsExactly(6L);
-    hasAllOf(upgraded, learner);
-    RaftNode<Add, Long> replayed = second(N1);
-    serves(replayed);
+    awaitCaughtUp(upgraded, learner);
+    RaftNode<Add, Long> replayed = restartWithNewVersion(N1);
+    awaitServing(replayed);
     assertThat(OneNode.committed(replayed.read(new Add("Pear", 1)))).isEqualTo(3);
     assertThat(OneNode.committed(replayed.read(new Add("pear", 1)))).isEqualTo(6);
   }
 
   @Test
-  void eachBlockOfThePageIsCodeThatRunsHere() throws IOException {
+  void guideSnippetsMatchTestedCode() throws IOException {
     Path here = Path.of("src/test/java/io/bowline/raft");
     String code =
         Files.readString(here.resolve("Stock.java"))

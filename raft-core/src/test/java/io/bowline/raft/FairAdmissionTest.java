@@ -63,7 +63,7 @@ class FairAdmissionTest {
 
     private void send(List<ClientRequest> batch) {
       ReplyBuffer buffer = new ReplyBuffer(this);
-      node.requests(batch, greetings, buffer);
+      node.handleClientRequests(batch, greetings, buffer);
       buffer.flush();
     }
 
@@ -83,31 +83,31 @@ class FairAdmissionTest {
   }
 
   @Test
-  void whoAsksNowAndThenIsRefusedOnceAtMostAndThenServedInEveryFlood() throws Exception {
+  void lightClientIsRefusedAtMostOnceDuringFloods() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
     Semaphore stopped = new Semaphore(0);
-    Semaphore goesOn = new Semaphore(0);
+    Semaphore resume = new Semaphore(0);
     try (OneNode one = new OneNode(config)) {
-      one.machine.bend(
+      one.machine.setHook(
           "apply stop",
           () -> {
             stopped.release();
-            goesOn.acquireUninterruptibly();
+            resume.acquireUninterruptibly();
           });
       Client flooder = new Client(one.node, 1);
-      Client asker = new Client(one.node, 2);
-      List<ClientReply> asked = new ArrayList<>();
+      Client lightClient = new Client(one.node, 2);
+      List<ClientReply> lightReplies = new ArrayList<>();
 
       for (int round = 0; round < 6; round++) {
         CompletableFuture<Outcome<Long>> stop = one.node.propose("stop");
         stopped.acquire();
         List<CompletableFuture<ClientReply>> flood = flooder.submit(300);
-        CompletableFuture<ClientReply> question = asker.submit(1).get(0);
-        goesOn.release();
+        CompletableFuture<ClientReply> lightRequest = lightClient.submit(1).get(0);
+        resume.release();
 
         committed(stop);
-        asked.add(question.join());
+        lightReplies.add(lightRequest.join());
         assertThat(
                 flood.stream()
                     .map(CompletableFuture::join)
@@ -115,7 +115,7 @@ class FairAdmissionTest {
             .hasSizeLessThan(100);
       }
 
-      assertThat(asked.subList(1, 6)).allMatch(ClientReply.Done.class::isInstance);
+      assertThat(lightReplies.subList(1, 6)).allMatch(ClientReply.Done.class::isInstance);
     }
   }
 }

@@ -23,14 +23,14 @@ class FlightRecordingTest {
   @TempDir Path directory;
 
   @Test
-  void electionFsyncApplyAndSnapshotAreEvents() throws Exception {
+  void recordsElectionFsyncApplyAndSnapshotEvents() throws Exception {
     Path file = directory.resolve("node.jfr");
     try (Recording recording = new Recording()) {
       for (String name : List.of("Election", "Fsync", "Apply", "Snapshot")) {
         recording.enable("bowline." + name).withoutThreshold();
       }
       recording.start();
-      live();
+      runNode();
       recording.dump(file);
     }
 
@@ -39,25 +39,25 @@ class FlightRecordingTest {
             .filter(event -> event.hasField("group") && event.getString("group").equals("recorded"))
             .toList();
     assertThat(events).allMatch(event -> event.getString("node").equals("n1"));
-    assertThat(of(events, "Election"))
+    assertThat(eventsNamed(events, "Election"))
         .singleElement()
         .matches(event -> event.getBoolean("won") && event.getLong("term") == 1);
-    assertThat(of(events, "Fsync"))
+    assertThat(eventsNamed(events, "Fsync"))
         .anyMatch(event -> event.getLong("index") == 2 && event.getLong("bytes") > 0);
-    assertThat(of(events, "Apply"))
+    assertThat(eventsNamed(events, "Apply"))
         .anyMatch(event -> event.getLong("index") == 2 && event.getLong("entries") >= 1);
-    assertThat(of(events, "Snapshot"))
+    assertThat(eventsNamed(events, "Snapshot"))
         .singleElement()
         .matches(event -> event.getLong("index") == 2 && event.getLong("bytes") > 0);
   }
 
-  private static List<RecordedEvent> of(List<RecordedEvent> events, String name) {
+  private static List<RecordedEvent> eventsNamed(List<RecordedEvent> events, String name) {
     return events.stream()
         .filter(event -> event.getEventType().getName().equals("bowline." + name))
         .toList();
   }
 
-  private void live() throws RaftException {
+  private void runNode() throws RaftException {
     NodeId self = NodeId.of("n1");
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host =

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A host must serve neither from an unmounted disk nor from a restored copy. */
 class HostDirectoryGuardsTest {
-  private static final GroupFactory FACTORY = (host, group) -> host.group(group, new BentMachine());
+  private static final GroupFactory FACTORY =
+      (host, group) -> host.group(group, new HookedMachine());
 
   @TempDir Path mountPoint;
 
@@ -24,7 +25,7 @@ class HostDirectoryGuardsTest {
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
       for (Path path : List.of(mountPoint, mountPoint.resolve("data"))) {
-        assertThatThrownBy(() -> host.resumeDirectory(path, Fixture.SMALL, FACTORY))
+        assertThatThrownBy(() -> host.resumeDirectory(path, StorageFixture.SMALL, FACTORY))
             .hasMessageContaining(path.toString())
             .isInstanceOfSatisfying(
                 RaftException.class,
@@ -38,20 +39,20 @@ class HostDirectoryGuardsTest {
   void opensAnExistingDirectory() throws Exception {
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
-      host.directory(mountPoint, Fixture.SMALL, FACTORY)
-          .place(Fixture.GROUP)
+      host.directory(mountPoint, StorageFixture.SMALL, FACTORY)
+          .place(StorageFixture.GROUP)
           .bootstrap(
-              Fixture.CLUSTER,
-              Fixture.GROUP,
-              Fixture.NODE,
-              Fixture.INITIAL,
+              StorageFixture.CLUSTER,
+              StorageFixture.GROUP,
+              StorageFixture.NODE,
+              StorageFixture.INITIAL,
               new SplittableRandom(1))
           .close();
     }
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
-      assertThat(host.resumeDirectory(mountPoint, Fixture.SMALL, FACTORY).groups())
-          .containsExactly(Fixture.GROUP);
+      assertThat(host.resumeDirectory(mountPoint, StorageFixture.SMALL, FACTORY).groups())
+          .containsExactly(StorageFixture.GROUP);
     }
   }
 
@@ -59,9 +60,9 @@ class HostDirectoryGuardsTest {
   void fenceHaltsOtherGroupsWithItsReason() throws Exception {
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
-      HostDirectory directory = host.directory(mountPoint, Fixture.SMALL, FACTORY);
+      HostDirectory directory = host.directory(mountPoint, StorageFixture.SMALL, FACTORY);
       GroupId other = GroupId.of("other");
-      BentMachine machine = new BentMachine();
+      HookedMachine machine = new HookedMachine();
       CompletableFuture<String> haltReason = new CompletableFuture<>();
       host.group(other, machine)
           .commands(machine.commands())
@@ -78,12 +79,12 @@ class HostDirectoryGuardsTest {
 
       try (var copy =
           directory
-              .place(Fixture.GROUP)
+              .place(StorageFixture.GROUP)
               .bootstrap(
-                  Fixture.CLUSTER,
-                  Fixture.GROUP,
-                  Fixture.NODE,
-                  Fixture.INITIAL,
+                  StorageFixture.CLUSTER,
+                  StorageFixture.GROUP,
+                  StorageFixture.NODE,
+                  StorageFixture.INITIAL,
                   new SplittableRandom(1))) {
         copy.fence("restored copy");
       }
@@ -94,8 +95,8 @@ class HostDirectoryGuardsTest {
 
   private static RaftHost open(LoopbackNetwork network) throws RaftException {
     return RaftHost.builder()
-        .cluster(Fixture.CLUSTER)
-        .node(Fixture.NODE)
+        .cluster(StorageFixture.CLUSTER)
+        .node(StorageFixture.NODE)
         .transport(network.transport("local:1"))
         .open();
   }

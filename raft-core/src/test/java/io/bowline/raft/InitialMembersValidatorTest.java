@@ -29,13 +29,13 @@ class InitialMembersValidatorTest {
   }
 
   @Test
-  void listOfVotersWithAddressesOfTheirOwnIsRight() {
+  void acceptsVotersWithDistinctAddresses() {
     assertThat(InitialMembersValidator.problems(Membership.of(voter(1), voter(2), voter(3)), id(3)))
         .isEmpty();
   }
 
   @Test
-  void everyRoleButVoterIsAProblem() {
+  void rejectsEveryRoleExceptVoter() {
     for (Member.Role role : Member.Role.values()) {
       List<String> found = problems(member(1, "a:1", Member.Role.VOTER), member(2, "b:1", role));
 
@@ -44,7 +44,7 @@ class InitialMembersValidatorTest {
   }
 
   @Test
-  void allProblemsAreToldAtOnce() {
+  void reportsAllProblemsTogether() {
     List<Member> members = new ArrayList<>();
     members.add(member(2, "a:1", Member.Role.VOTER));
     members.add(member(3, "a:1", Member.Role.LEARNER));

@@ -24,17 +24,17 @@ class InterruptedThreadsTest {
     Thread.currentThread().interrupt();
   }
 
-  private static void bend(BentMachine machine) {
-    machine.bend("apply x", InterruptedThreadsTest::interrupt);
-    machine.bend("query y", InterruptedThreadsTest::interrupt);
-    machine.bend("commands.decode", InterruptedThreadsTest::interrupt);
+  private static void addInterruptHooks(HookedMachine machine) {
+    machine.setHook("apply x", InterruptedThreadsTest::interrupt);
+    machine.setHook("query y", InterruptedThreadsTest::interrupt);
+    machine.setHook("commands.decode", InterruptedThreadsTest::interrupt);
   }
 
   @Test
-  void noInterruptClosesALog(@TempDir Path directory) throws Exception {
+  void interruptsFromUserCodeDoNotCloseTheLog(@TempDir Path directory) throws Exception {
     try (ThreeHosts three =
         new ThreeHosts(directory, (id, host) -> host.callbackExecutor(Runnable::run))) {
-      ThreeHosts.IDS.forEach(id -> bend(three.machine(id)));
+      ThreeHosts.IDS.forEach(id -> addInterruptHooks(three.machine(id)));
       NodeId restarted = three.follower();
       RaftNode<String, Long> leader = three.node(three.leader());
       List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -48,8 +48,8 @@ class InterruptedThreadsTest {
       }
       Thread.interrupted();
       three.close(restarted);
-      BentMachine machine = new BentMachine();
-      bend(machine);
+      HookedMachine machine = new HookedMachine();
+      addInterruptHooks(machine);
       three.open(restarted, machine);
       three.commit("x");
       interrupt(); // the caller's own thread is interrupted too
@@ -57,7 +57,7 @@ class InterruptedThreadsTest {
       Thread.interrupted();
 
       assertThat(call.orTimeout(20, SECONDS).join()).isInstanceOf(Outcome.Committed.class);
-      three.assertEqual();
+      three.assertConverged();
     }
   }
 }

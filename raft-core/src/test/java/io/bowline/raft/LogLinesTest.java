@@ -19,14 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class LogLinesTest {
   @TempDir Path directory;
-  private final Logged log = new Logged();
+  private final LogCapture log = new LogCapture();
   private ThreeHosts hosts;
 
   @BeforeEach
   void open() throws RaftException {
     hosts = new ThreeHosts(directory, (id, host) -> {});
     hosts.commit("first");
-    hosts.assertEqual();
+    hosts.assertConverged();
   }
 
   @AfterEach
@@ -36,10 +36,10 @@ class LogLinesTest {
   }
 
   @Test
-  void nodeGroupAndTermStandInTheMessageAndInTheKeyValues() {
+  void nodeGroupAndTermAppearInMessageAndKeyValues() {
     NodeId leader = hosts.leader();
 
-    assertThat(log.awaited("role=LEADER, leader=" + leader))
+    assertThat(log.awaitLine("role=LEADER, leader=" + leader))
         .matches("INFO node " + leader + ", group g, term [1-9]\\d*: role changed .*");
     assertThat(log.events)
         .filteredOn(event -> event.getFormattedMessage().contains("role changed"))
@@ -52,11 +52,11 @@ class LogLinesTest {
   }
 
   @Test
-  void aNodeSaysThatItStartedStoppedAndResumed() throws RaftException {
+  void logsStartStopAndResume() throws RaftException {
     NodeId id = hosts.follower();
 
     hosts.close(id);
-    hosts.open(id, new BentMachine());
+    hosts.open(id, new HookedMachine());
 
     List<String> lines = log.lines("node " + id + ", group g, term ");
     assertThat(lines)
@@ -72,14 +72,14 @@ class LogLinesTest {
   }
 
   @Test
-  void aNodeWithoutALeaderSaysWhoIsMissingAndWhoDoesNotCount() throws Exception {
+  void leaderlessNodeLogsUnreachableAndExcludedPeers() throws Exception {
     NodeId lost = NodeId.of("n3");
     hosts.close(lost);
     hosts.close(NodeId.of("n2"));
     Files.move(directory.resolve("n3"), directory.resolve("lost"));
-    hosts.open(lost, new BentMachine());
+    hosts.open(lost, new HookedMachine());
 
-    assertThat(log.awaited("no leader for"))
+    assertThat(log.awaitLine("no leader for"))
         .startsWith("WARN node n1, group g, term ")
         .contains(
             ": no leader for 5 s: n2 cannot be reached at local:2",
@@ -90,11 +90,11 @@ class LogLinesTest {
   }
 
   @Test
-  void aSlowApplyIsToldOnceAMinute() {
+  void slowApplyIsLoggedOncePerMinute() {
     NodeId leader = hosts.leader();
     hosts
         .machine(leader)
-        .bend("apply slow", () -> await().pollDelay(Duration.ofMillis(600)).until(() -> true));
+        .setHook("apply slow", () -> await().pollDelay(Duration.ofMillis(600)).until(() -> true));
 
     hosts.commit("slow");
     hosts.commit("slow");
@@ -107,18 +107,18 @@ class LogLinesTest {
   }
 
   @Test
-  void aHaltedNodeRefusesWithWhyAndSinceWhen() {
+  void refusalFromHaltedNodeGivesCauseAndTime() {
     NodeId id = hosts.follower();
     hosts
         .machine(id)
-        .bend(
+        .setHook(
             "apply bad",
             () -> {
               throw new IllegalStateException("no such account");
             });
 
     hosts.commit("bad");
-    log.awaited("node halted");
+    log.awaitLine("node halted");
 
     assertThat(OneNode.refused(hosts.node(id).propose("next")))
         .isInstanceOfSatisfying(

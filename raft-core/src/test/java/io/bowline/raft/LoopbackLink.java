@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
 /** One end of a {@link LoopbackNetwork} connection. Each connection carries a single group. */
 final class LoopbackLink implements GroupLink {
   private final GroupId group;
-  private final LoopbackNetwork.Endpoint here;
-  private final LoopbackNetwork.Endpoint there;
+  private final LoopbackNetwork.Endpoint localEndpoint;
+  private final LoopbackNetwork.Endpoint remoteEndpoint;
   private final boolean dialled;
   private final boolean forEntries;
-  private volatile @Nullable LoopbackLink far;
-  private volatile @Nullable Incarnation own;
+  private volatile @Nullable LoopbackLink remoteEnd;
+  private volatile @Nullable Incarnation localIncarnation;
   private volatile @Nullable Peer admitted;
 
   private LoopbackLink(
       GroupId group,
-      LoopbackNetwork.Endpoint here,
-      LoopbackNetwork.Endpoint there,
+      LoopbackNetwork.Endpoint localEndpoint,
+      LoopbackNetwork.Endpoint remoteEndpoint,
       boolean dialled,
       boolean forEntries) {
     this.group = group;
-    this.here = here;
-    this.there = there;
+    this.localEndpoint = localEndpoint;
+    this.remoteEndpoint = remoteEndpoint;
     this.dialled = dialled;
     this.forEntries = forEntries;
   }
@@ -41,19 +41,19 @@ final class LoopbackLink implements GroupLink {
       boolean forEntries) {
     LoopbackLink near = new LoopbackLink(group, from, to, true, forEntries);
     LoopbackLink other = new LoopbackLink(group, to, from, false, forEntries);
-    near.far = other;
-    other.far = near;
+    near.remoteEnd = other;
+    other.remoteEnd = near;
     from.add(near);
     to.add(other);
     return near;
   }
 
-  LoopbackNetwork.Endpoint there() {
-    return there;
+  LoopbackNetwork.Endpoint remoteEndpoint() {
+    return remoteEndpoint;
   }
 
-  LoopbackLink far() {
-    LoopbackLink other = far;
+  LoopbackLink remoteEnd() {
+    LoopbackLink other = remoteEnd;
     if (other == null) {
       throw new IllegalStateException("the link has no remote end");
     }
@@ -67,7 +67,7 @@ final class LoopbackLink implements GroupLink {
 
   @Override
   public NodeId peer() {
-    return there.node();
+    return remoteEndpoint.node();
   }
 
   @Override
@@ -82,44 +82,44 @@ final class LoopbackLink implements GroupLink {
 
   @Override
   public String remote() {
-    return there.address();
+    return remoteEndpoint.address();
   }
 
   @Override
-  public void say(GroupWord word) {
-    if (word instanceof GroupWord.Hello hello) {
-      own = hello.self().incarnation();
-    } else if (word instanceof GroupWord.Answer answer) {
-      own = answer.self().incarnation();
+  public void say(GroupWord message) {
+    if (message instanceof GroupWord.Hello hello) {
+      localIncarnation = hello.self().incarnation();
+    } else if (message instanceof GroupWord.Answer answer) {
+      localIncarnation = answer.self().incarnation();
     }
-    if (!here.isCutFrom(there)) {
-      there.deliver(() -> there.handler().said(far(), word));
+    if (!localEndpoint.isCutFrom(remoteEndpoint)) {
+      remoteEndpoint.deliver(() -> remoteEndpoint.handler().said(remoteEnd(), message));
     }
   }
 
   @Override
   public void admit(Peer peer) {
     admitted = peer;
-    here.admitted(this, peer);
+    localEndpoint.admitted(this, peer);
   }
 
   @Override
   public void refuse(String reason) {
     admitted = null;
-    there.deliver(() -> there.handler().refused(far(), reason));
-    (dialled ? here : there).askAgain(dialled ? this : far());
+    remoteEndpoint.deliver(() -> remoteEndpoint.handler().refused(remoteEnd(), reason));
+    (dialled ? localEndpoint : remoteEndpoint).retryHandshake(dialled ? this : remoteEnd());
   }
 
   boolean send(Message message) {
-    Incarnation speaker = own;
-    if (speaker == null || here.isCutFrom(there)) {
+    Incarnation sender = localIncarnation;
+    if (sender == null || localEndpoint.isCutFrom(remoteEndpoint)) {
       return false;
     }
-    Peer from = new Peer(here.node(), speaker);
-    there.deliver(
+    Peer from = new Peer(localEndpoint.node(), sender);
+    remoteEndpoint.deliver(
         () -> {
-          if (far().admitted != null) {
-            there.handler().received(group, from, message);
+          if (remoteEnd().admitted != null) {
+            remoteEndpoint.handler().received(group, from, message);
           }
         });
     return true;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * delivery thread, and any node may listen at any address.
  */
 final class LoopbackNetwork implements AutoCloseable {
-  private static final long ASK_AGAIN_MILLIS = 100;
+  private static final long HANDSHAKE_RETRY_MILLIS = 100;
 
   private final Map<String, Endpoint> endpoints = new ConcurrentHashMap<>();
   private final Set<NodeId> isolated = ConcurrentHashMap.newKeySet();
@@ -40,7 +40,7 @@ final class LoopbackNetwork implements AutoCloseable {
   /** Ends all isolation and reopens every connection. */
   void heal() {
     isolated.clear();
-    endpoints.values().forEach(Endpoint::hangUp);
+    endpoints.values().forEach(Endpoint::disconnectAll);
     connectAll();
   }
 
@@ -116,7 +116,7 @@ final class LoopbackNetwork implements AutoCloseable {
     public void closeGroup(GroupId group) {
       open.remove(group);
       peers.remove(group);
-      links.stream().filter(link -> link.group().equals(group)).toList().forEach(this::end);
+      links.stream().filter(link -> link.group().equals(group)).toList().forEach(this::disconnect);
     }
 
     @Override
@@ -132,35 +132,35 @@ final class LoopbackNetwork implements AutoCloseable {
       for (GroupId group : open) {
         for (Map.Entry<NodeId, List<String>> peer :
             peers.getOrDefault(group, Map.of()).entrySet()) {
-          Endpoint there = listening(peer.getKey(), peer.getValue());
-          if (there != null && there != this && there.open.contains(group)) {
-            dial(group, there, false);
-            dial(group, there, true);
+          Endpoint remote = findEndpoint(peer.getKey(), peer.getValue());
+          if (remote != null && remote != this && remote.open.contains(group)) {
+            dial(group, remote, false);
+            dial(group, remote, true);
           }
         }
       }
     }
 
-    private @Nullable Endpoint listening(NodeId node, Collection<String> places) {
+    private @Nullable Endpoint findEndpoint(NodeId node, Collection<String> places) {
       for (String place : places) {
-        Endpoint there = endpoints.get(place);
-        if (there != null && there.node().equals(node)) {
-          return there;
+        Endpoint remote = endpoints.get(place);
+        if (remote != null && remote.node().equals(node)) {
+          return remote;
         }
       }
       return null;
     }
 
-    private void dial(GroupId group, Endpoint there, boolean forEntries) {
+    private void dial(GroupId group, Endpoint remote, boolean forEntries) {
       for (LoopbackLink link : links) {
         if (link.isDialled()
             && link.isForEntries() == forEntries
             && link.group().equals(group)
-            && link.there() == there) {
+            && link.remoteEndpoint() == remote) {
           return;
         }
       }
-      LoopbackLink near = LoopbackLink.dial(group, this, there, forEntries);
+      LoopbackLink near = LoopbackLink.dial(group, this, remote, forEntries);
       deliver(() -> handler().opened(near));
     }
 
@@ -168,7 +168,7 @@ final class LoopbackNetwork implements AutoCloseable {
       links.add(link);
     }
 
-    void askAgain(LoopbackLink link) {
+    void retryHandshake(LoopbackLink link) {
       if (!inbox.isShutdown()) {
         ScheduledFuture<?> unused =
             inbox.schedule(
@@ -177,7 +177,7 @@ final class LoopbackNetwork implements AutoCloseable {
                     handler().opened(link);
                   }
                 },
-                ASK_AGAIN_MILLIS,
+                HANDSHAKE_RETRY_MILLIS,
                 TimeUnit.MILLISECONDS);
       }
     }
@@ -192,15 +192,15 @@ final class LoopbackNetwork implements AutoCloseable {
       Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());
       LoopbackLink older = routes.put(route, link);
       if (older != null && older != link) {
-        end(older);
+        disconnect(older);
         connectAll();
       }
     }
 
     /** Closes both ends of a connection. */
-    private void end(LoopbackLink link) {
+    private void disconnect(LoopbackLink link) {
       drop(link);
-      link.there().drop(link.far());
+      link.remoteEndpoint().drop(link.remoteEnd());
     }
 
     private void drop(LoopbackLink link) {
@@ -210,8 +210,8 @@ final class LoopbackNetwork implements AutoCloseable {
       }
     }
 
-    private void hangUp() {
-      new HashSet<>(links).forEach(this::end);
+    private void disconnectAll() {
+      new HashSet<>(links).forEach(this::disconnect);
     }
 
     @Override
@@ -230,7 +230,7 @@ final class LoopbackNetwork implements AutoCloseable {
     public void reset(GroupId group, Peer peer, String reason) {
       for (Map.Entry<Route, LoopbackLink> route : Set.copyOf(routes.entrySet())) {
         if (route.getKey().group().equals(group) && route.getKey().peer().equals(peer)) {
-          end(route.getValue());
+          disconnect(route.getValue());
         }
       }
       connectAll();
@@ -244,7 +244,7 @@ final class LoopbackNetwork implements AutoCloseable {
     @Override
     public void close() {
       endpoints.remove(address, this);
-      hangUp();
+      disconnectAll();
       inbox.shutdown();
     }
   }

@@ -3,9 +3,9 @@ package io.bowline.raft;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
 import static io.bowline.raft.Polling.await;
-import static io.bowline.raft.ThreeMembers.FIRST;
-import static io.bowline.raft.ThreeMembers.LATER;
-import static io.bowline.raft.ThreeMembers.LIST;
+import static io.bowline.raft.ThreeMembers.BOOTSTRAP;
+import static io.bowline.raft.ThreeMembers.INITIAL_MEMBERS;
+import static io.bowline.raft.ThreeMembers.RESUME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
@@ -29,33 +29,34 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class LostDirectoryTest {
-  private static final ThreeMembers.Opening EITHER = group -> group.bootstrapOrResume(LIST);
+  private static final ThreeMembers.OpenMode BOOTSTRAP_OR_RESUME =
+      group -> group.bootstrapOrResume(INITIAL_MEMBERS);
 
   /** Three times the longest randomized election timeout. */
-  private static final Duration LONG = Duration.ofMillis(900);
+  private static final Duration OBSERVATION_TIME = Duration.ofMillis(900);
 
   @TempDir Path root;
   private ThreeMembers members = new ThreeMembers(Path.of("."));
 
   @BeforeEach
-  void begin() {
+  void setUp() {
     members = new ThreeMembers(root);
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     members.close();
   }
 
   /** Asserts that none of the nodes becomes leader for several election timeouts. */
-  private void isSilent(String... ids) {
+  private void assertNoLeaderAmong(String... ids) {
     await()
-        .during(LONG)
-        .atMost(LONG.plusSeconds(5))
+        .during(OBSERVATION_TIME)
+        .atMost(OBSERVATION_TIME.plusSeconds(5))
         .until(() -> List.of(ids).stream().noneMatch(id -> members.node(id).isLeader()));
   }
 
-  private void appliedEverywhere(String last) {
+  private void awaitAppliedEverywhere(String last) {
     await()
         .atMost(Duration.ofSeconds(20))
         .until(
@@ -63,10 +64,10 @@ class LostDirectoryTest {
   }
 
   @Test
-  void twoOfThreePromiseNothingUntilTheThirdHasBegun() throws Exception {
-    members.open("n1", FIRST);
-    members.open("n2", FIRST);
-    isSilent("n1", "n2");
+  void groupRefusesWritesUntilAllInitialMembersStart() throws Exception {
+    members.open("n1", BOOTSTRAP);
+    members.open("n2", BOOTSTRAP);
+    assertNoLeaderAmong("n1", "n2");
 
     assertThat(outcome(members.node("n1").propose("x")))
         .isInstanceOfSatisfying(
@@ -77,14 +78,14 @@ class LostDirectoryTest {
                         Refusal.NotFounded.class,
                         why -> assertThat(why.toString()).contains("n3 (not met)")));
 
-    members.open("n3", FIRST);
+    members.open("n3", BOOTSTRAP);
     assertThat(committed(members.leader().propose("x"))).isEqualTo(1);
   }
 
   /** The group must survive the loss of its leader as soon as it has acknowledged a write. */
   @Test
-  void whoeverIsLostRightAfterTheFoundingTheOthersGoOn() throws Exception {
-    members.openAll(FIRST);
+  void groupSurvivesLeaderLossRightAfterBootstrap() throws Exception {
+    members.openAll(BOOTSTRAP);
     RaftNode<String, Long> first = members.leader();
     committed(first.propose("x"));
 
@@ -98,20 +99,22 @@ class LostDirectoryTest {
    * committed.
    */
   @Test
-  void anEmptiedVoterAndOneThatWasAwayElectNobody() throws Exception {
-    members.openAll(FIRST);
+  void wipedVoterAndStaleVoterCannotElectALeader() throws Exception {
+    members.openAll(BOOTSTRAP);
     committed(members.leader().propose("first"));
-    appliedEverywhere("first");
+    awaitAppliedEverywhere("first");
     members.close("n3");
     committed(members.leader().propose("precious"));
     members.closeAll();
 
-    members.open("n2", "n2-emptied", EITHER);
-    members.open("n3", LATER);
-    isSilent("n2", "n3");
-    assertThat(members.node("n2").runtime().founding().text()).contains("n2").contains("directory");
+    members.open("n2", "n2-emptied", BOOTSTRAP_OR_RESUME);
+    members.open("n3", RESUME);
+    assertNoLeaderAmong("n2", "n3");
+    assertThat(members.node("n2").runtime().bootstrapStatus().text())
+        .contains("n2")
+        .contains("directory");
 
-    members.open("n1", LATER);
+    members.open("n1", RESUME);
     assertThat(committed(members.leader().propose("after"))).isEqualTo(3);
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied("n3").contains("after"));
     assertThat(members.applied("n3")).containsExactly("first", "precious", "after");
@@ -119,18 +122,18 @@ class LostDirectoryTest {
   }
 
   @Test
-  void aMajorityThatComesBackEmptyFoundsNothingBesideTheOneThatHasTheData() throws Exception {
-    members.openAll(FIRST);
+  void wipedMajorityDoesNotBootstrapASecondGroup() throws Exception {
+    members.openAll(BOOTSTRAP);
     committed(members.leader().propose("precious"));
-    appliedEverywhere("precious");
+    awaitAppliedEverywhere("precious");
     members.closeAll();
 
-    members.open("n1", LATER);
-    members.open("n2", "n2-emptied", EITHER);
-    members.open("n3", "n3-emptied", EITHER);
+    members.open("n1", RESUME);
+    members.open("n2", "n2-emptied", BOOTSTRAP_OR_RESUME);
+    members.open("n3", "n3-emptied", BOOTSTRAP_OR_RESUME);
 
-    isSilent("n1", "n2", "n3");
-    members.open("n2", LATER); // the original disk is back
+    assertNoLeaderAmong("n1", "n2", "n3");
+    members.open("n2", RESUME); // the original disk is back
     assertThat(committed(members.leader().propose("after"))).isEqualTo(2);
   }
 
@@ -140,17 +143,17 @@ class LostDirectoryTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 10})
-  void aCopyThatForgotWhatItPromisedCountsForNothing(int starts) throws Exception {
-    members.openAll(FIRST);
+  void nodeRestoredFromStaleCopyHaltsWithoutVoting(int starts) throws Exception {
+    members.openAll(BOOTSTRAP);
     committed(members.leader().propose("first"));
-    appliedEverywhere("first");
+    awaitAppliedEverywhere("first");
     String leading = members.idOf(members.leader());
     List<String> others = Stream.of("n1", "n2", "n3").filter(id -> !id.equals(leading)).toList();
     String copied = others.get(0);
     String away = others.get(1);
     members.close(copied);
     members.copy(copied, "backup");
-    members.open(copied, LATER);
+    members.open(copied, RESUME);
     await().until(() -> members.node(copied).leader() != null);
     members.close(away);
     committed(members.leader().propose("precious"));
@@ -158,16 +161,16 @@ class LostDirectoryTest {
 
     members.network().isolate(NodeId.of(copied));
     for (int start = 1; start < starts; start++) {
-      members.open(copied, "backup", LATER);
+      members.open(copied, "backup", RESUME);
     }
     members.network().heal();
-    members.open(copied, "backup", LATER);
-    members.open(away, LATER);
+    members.open(copied, "backup", RESUME);
+    members.open(away, RESUME);
 
     await().atMost(Duration.ofSeconds(20)).until(() -> members.halted.containsKey(copied));
     assertThat(members.halted.get(copied)).contains("restored copy");
-    isSilent(away);
-    members.open(leading, LATER);
+    assertNoLeaderAmong(away);
+    members.open(leading, RESUME);
     assertThat(committed(members.leader().propose("after"))).isEqualTo(3);
   }
 }

@@ -13,7 +13,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,18 +22,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * A single-node group with a {@link BentMachine}, stored in memory by default. The node is leader
+ * A single-node group with a {@link HookedMachine}, stored in memory by default. The node is leader
  * when the constructor returns.
  */
 final class OneNode implements AutoCloseable {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<String> halted = new CopyOnWriteArrayList<>();
   private final RaftHost host;
-  final BentMachine machine = new BentMachine();
+  final HookedMachine machine = new HookedMachine();
   final RaftNode<String, Long> node;
 
   OneNode(RaftConfig config) throws Exception {
-    this(config, builder -> builder.storage(Fixture.on(new CrashDisk())), host -> {});
+    this(config, builder -> builder.storage(StorageFixture.on(new CrashDisk())), host -> {});
   }
 
   /** Stores the log in files on the given disk. */
@@ -43,8 +43,8 @@ final class OneNode implements AutoCloseable {
 
   private OneNode(
       RaftConfig config,
-      Consumer<GroupBuilder<String, Long>> place,
-      Consumer<RaftHost.Builder> more)
+      Consumer<GroupBuilder<String, Long>> configureStorage,
+      Consumer<RaftHost.Builder> configureHost)
       throws Exception {
     NodeId self = NodeId.of("n1");
     RaftHost.Builder builder =
@@ -52,7 +52,7 @@ final class OneNode implements AutoCloseable {
             .cluster(ClusterId.of("test"))
             .node(self)
             .transport(network.transport("local:1"));
-    more.accept(builder);
+    configureHost.accept(builder);
     host = builder.open();
     GroupBuilder<String, Long> group =
         host.group(GroupId.of("counts"), machine)
@@ -66,7 +66,7 @@ final class OneNode implements AutoCloseable {
                     halted.add(reason);
                   }
                 });
-    place.accept(group);
+    configureStorage.accept(group);
     node = group.bootstrap(Membership.of(Member.voter(self, "local:1")));
     await()
         .atMost(Duration.ofSeconds(30))

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * code.
  */
 final class OneNodeGroups implements AutoCloseable {
-  static final Membership ALONE = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
+  static final Membership SINGLE_MEMBER = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
   static final RaftConfig CONFIG =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(20))
@@ -47,13 +47,13 @@ final class OneNodeGroups implements AutoCloseable {
     this.directory = directory;
   }
 
-  RaftHost host(Consumer<RaftHost.Builder> more) throws RaftException {
+  RaftHost host(Consumer<RaftHost.Builder> configure) throws RaftException {
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(ClusterId.of("c"))
             .node(NodeId.of("n1"))
             .transport(network.transport("local:1"));
-    more.accept(builder);
+    configure.accept(builder);
     RaftHost host = builder.open();
     hosts.add(host);
     return host;
@@ -68,7 +68,7 @@ final class OneNodeGroups implements AutoCloseable {
   }
 
   /** Waits until the node is leader and has applied one command. */
-  static RaftNode<String, Long> served(RaftNode<String, Long> node) {
+  static RaftNode<String, Long> awaitServing(RaftNode<String, Long> node) {
     await()
         .atMost(Duration.ofSeconds(20))
         .pollDelay(Duration.ZERO)

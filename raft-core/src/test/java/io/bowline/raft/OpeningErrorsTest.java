@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that invalid input produces a typed error that names the field, the value and the remedy.
  */
 class OpeningErrorsTest {
-  private static final Membership ALONE = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
+  private static final Membership SINGLE_MEMBER =
+      Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
 
   @TempDir Path directory;
   private final LoopbackNetwork network = new LoopbackNetwork();
@@ -59,7 +60,7 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void hostNamesAllThatIsMissing() {
+  void hostBuilderReportsAllMissingSettings() {
     assertThatThrownBy(() -> RaftHost.builder().open())
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("3 problems in RaftHost")
@@ -69,10 +70,10 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void groupNamesAllThatIsMissing() {
+  void groupBuilderReportsAllMissingSettings() {
     GroupBuilder<String, Long> empty = host.group(GroupId.of("sums"), new RegisterMachine());
 
-    assertThatThrownBy(() -> empty.bootstrap(ALONE))
+    assertThatThrownBy(() -> empty.bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("3 problems in group 'sums'")
         .hasMessageContaining("commands=null")
@@ -90,7 +91,7 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void everyProblemOfAnInitialListIsNamedAtOnce() {
+  void bootstrapReportsAllMemberListProblems() {
     GroupSettings settings = new GroupSettings(-1, 0, 0, 5, -1, 99);
     Membership bad =
         new Membership(
@@ -125,16 +126,16 @@ class OpeningErrorsTest {
 
   @Test
   @SuppressWarnings("NullAway") // passes null on purpose
-  void whatIsNullIsNamed() {
+  void errorNamesTheNullArgument() {
     assertThatThrownBy(() -> ClusterId.of(null)).hasMessage("cluster id is null: give it a name");
-    assertThatThrownBy(() -> host.group(GroupId.of("sums"), null).bootstrap(ALONE))
+    assertThatThrownBy(() -> host.group(GroupId.of("sums"), null).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("stateMachine=null is not set");
   }
 
   @Test
-  void settingsThatNoTableCanWorkByAreReadFromNoEntry() {
-    byte[] bad = new Membership(ALONE.members(), new GroupSettings(1, 0, 1, 0, 1)).encode();
+  void decodingRejectsInvalidSessionLimits() {
+    byte[] bad = new Membership(SINGLE_MEMBER.members(), new GroupSettings(1, 0, 1, 0, 1)).encode();
 
     assertThatThrownBy(() -> Membership.decode(ByteBuffer.wrap(bad)))
         .isInstanceOf(IllegalArgumentException.class)
@@ -153,33 +154,33 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void anIdOfOtherCharactersIsRefused() {
+  void rejectsNodeIdWithIllegalCharacters() {
     assertThatThrownBy(() -> NodeId.of("n 1"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("node id 'n 1' must be 1 to 63 characters from [A-Za-z0-9._-]");
   }
 
   @Test
-  void bootstrapOfWhatIsThereIsRefused() throws Exception {
-    group().directory(directory.resolve("a")).bootstrap(ALONE).close();
+  void bootstrapRefusesExistingDirectory() throws Exception {
+    group().directory(directory.resolve("a")).bootstrap(SINGLE_MEMBER).close();
 
-    assertThatThrownBy(() -> group().directory(directory.resolve("a")).bootstrap(ALONE))
+    assertThatThrownBy(() -> group().directory(directory.resolve("a")).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining(directory.resolve("a").toString());
   }
 
   @Test
-  void resumeOfNothingIsRefused() {
+  void resumeRefusesMissingDirectory() {
     assertThatThrownBy(() -> group().directory(directory.resolve("none")).resume())
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("none");
   }
 
   @Test
-  void aGroupIsOpenOnceOnAHost() throws Exception {
-    group().directory(directory.resolve("a")).bootstrap(ALONE);
+  void groupCannotBeOpenedTwiceOnOneHost() throws Exception {
+    group().directory(directory.resolve("a")).bootstrap(SINGLE_MEMBER);
 
-    assertThatThrownBy(() -> group().directory(directory.resolve("b")).bootstrap(ALONE))
+    assertThatThrownBy(() -> group().directory(directory.resolve("b")).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("group=sums is open on this host already");
   }
@@ -190,7 +191,7 @@ class OpeningErrorsTest {
         group()
             .directory(directory.resolve("a"))
             .config(RaftConfig.builder().maxCommandBytes(8).build())
-            .bootstrap(ALONE);
+            .bootstrap(SINGLE_MEMBER);
 
     assertThatThrownBy(() -> node.propose("123456789"))
         .isInstanceOf(CommandTooLargeException.class)
@@ -198,9 +199,12 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void aCodecThatThrowsProposesNothing() throws Exception {
+  void proposalIsRefusedWhenEncodingThrows() throws Exception {
     RaftNode<String, Long> node =
-        group().commands(new Picky()).directory(directory.resolve("a")).bootstrap(ALONE);
+        group()
+            .commands(new FailingCodec())
+            .directory(directory.resolve("a"))
+            .bootstrap(SINGLE_MEMBER);
     await().until(node::isLeader);
 
     RaftSession<String, Long> session = OneNode.committed(node.openSession());
@@ -218,7 +222,7 @@ class OpeningErrorsTest {
   }
 
   /** A codec that fails to encode the command "bad". */
-  private static final class Picky implements Codec<String> {
+  private static final class FailingCodec implements Codec<String> {
     @Override
     public byte[] encode(String value) {
       if (value.equals("bad")) {

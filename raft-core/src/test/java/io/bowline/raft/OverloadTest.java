@@ -35,7 +35,7 @@ class OverloadTest {
   private final CountDownLatch reached = new CountDownLatch(1);
 
   @AfterEach
-  void letGo() {
+  void releaseBlockedThreads() {
     release.countDown();
   }
 
@@ -52,7 +52,7 @@ class OverloadTest {
     }
   }
 
-  private static boolean waited(CountDownLatch latch) {
+  private static boolean awaitLatch(CountDownLatch latch) {
     try {
       return latch.await(20, SECONDS);
     } catch (InterruptedException e) {
@@ -69,11 +69,11 @@ class OverloadTest {
   }
 
   @Test
-  void proposalsCountUntilTheyAreAppliedHere() throws Exception {
+  void proposalsCountAgainstLimitUntilApplied() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
     try (OneNode one = new OneNode(config)) {
-      one.machine.bend("apply stop", this::block);
+      one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> stuck = one.node.propose("stop");
       reached.await();
 
@@ -93,7 +93,7 @@ class OverloadTest {
   }
 
   @Test
-  void bytesCountUntilTheyAreAppliedHere() throws Exception {
+  void bytesCountAgainstLimitUntilApplied() throws Exception {
     RaftConfig config =
         config()
             .proposalTimeout(Duration.ofSeconds(30))
@@ -101,7 +101,7 @@ class OverloadTest {
             .maxUncommittedBytes(64 << 10)
             .build();
     try (OneNode one = new OneNode(config)) {
-      one.machine.bend("apply stop", this::block);
+      one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
       reached.await();
       String large = "x".repeat(4 << 10);
@@ -117,7 +117,7 @@ class OverloadTest {
   }
 
   @Test
-  void bytesCountUntilTheyAreDurableHere(@TempDir Path directory) throws Exception {
+  void bytesCountAgainstLimitUntilDurable(@TempDir Path directory) throws Exception {
     AtomicBoolean stalls = new AtomicBoolean();
     Disk disk = new StallingDisk(stalls::get, this::block);
     RaftConfig config =
@@ -143,11 +143,11 @@ class OverloadTest {
   }
 
   @Test
-  void readsCountUntilTheyAreAnswered() throws Exception {
+  void readsCountAgainstLimitUntilAnswered() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxWaitingReads(100).build();
     try (OneNode one = new OneNode(config)) {
-      one.machine.bend("apply stop", this::block);
+      one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
       reached.await();
 
@@ -165,13 +165,13 @@ class OverloadTest {
   }
 
   @Test
-  void anOutcomeThatNobodyTakesCountsToo() throws Exception {
+  void proposalsCountAgainstLimitWhileCallbacksBlock() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(40).build();
     try (OneNode one = new OneNode(config)) {
       // Apply waits until the callbacks are attached; otherwise this thread would run them.
       CountDownLatch chained = new CountDownLatch(1);
-      one.machine.bend("StateMachine.apply", () -> assertThat(waited(chained)).isTrue());
+      one.machine.setHook("StateMachine.apply", () -> assertThat(awaitLatch(chained)).isTrue());
       List<CompletableFuture<Void>> calls =
           times(40, () -> one.node.propose("x").thenRun(this::block));
       chained.countDown();
@@ -185,9 +185,9 @@ class OverloadTest {
   }
 
   @Test
-  void callsEndInTimeWhileApplyIsBlocked() throws Exception {
+  void requestsTimeOutWhileApplyIsBlocked() throws Exception {
     try (OneNode one = new OneNode(config().build())) {
-      one.machine.bend("apply stop", this::block);
+      one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
       reached.await(); // otherwise the read could finish before apply blocks
       CompletableFuture<Outcome<Long>> waiting = one.node.propose("x");
@@ -206,9 +206,9 @@ class OverloadTest {
   }
 
   @Test
-  void callsEndInTimeWhileAQueryIsBlocked() throws Exception {
+  void requestsTimeOutWhileQueryIsBlocked() throws Exception {
     try (OneNode one = new OneNode(config().build())) {
-      one.machine.bend("query stop", this::block);
+      one.machine.setHook("query stop", this::block);
       CompletableFuture<Outcome<Long>> asked = one.node.read("stop");
       reached.await();
       CompletableFuture<Outcome<Long>> proposed = one.node.propose("x");
@@ -221,10 +221,10 @@ class OverloadTest {
   }
 
   @Test
-  void callsEndWhenTheNodeIsClosedWithinApply() throws Exception {
+  void proposalCompletesWhenNodeClosesDuringApply() throws Exception {
     RaftConfig config = config().proposalTimeout(Duration.ofMinutes(1)).build();
     try (OneNode one = new OneNode(config)) {
-      one.machine.bend("apply stop", this::block);
+      one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
       reached.await();
 
@@ -236,9 +236,9 @@ class OverloadTest {
   }
 
   @Test
-  void whatASlowStateMachineWouldNotReachInTimeIsRefused() throws Exception {
+  void refusesProposalsThatSlowStateMachineCannotApplyInTime() throws Exception {
     try (OneNode one = new OneNode(config().build())) {
-      one.machine.bend("StateMachine.apply", () -> LockSupport.parkNanos(1_000_000));
+      one.machine.setHook("StateMachine.apply", () -> LockSupport.parkNanos(1_000_000));
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       long end = System.nanoTime() + 2_000_000_000L;
       while (System.nanoTime() - end < 0) {
@@ -254,7 +254,7 @@ class OverloadTest {
       long unknown = outcomes.stream().filter(o -> o instanceof Outcome.Unknown).count();
       assertThat(refused).isPositive();
       assertThat(unknown).isLessThan(outcomes.size() / 4);
-      one.machine.mend("StateMachine.apply");
+      one.machine.removeHook("StateMachine.apply");
       await()
           .atMost(Duration.ofSeconds(2))
           .until(() -> outcome(one.node.propose("z")) instanceof Outcome.Committed);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftConfigTest {
   @Test
-  void everyProblemIsSaidAtOnceWithFieldValueAndRange() {
+  void reportsEveryProblemWithFieldValueAndRange() {
     RaftConfig.Builder builder =
         RaftConfig.builder()
             .heartbeatInterval(Duration.ofMillis(50))
@@ -39,7 +39,7 @@ class RaftConfigTest {
   }
 
   @Test
-  void limitsThatExcludeOneAnotherAreRefused() {
+  void rejectsInconsistentLimits() {
     assertThatThrownBy(
             () -> RaftConfig.builder().maxInflightBytes(8 << 10).maxBatchBytes(16 << 10).build())
         .isInstanceOf(ConfigException.class)
@@ -48,7 +48,7 @@ class RaftConfigTest {
 
   @Test
   @SuppressWarnings("NullAway") // passes null on purpose
-  void aDurationThatIsNullIsAProblemLikeAnyOther() {
+  void reportsNullDurationsAsConfigProblems() {
     RaftConfig.Builder builder =
         RaftConfig.builder().heartbeatInterval(null).electionTimeout(null).proposalTimeout(null);
 
@@ -69,7 +69,7 @@ class RaftConfigTest {
     Pattern javadoc =
         Pattern.compile(
             "Default ([^.]+)\\.\\s+\\*\\s+\\* @param value see \\{@link RaftConfig#(\\w+)");
-    List<String> told =
+    List<String> documented =
         javadoc.matcher(source).results().map(m -> m.group(2) + " " + m.group(1)).toList();
     List<String> rows =
         Files.readAllLines(Path.of("..", "docs", "operations", "configuration.md")).stream()
@@ -78,22 +78,22 @@ class RaftConfigTest {
             .map(row -> row[1].replace("`", "") + " " + row[3].replaceAll("^on$", "true"))
             .toList();
 
-    List<String> defaults = inWords(RaftConfig.defaults());
-    assertThat(told).isEqualTo(defaults);
-    defaults.addAll(inWords(SnapshotConfig.defaults()));
+    List<String> defaults = format(RaftConfig.defaults());
+    assertThat(documented).isEqualTo(defaults);
+    defaults.addAll(format(SnapshotConfig.defaults()));
     assertThat(rows).isEqualTo(defaults);
   }
 
-  private static List<String> inWords(Record settings) throws ReflectiveOperationException {
+  private static List<String> format(Record settings) throws ReflectiveOperationException {
     List<String> all = new ArrayList<>();
     for (RecordComponent field : settings.getClass().getRecordComponents()) {
       Object value = field.getAccessor().invoke(settings);
-      all.add(field.getName() + " " + inWords(field.getName(), value));
+      all.add(field.getName() + " " + format(field.getName(), value));
     }
     return all;
   }
 
-  private static String inWords(String field, Object value) {
+  private static String format(String field, Object value) {
     if (value instanceof Duration time) {
       return time.toMillis() % 1000 == 0 ? time.toSeconds() + " s" : time.toMillis() + " ms";
     }

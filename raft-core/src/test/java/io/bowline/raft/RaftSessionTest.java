@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 class RaftSessionTest {
   @Test
   @Timeout(60)
-  void whatIsRefusedWhileAnotherAttemptIsUnderWayMayBeApplied() throws Exception {
+  void refusedRetryIsUnknownWhileFirstAttemptIsInFlight() throws Exception {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
     RaftConfig config =
@@ -24,7 +24,7 @@ class RaftSessionTest {
     try (OneNode one = new OneNode(config)) {
       RaftSession<String, Long> session = committed(one.node.openSession());
       long sequence = session.nextSequence();
-      one.machine.bend(
+      one.machine.setHook(
           "apply pay",
           () -> {
             inside.countDown();

@@ -20,13 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests each read mode and {@link RaftNode#watch} in a three-node group on real threads. */
-class ReadModesTest extends ThreeHostsUnderTest {
+class ReadModesTest extends ThreeHostsTestBase {
 
   private Committed<Long> write() {
     return await()
         .until(
             () ->
-                Optional.of(end(hosts.node(hosts.leader()).propose("more")))
+                Optional.of(awaitResult(hosts.node(hosts.leader()).propose("more")))
                     .filter(Committed.class::isInstance),
             Optional::isPresent)
         .map(outcome -> (Committed<Long>) outcome)
@@ -34,19 +34,19 @@ class ReadModesTest extends ThreeHostsUnderTest {
   }
 
   private static Refusal refusal(CompletableFuture<? extends Outcome<?>> call) {
-    Outcome<?> outcome = end(call);
+    Outcome<?> outcome = awaitResult(call);
     assertThat(outcome).isInstanceOf(NotCommitted.class);
     return ((NotCommitted<?>) outcome).refusal();
   }
 
   private static long answer(CompletableFuture<Outcome<Long>> call) {
-    Outcome<Long> outcome = end(call);
+    Outcome<Long> outcome = awaitResult(call);
     assertThat(outcome).isInstanceOf(Committed.class);
     return ((Committed<Long>) outcome).reply();
   }
 
   @Test
-  void aFollowerSeesTheWriteThatWasJustAcknowledged() {
+  void followerReadSeesLatestAcknowledgedWrite() {
     RaftNode<String, Long> follower = hosts.node(hosts.follower());
 
     for (int i = 0; i < 5; i++) {
@@ -59,7 +59,7 @@ class ReadModesTest extends ThreeHostsUnderTest {
   }
 
   @Test
-  void aFollowerThatIsCutOffAnswersOnlyWhatItCanPromise() {
+  void isolatedFollowerRefusesReadsThatNeedFresherState() {
     NodeId cut = hosts.follower();
     RaftNode<String, Long> node = hosts.node(cut);
     Committed<Long> before = write();
@@ -81,12 +81,12 @@ class ReadModesTest extends ThreeHostsUnderTest {
   }
 
   @Test
-  void aLeaseNeedsItsSetting() {
+  void leaseReadRequiresLeaseBound() {
     RaftNode<String, Long> leader = hosts.node(hosts.leader());
     assertThat(refusal(leader.read("", ReadMode.lease())).toString()).contains("leaseBound=0");
     GroupSettings usual = GroupSettings.defaults();
 
-    end(
+    awaitResult(
         leader
             .admin()
             .set(new GroupSettings(usual.sessionLifetimeNanos(), 10, 10, 200_000_000, 1)));
@@ -95,7 +95,7 @@ class ReadModesTest extends ThreeHostsUnderTest {
   }
 
   @Test
-  void badInputIsNamed() {
+  void errorsNameTheInvalidReadArgument() {
     Committed<Long> written = write();
     FoundingId other = new FoundingId(1, 2);
     RaftNode<String, Long> leader = hosts.node(hosts.leader());

@@ -5,7 +5,7 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.ThreeMembers.Opening;
+import io.bowline.raft.ThreeMembers.OpenMode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -46,17 +46,17 @@ class RecoveredGroupTest {
 
   @TempDir Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();
-  private final Map<String, Served> served = new ConcurrentHashMap<>();
+  private final Map<String, RunningNode> running = new ConcurrentHashMap<>();
   private final SplittableRandom random = new SplittableRandom(19);
 
-  private record Served(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {}
+  private record RunningNode(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {}
 
-  private static ConditionFactory soon() {
+  private static ConditionFactory eventually() {
     return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
   }
 
   /** Opens a node with the named Raft directory and state machine database. */
-  private void open(String id, String directory, String store, Opening opening)
+  private void open(String id, String directory, String store, OpenMode opening)
       throws RaftException {
     StoredMachine machine = new StoredMachine(root.resolve(store + ".mv"), () -> {});
     RaftHost host =
@@ -73,7 +73,7 @@ class RecoveredGroupTest {
               .config(ThreeMembers.CONFIG)
               .directory(root.resolve(directory))
               .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10));
-      served.put(id, new Served(host, machine, opening.open(group)));
+      running.put(id, new RunningNode(host, machine, opening.open(group)));
     } catch (RaftException e) {
       host.close();
       machine.close();
@@ -81,54 +81,54 @@ class RecoveredGroupTest {
     }
   }
 
-  private Served of(String id) {
-    return Objects.requireNonNull(served.get(id));
+  private RunningNode member(String id) {
+    return Objects.requireNonNull(running.get(id));
   }
 
   private void close(String id) {
-    Served gone = Objects.requireNonNull(served.remove(id));
+    RunningNode gone = Objects.requireNonNull(running.remove(id));
     gone.host().close();
     gone.machine().close();
   }
 
   private void closeAll() {
-    List.copyOf(served.keySet()).forEach(this::close);
+    List.copyOf(running.keySet()).forEach(this::close);
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     closeAll();
     network.close();
   }
 
   private List<RaftNode<String, Long>> leaders() {
-    return served.values().stream().map(Served::node).filter(RaftNode::isLeader).toList();
+    return running.values().stream().map(RunningNode::node).filter(RaftNode::isLeader).toList();
   }
 
   private RaftNode<String, Long> leader() {
-    return soon().until(this::leaders, found -> found.size() == 1).get(0);
+    return eventually().until(this::leaders, found -> found.size() == 1).get(0);
   }
 
   private void commit(String command) {
-    soon().until(() -> outcome(leader().propose(command)) instanceof Outcome.Committed);
+    eventually().until(() -> outcome(leader().propose(command)) instanceof Outcome.Committed);
   }
 
-  private void change(Function<RaftAdmin, CompletableFuture<MembershipOutcome>> wish) {
+  private void change(Function<RaftAdmin, CompletableFuture<MembershipOutcome>> request) {
     commit("so that the leader knows what is committed");
     long read = leader().admin().members().join().index();
-    soon()
+    eventually()
         .untilAsserted(
             () ->
-                assertThat(wish.apply(leader().admin().at(read)).join())
+                assertThat(request.apply(leader().admin().at(read)).join())
                     .isInstanceOf(MembershipOutcome.Done.class));
   }
 
   /** Waits until all open nodes have the same state, and returns its checksum. */
-  private long agreed() {
+  private long awaitAgreement() {
     commit("last");
-    return soon()
+    return eventually()
         .until(
-            () -> served.values().stream().map(one -> one.machine().sum()).distinct().toList(),
+            () -> running.values().stream().map(one -> one.machine().sum()).distinct().toList(),
             sums ->
                 sums.size() == 1
                     && outcome(leader().read("sum")) instanceof Outcome.Committed<Long> read
@@ -136,88 +136,89 @@ class RecoveredGroupTest {
         .get(0);
   }
 
-  private void founded() throws RaftException {
+  private void bootstrapAll() throws RaftException {
     for (String id : ALL) {
-      open(id, id, id, ThreeMembers.FIRST);
+      open(id, id, id, ThreeMembers.BOOTSTRAP);
     }
     commit("first");
   }
 
   private void recover(String id) throws IOException {
-    RecoveryWish wish = RecoveryWish.keepingAll("a test");
-    Recovery.recover(new FileDisk(), root.resolve(id), wish, random, new ArrayList<>()::add);
+    RecoveryWish request = RecoveryWish.keepingAll("a test");
+    Recovery.recover(new FileDisk(), root.resolve(id), request, random, new ArrayList<>()::add);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theLastOfThreeGoesOnAndGrowsToThreeAgain(boolean byOldSnapshot) throws Exception {
-    founded();
+  void recoveredSurvivorServesAndGrowsBackToThreeMembers(boolean byOldSnapshot) throws Exception {
+    bootstrapAll();
     change(admin -> admin.describe(NodeId.of("n2"), 1, List.of("an old membership entry")));
     for (int i = 0; byOldSnapshot && i < 2; i++) {
       commit("x".repeat(70_000));
       commit("y".repeat(70_000));
-      agreed();
-      soon().until(() -> of("n3").node().snapshot().join() instanceof SnapshotOutcome.Taken);
+      awaitAgreement();
+      eventually()
+          .until(() -> member("n3").node().snapshot().join() instanceof SnapshotOutcome.Taken);
     }
-    long before = agreed();
+    long before = awaitAgreement();
     closeAll();
 
     recover("n3");
-    open("n3", "n3", "n3", group -> group.bootstrapOrResume(ThreeMembers.LIST));
+    open("n3", "n3", "n3", group -> group.bootstrapOrResume(ThreeMembers.INITIAL_MEMBERS));
 
     commit("alone");
-    assertThat(of("n3").machine().sum()).isEqualTo(before * 31 + "alone".hashCode());
-    assertThat(of("n3").machine().applied).as("nothing is applied twice").isEqualTo(1);
+    assertThat(member("n3").machine().sum()).isEqualTo(before * 31 + "alone".hashCode());
+    assertThat(member("n3").machine().applied).as("nothing is applied twice").isEqualTo(1);
     assertThatThrownBy(() -> open("n1", "new1", "n1", GroupBuilder::join))
         .hasMessageContaining("holds state with bootstrap ID");
     for (String id : List.of("n1", "n4")) {
       open(id, "new" + id.substring(1), "new" + id, GroupBuilder::join);
       change(admin -> admin.add(NodeId.of(id), "local:" + id.substring(1)));
     }
-    agreed();
-    assertThat(of("n4").machine().restored).isEqualTo(byOldSnapshot ? 1 : 0);
+    awaitAgreement();
+    assertThat(member("n4").machine().restored).isEqualTo(byOldSnapshot ? 1 : 0);
     close("n3");
-    agreed();
+    awaitAgreement();
   }
 
   @Test
-  void aMachineThatHoldsWhatWasNotKeptIsRefused() throws Exception {
-    founded();
-    agreed();
+  void refusesStateThatIsAheadOfTheRecoveredLog() throws Exception {
+    bootstrapAll();
+    awaitAgreement();
     close("n3");
-    agreed();
+    awaitAgreement();
     closeAll();
     recover("n3");
 
-    assertThatThrownBy(() -> open("n3", "n3", "n1", ThreeMembers.LATER))
+    assertThatThrownBy(() -> open("n3", "n3", "n1", ThreeMembers.RESUME))
         .hasMessageContaining("holds state with bootstrap ID");
   }
 
   @Test
-  void anOldMemberNeverEntersTheNewFoundingRenewedOrNot() throws Exception {
-    founded();
-    long before = agreed();
+  void oldReplicaCannotJoinRecoveredGroupEvenIfRenewed() throws Exception {
+    bootstrapAll();
+    long before = awaitAgreement();
     closeAll();
     recover("n3");
     Renewal.renew(new FileDisk(), root.resolve("n2"), random);
     for (String id : ALL) {
-      open(id, id, id, ThreeMembers.LATER);
+      open(id, id, id, ThreeMembers.RESUME);
     }
     commit("alone");
 
     for (String id : List.of("n1", "n2")) {
-      RaftAdmin admin = of("n3").node().admin().within(Duration.ofMillis(500));
+      RaftAdmin admin = member("n3").node().admin().within(Duration.ofMillis(500));
       assertThat(admin.addLearner(NodeId.of(id), "local:" + id.substring(1)).join())
           .isInstanceOf(MembershipOutcome.Refused.class);
-      assertThat(of(id).machine().sum()).isEqualTo(before);
+      assertThat(member(id).machine().sum()).isEqualTo(before);
     }
   }
 
   @Test
-  void aRemovedMemberIsRenewedAndComesBackWithLogAndState() throws Exception {
-    founded();
-    agreed();
-    String gone = of("n1").node().isLeader() ? "n2" : "n1";
+  void removedMemberRejoinsWithItsDataAfterRenewal() throws Exception {
+    bootstrapAll();
+    awaitAgreement();
+    String gone = member("n1").node().isLeader() ? "n2" : "n1";
     close(gone);
     change(admin -> admin.remove(NodeId.of(gone)));
 
@@ -225,7 +226,7 @@ class RecoveredGroupTest {
     open(gone, gone, gone, GroupBuilder::join);
     change(admin -> admin.add(NodeId.of(gone), "local:" + gone.substring(1)));
 
-    agreed();
-    assertThat((long) of(gone).machine().applied).isLessThan(of(gone).machine().count());
+    awaitAgreement();
+    assertThat((long) member(gone).machine().applied).isLessThan(member(gone).machine().count());
   }
 }

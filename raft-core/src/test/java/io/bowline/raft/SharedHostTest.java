@@ -1,9 +1,9 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNodeGroups.ALONE;
+import static io.bowline.raft.OneNodeGroups.SINGLE_MEMBER;
+import static io.bowline.raft.OneNodeGroups.awaitServing;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
-import static io.bowline.raft.OneNodeGroups.served;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -92,44 +92,47 @@ class SharedHostTest {
     }
   }
 
-  private static Duration timeOf(RaftNode<String, Long> node) {
+  private static Duration writeLatency(RaftNode<String, Long> node) {
     long started = System.nanoTime();
     committed(node.propose("x"));
     return Duration.ofNanos(System.nanoTime() - started);
   }
 
-  private void isNotFelt(RaftNode<String, Long> other, List<CompletableFuture<Outcome<Long>>> calls)
+  private void assertUnaffected(
+      RaftNode<String, Long> other, List<CompletableFuture<Outcome<Long>>> calls)
       throws InterruptedException {
     assertThat(stuck.await(20, SECONDS)).isTrue();
 
     // A write normally takes a few milliseconds. Queued behind a stuck group, it would never
     // finish.
-    assertThat(timeOf(other)).isLessThan(Duration.ofSeconds(2));
-    assertThat(timeOf(other)).isLessThan(Duration.ofSeconds(2));
+    assertThat(writeLatency(other)).isLessThan(Duration.ofSeconds(2));
+    assertThat(writeLatency(other)).isLessThan(Duration.ofSeconds(2));
     for (CompletableFuture<Outcome<Long>> call : calls) {
       assertThat(outcome(call)).as("the request completes by its deadline").isNotNull();
     }
   }
 
   @Test
-  void forcesThatHangHoldUpNobodyElse() throws Exception {
+  void hungFsyncsDoNotBlockOtherGroups() throws Exception {
     RaftHost host = groups.host(h -> h.disk(new HangingDisk()));
     List<RaftNode<String, Long>> nodes = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
-      nodes.add(served(groups.group(host, "stuck" + i, new CountingMachine()).bootstrap(ALONE)));
+      nodes.add(
+          awaitServing(
+              groups.group(host, "stuck" + i, new CountingMachine()).bootstrap(SINGLE_MEMBER)));
     }
     RaftNode<String, Long> other =
-        served(groups.group(host, "other", new CountingMachine()).bootstrap(ALONE));
+        awaitServing(groups.group(host, "other", new CountingMachine()).bootstrap(SINGLE_MEMBER));
     hangs = true;
     List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
 
     nodes.forEach(node -> calls.add(node.propose("x")));
 
-    isNotFelt(other, calls);
+    assertUnaffected(other, calls);
   }
 
   @Test
-  void stateMachinesThatHangHoldUpNobodyElse() throws Exception {
+  void hungStateMachinesDoNotBlockOtherGroups() throws Exception {
     RaftHost host = groups.host(h -> {});
     List<RaftNode<String, Long>> nodes = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
@@ -140,27 +143,28 @@ class SharedHostTest {
               hang();
             }
           };
-      nodes.add(served(groups.group(host, "stuck" + i, machine).bootstrap(ALONE)));
+      nodes.add(awaitServing(groups.group(host, "stuck" + i, machine).bootstrap(SINGLE_MEMBER)));
     }
     RaftNode<String, Long> other =
-        served(groups.group(host, "other", new CountingMachine()).bootstrap(ALONE));
+        awaitServing(groups.group(host, "other", new CountingMachine()).bootstrap(SINGLE_MEMBER));
 
     List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
 
     nodes.forEach(node -> calls.add(node.propose("hang")));
 
-    isNotFelt(other, List.of());
+    assertUnaffected(other, List.of());
     assertThat(calls).hasSize(STUCK);
   }
 
   @Test
-  void callbacksThatHangHoldUpNobodyElse() throws Exception {
+  void hungCallbacksDoNotBlockOtherRequests() throws Exception {
     RaftHost host = groups.host(h -> {});
     CountingMachine machine = new CountingMachine();
     CountDownLatch hooked = new CountDownLatch(1);
-    RaftNode<String, Long> node = served(groups.group(host, "stuck", machine).bootstrap(ALONE));
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(host, "stuck", machine).bootstrap(SINGLE_MEMBER));
     RaftNode<String, Long> other =
-        served(groups.group(host, "other", new CountingMachine()).bootstrap(ALONE));
+        awaitServing(groups.group(host, "other", new CountingMachine()).bootstrap(SINGLE_MEMBER));
     machine.onApply = command -> await(hooked);
     List<CompletableFuture<Void>> hanging = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
@@ -168,14 +172,17 @@ class SharedHostTest {
     }
     hooked.countDown(); // only now, or a completed future would run hang() on this thread
 
-    isNotFelt(other, List.of(node.propose("in the same group")));
+    assertUnaffected(other, List.of(node.propose("in the same group")));
     assertThat(hanging).noneMatch(CompletableFuture::isDone);
   }
 
   @Test
   void aCallbackMayWaitForAnotherOutcome() throws Exception {
     RaftNode<String, Long> node =
-        served(groups.group(groups.host(h -> {}), "g", new CountingMachine()).bootstrap(ALONE));
+        awaitServing(
+            groups
+                .group(groups.host(h -> {}), "g", new CountingMachine())
+                .bootstrap(SINGLE_MEMBER));
 
     CompletableFuture<Outcome<Long>> outer =
         node.propose("x").thenApply(outcome -> node.propose("y").join());

@@ -52,12 +52,12 @@ class SnapshotTest {
 
   private RaftNode<String, Long> open(boolean first, SnapshotCompression compression)
       throws Exception {
-    RaftNode<String, Long> node = begin(first, compression);
+    RaftNode<String, Long> node = openWithoutWaiting(first, compression);
     await().until(() -> outcome(node.propose("begins")) instanceof Outcome.Committed);
     return node;
   }
 
-  private RaftNode<String, Long> begin(boolean first, SnapshotCompression compression)
+  private RaftNode<String, Long> openWithoutWaiting(boolean first, SnapshotCompression compression)
       throws Exception {
     machine = new SummingMachine();
     RaftHost opened =
@@ -120,7 +120,7 @@ class SnapshotTest {
   }
 
   @Test
-  void theLogEndsAndTheStateComesBackWithItsSessions() throws Exception {
+  void restartAfterCompactionRestoresStateAndSessions() throws Exception {
     RaftNode<String, Long> node = open(true);
     RaftSession<String, Long> session = committed(node.openSession());
     long sequence = session.nextSequence();
@@ -144,33 +144,34 @@ class SnapshotTest {
   }
 
   @Test
-  void whatIsCompressedIsRestoredByWhoeverKnowsTheMethod() throws Exception {
-    SnapshotCompression own = new Inverted(16);
+  void compressedSnapshotRestoresOnlyIfCompressionIsKnown() throws Exception {
+    SnapshotCompression custom = new Inverted(16);
     long sum = 0;
-    for (SnapshotCompression writes : List.of(SnapshotCompression.deflate(9), own)) {
+    for (SnapshotCompression writes : List.of(SnapshotCompression.deflate(9), custom)) {
       RaftNode<String, Long> node = open(sum == 0, writes);
       propose(node, 10);
       sum = committed(node.read("sum"));
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
       stop();
       // Deflate is built in, so it can be read whichever compression is configured.
-      RaftNode<String, Long> again = open(false, own);
+      RaftNode<String, Long> again = open(false, custom);
       assertThat(machine.restored).hasValue(1);
       sum = sum * 31 + "begins".hashCode();
       assertThat(committed(again.read("sum"))).isEqualTo(sum);
       stop();
     }
 
-    begin(false, SnapshotCompression.NONE);
+    openWithoutWaiting(false, SnapshotCompression.NONE);
     await().untilAsserted(() -> assertThat(halted).isNotEmpty());
     assertThat(halted.get(0)).contains("compression code 16", "SnapshotConfig.withCompression");
     stop();
-    assertThat(committed(open(false, own).read("sum"))).isEqualTo(sum * 31 + "begins".hashCode());
+    assertThat(committed(open(false, custom).read("sum")))
+        .isEqualTo(sum * 31 + "begins".hashCode());
   }
 
   /** With the code 0, its snapshots would be read as uncompressed. */
   @Test
-  void aMethodOfOnesOwnCannotHaveTheCodeOfAnother() {
+  void customCompressionCannotUseReservedCode() {
     assertThatThrownBy(() -> SnapshotConfig.defaults().withCompression(new Inverted(0)))
         .hasMessageContaining("compression.code=0 is not within 16 to 255");
   }

@@ -47,7 +47,7 @@ class SnapshotTransferTest {
   private final Map<String, SummingMachine> machines = new LinkedHashMap<>();
 
   /** For each listed node, how many more snapshot replies it may send before they are dropped. */
-  private final Map<String, AtomicInteger> answers = new ConcurrentHashMap<>();
+  private final Map<String, AtomicInteger> remainingReplies = new ConcurrentHashMap<>();
 
   private void open(String id, boolean first) throws Exception {
     SummingMachine machine = new SummingMachine();
@@ -55,7 +55,7 @@ class SnapshotTransferTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(muted(id, network.transport("local:" + id.substring(1))))
+            .transport(droppingSnapshotReplies(id, network.transport("local:" + id.substring(1))))
             .open();
     GroupBuilder<String, Long> group =
         host.group(GroupId.of("g"), machine)
@@ -68,10 +68,10 @@ class SnapshotTransferTest {
                 new SnapshotConfig(LOG_BYTES, 64 << 20, LOG_BYTES, SnapshotCompression.NONE));
     hosts.put(id, host);
     machines.put(id, machine);
-    nodes.put(id, first ? group.bootstrap(ThreeMembers.LIST) : group.resume());
+    nodes.put(id, first ? group.bootstrap(ThreeMembers.INITIAL_MEMBERS) : group.resume());
   }
 
-  private Transport muted(String id, Transport straight) {
+  private Transport droppingSnapshotReplies(String id, Transport delegate) {
     return (Transport)
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
@@ -79,11 +79,11 @@ class SnapshotTransferTest {
             (self, method, arguments) -> {
               if (method.getName().equals("send")
                   && arguments[2] instanceof Message.SnapshotReply
-                  && answers.containsKey(id)
-                  && answers.get(id).decrementAndGet() < 0) {
+                  && remainingReplies.containsKey(id)
+                  && remainingReplies.get(id).decrementAndGet() < 0) {
                 return true;
               }
-              return method.invoke(straight, arguments);
+              return method.invoke(delegate, arguments);
             });
   }
 
@@ -111,7 +111,7 @@ class SnapshotTransferTest {
   }
 
   /** Proposes commands until every open node has deleted its first log segment. */
-  private void writeUntilTheLogsEnd() {
+  private void writeUntilLogsAreCompacted() {
     await()
         .atMost(Duration.ofSeconds(90))
         .pollInterval(Duration.ofMillis(1))
@@ -139,13 +139,13 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void whoWasDownTooLongIsSentASnapshotAndGoesOnFromThere() throws Exception {
+  void laggingMemberCatchesUpFromSnapshot() throws Exception {
     for (String id : List.of("n1", "n2", "n3")) {
       open(id, true);
     }
     await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
     close("n3");
-    writeUntilTheLogsEnd();
+    writeUntilLogsAreCompacted();
 
     open("n3", false);
 
@@ -169,15 +169,15 @@ class SnapshotTransferTest {
    * The leader retains log during a snapshot transfer, but only up to {@code maxPinnedLogBytes}.
    */
   @Test
-  void whoNeverTakesItsSnapshotKeepsNoLogForEver() throws Exception {
+  void stalledTransferDoesNotBlockCompactionForever() throws Exception {
     for (String id : List.of("n1", "n2", "n3")) {
       open(id, true);
       machine(id).padding = 200_000;
     }
     await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
     close("n3");
-    writeUntilTheLogsEnd();
-    answers.put("n3", new AtomicInteger(1)); // the transfer stalls after one reply
+    writeUntilLogsAreCompacted();
+    remainingReplies.put("n3", new AtomicInteger(1)); // the transfer stalls after one reply
     open("n3", false);
     String id = node("n1").isLeader() ? "n1" : "n2";
     RaftNode<String, Long> leader = node(id);

@@ -19,16 +19,16 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
   private final MVStore database;
   private final MVMap<String, Long> numbers;
   private final MVMap<String, byte[]> records;
-  private final Runnable step;
+  private final Runnable crashPoint;
   volatile int applied;
   volatile int restored;
 
-  /** {@code step} runs at each point where a test may simulate a crash. */
-  StoredMachine(Path file, Runnable step) {
+  /** {@code crashPoint} runs at each point where a test may simulate a crash. */
+  StoredMachine(Path file, Runnable crashPoint) {
     this.database = new MVStore.Builder().fileName(file.toString()).autoCommitDisabled().open();
     this.numbers = database.openMap("numbers");
     this.records = database.openMap("records");
-    this.step = step;
+    this.crashPoint = crashPoint;
   }
 
   long count() {
@@ -57,9 +57,9 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
       batch.reply(count());
     }
     put(batch.records());
-    step.run();
+    crashPoint.run();
     database.commit();
-    step.run();
+    crashPoint.run();
   }
 
   @Override
@@ -77,10 +77,10 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
   @Override
   public void store(List<StateRecord> changes) {
     put(changes);
-    step.run();
+    crashPoint.run();
     database.commit();
     database.sync();
-    step.run();
+    crashPoint.run();
   }
 
   private void put(List<StateRecord> changes) {
@@ -111,10 +111,10 @@ final class StoredMachine implements StateMachine<String, Long>, DurableState, A
     DataInputStream data = new DataInputStream(state);
     numbers.put("count", data.readLong());
     database.commit();
-    step.run();
+    crashPoint.run();
     numbers.put("sum", data.readLong());
     database.commit();
-    step.run();
+    crashPoint.run();
     int next = restored + 1;
     restored = next;
   }

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 
-/** A three-node group in one process, with real files and a {@link BentMachine} on each node. */
+/** A three-node group in one process, with real files and a {@link HookedMachine} on each node. */
 final class ThreeHosts implements AutoCloseable {
   static final List<NodeId> IDS = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
@@ -32,38 +32,41 @@ final class ThreeHosts implements AutoCloseable {
           Member.voter(IDS.get(2), "local:3"));
 
   private final Path directory;
-  private final BiConsumer<NodeId, RaftHost.Builder> more;
+  private final BiConsumer<NodeId, RaftHost.Builder> configureHost;
   private final Map<NodeId, RaftHost> hosts = new ConcurrentHashMap<>();
   private final Map<NodeId, RaftNode<String, Long>> nodes = new ConcurrentHashMap<>();
-  private final Map<NodeId, BentMachine> machines = new ConcurrentHashMap<>();
+  private final Map<NodeId, HookedMachine> machines = new ConcurrentHashMap<>();
   private final Map<NodeId, List<String>> events = new ConcurrentHashMap<>();
-  private final BiConsumer<NodeId, String> hears;
+  private final BiConsumer<NodeId, String> eventListener;
   final LoopbackNetwork network = new LoopbackNetwork();
 
-  /** Opens all three nodes. {@code more} customizes each host. */
-  ThreeHosts(Path directory, BiConsumer<NodeId, RaftHost.Builder> more) throws RaftException {
-    this(directory, more, (id, event) -> {});
+  /** Opens all three nodes. {@code configureHost} customizes each host. */
+  ThreeHosts(Path directory, BiConsumer<NodeId, RaftHost.Builder> configureHost)
+      throws RaftException {
+    this(directory, configureHost, (id, event) -> {});
   }
 
-  /** Opens all three nodes, and also passes every listener event to {@code hears}. */
+  /** Opens all three nodes, and also passes every listener event to {@code eventListener}. */
   ThreeHosts(
-      Path directory, BiConsumer<NodeId, RaftHost.Builder> more, BiConsumer<NodeId, String> hears)
+      Path directory,
+      BiConsumer<NodeId, RaftHost.Builder> configureHost,
+      BiConsumer<NodeId, String> eventListener)
       throws RaftException {
     this.directory = directory;
-    this.more = more;
-    this.hears = hears;
+    this.configureHost = configureHost;
+    this.eventListener = eventListener;
     for (NodeId id : IDS) {
-      open(id, new BentMachine());
+      open(id, new HookedMachine());
     }
   }
 
-  void open(NodeId id, BentMachine machine) throws RaftException {
+  void open(NodeId id, HookedMachine machine) throws RaftException {
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(id)
             .transport(network.transport("local:" + id.value().substring(1)));
-    more.accept(id, builder);
+    configureHost.accept(id, builder);
     RaftHost host = builder.open();
     hosts.put(id, host);
     machines.put(id, machine);
@@ -95,7 +98,7 @@ final class ThreeHosts implements AutoCloseable {
 
     private void add(String event) {
       events(id).add(event);
-      hears.accept(id, event);
+      eventListener.accept(id, event);
     }
 
     @Override
@@ -131,7 +134,7 @@ final class ThreeHosts implements AutoCloseable {
     return present(nodes, id);
   }
 
-  BentMachine machine(NodeId id) {
+  HookedMachine machine(NodeId id) {
     return present(machines, id);
   }
 
@@ -180,7 +183,7 @@ final class ThreeHosts implements AutoCloseable {
    * Waits until all nodes have applied the same number of commands, and asserts that none has
    * halted.
    */
-  void assertEqual() {
+  void assertConverged() {
     await()
         .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofMillis(10))

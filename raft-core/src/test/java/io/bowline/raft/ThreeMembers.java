@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * each one separately, and restart it on a different directory.
  */
 final class ThreeMembers implements AutoCloseable {
-  static final Membership LIST =
+  static final Membership INITIAL_MEMBERS =
       Membership.of(
           Member.voter(NodeId.of("n1"), "local:1"),
           Member.voter(NodeId.of("n2"), "local:2"),
@@ -44,12 +44,12 @@ final class ThreeMembers implements AutoCloseable {
 
   /** Opens a member by bootstrapping, joining or resuming. */
   @FunctionalInterface
-  interface Opening {
+  interface OpenMode {
     RaftNode<String, Long> open(GroupBuilder<String, Long> group) throws RaftException;
   }
 
-  static final Opening FIRST = group -> group.bootstrap(LIST);
-  static final Opening LATER = GroupBuilder::resume;
+  static final OpenMode BOOTSTRAP = group -> group.bootstrap(INITIAL_MEMBERS);
+  static final OpenMode RESUME = GroupBuilder::resume;
 
   private final Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();
@@ -65,10 +65,10 @@ final class ThreeMembers implements AutoCloseable {
   Function<String, RaftConfig> config = id -> CONFIG;
 
   /** Wraps the transport of a node, for example to inject faults. */
-  BiFunction<String, Transport, Transport> between = (id, straight) -> straight;
+  BiFunction<String, Transport, Transport> transportWrapper = (id, transport) -> transport;
 
   /** Supplies the host builder for a node ID. */
-  Function<String, RaftHost.Builder> hostOf = id -> RaftHost.builder();
+  Function<String, RaftHost.Builder> hostBuilder = id -> RaftHost.builder();
 
   /** Supplies the disk for a node ID. */
   Function<String, Disk> disk = id -> new FileDisk();
@@ -82,12 +82,12 @@ final class ThreeMembers implements AutoCloseable {
   }
 
   /** Opens a member on the directory named after it. */
-  RaftNode<String, Long> open(String id, Opening opening) throws RaftException {
+  RaftNode<String, Long> open(String id, OpenMode opening) throws RaftException {
     return open(id, id, opening);
   }
 
   /** Opens a member on the given directory, closing the member first if it is running. */
-  RaftNode<String, Long> open(String id, String directory, Opening opening) throws RaftException {
+  RaftNode<String, Long> open(String id, String directory, OpenMode opening) throws RaftException {
     close(id);
     List<String> seen = new CopyOnWriteArrayList<>();
     applied.put(id, seen);
@@ -96,11 +96,11 @@ final class ThreeMembers implements AutoCloseable {
     machine.onApply = seen::add;
     String address = "local:" + id.substring(1);
     RaftHost host =
-        hostOf
+        hostBuilder
             .apply(id)
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(between.apply(id, network.transport(address)))
+            .transport(transportWrapper.apply(id, network.transport(address)))
             .disk(disk.apply(id))
             .open();
     hosts.put(id, host);
@@ -121,7 +121,7 @@ final class ThreeMembers implements AutoCloseable {
     return node;
   }
 
-  void openAll(Opening opening) throws RaftException {
+  void openAll(OpenMode opening) throws RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
       open(id, opening);
     }
@@ -165,7 +165,7 @@ final class ThreeMembers implements AutoCloseable {
   }
 
   /** Proposes the command on the current leader, if any, and returns whether it committed. */
-  boolean anyLeaderTakes(String command) {
+  boolean tryCommit(String command) {
     return nodes.values().stream()
         .filter(RaftNode::isLeader)
         .anyMatch(node -> outcome(node.propose(command)) instanceof Outcome.Committed);

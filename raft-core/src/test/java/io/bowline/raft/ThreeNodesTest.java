@@ -49,9 +49,9 @@ class ThreeNodesTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final Map<NodeId, RaftHost> hosts = new LinkedHashMap<>();
   private final Map<NodeId, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
-  private final Map<NodeId, Long> kept = new ConcurrentHashMap<>();
+  private final Map<NodeId, Long> cacheBytes = new ConcurrentHashMap<>();
   private final Map<String, Long> sums = new ConcurrentHashMap<>();
-  private final Map<String, Long> ofPeers = new ConcurrentHashMap<>();
+  private final Map<String, Long> peerGauges = new ConcurrentHashMap<>();
   private final List<String> events = new CopyOnWriteArrayList<>();
 
   @BeforeEach
@@ -73,7 +73,7 @@ class ThreeNodesTest {
             .cluster(CLUSTER)
             .node(id)
             .transport(network.transport("local:" + id.value().substring(1)))
-            .metrics((group, node) -> new Kept(node))
+            .metrics((group, node) -> new RecordingSink(node))
             .open();
     hosts.put(id, host);
     nodes.put(
@@ -88,23 +88,23 @@ class ThreeNodesTest {
   }
 
   /** Records a node's cache size, peer gauges and counters. */
-  private final class Kept implements RaftMetrics.Sink {
+  private final class RecordingSink implements RaftMetrics.Sink {
     private final NodeId id;
 
-    Kept(NodeId id) {
+    RecordingSink(NodeId id) {
       this.id = id;
     }
 
     @Override
     public void set(String name, long value) {
       if (name.equals("bowline.log.cache.bytes")) {
-        kept.put(id, value);
+        cacheBytes.put(id, value);
       }
     }
 
     @Override
     public void set(String name, NodeId peer, long value) {
-      ofPeers.put(id + " " + name + " " + peer, value);
+      peerGauges.put(id + " " + name + " " + peer, value);
     }
 
     @Override
@@ -168,7 +168,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void whatANodeRefusesIsCounted() {
+  void refusedProposalsAreCountedInMetrics() {
     await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
     for (RaftNode<String, Long> node : nodes.values()) {
       if (!node.isLeader()) {
@@ -181,7 +181,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void aStateMachineWithoutSnapshotsGivesNone() {
+  void snapshotIsRefusedWithoutSnapshottable() {
     for (RaftNode<String, Long> node : nodes.values()) {
       assertThat(node.snapshot().orTimeout(20, SECONDS).join())
           .isInstanceOfSatisfying(
@@ -204,19 +204,19 @@ class ThreeNodesTest {
   }
 
   @Test
-  void memoryKeepsNoMoreOfTheLogThanConfigured() {
+  void entryCacheStaysWithinConfiguredSize() {
     RaftNode<String, Long> leader = leader();
 
     for (int i = 0; i < 300; i++) {
       assertThat(committed(leader.propose("1"))).isPositive();
     }
 
-    await().untilAsserted(() -> assertThat(kept).hasSize(3));
-    assertThat(kept.values()).allMatch(bytes -> bytes > 0 && bytes < TAIL_BYTES + 1_000);
+    await().untilAsserted(() -> assertThat(cacheBytes).hasSize(3));
+    assertThat(cacheBytes.values()).allMatch(bytes -> bytes > 0 && bytes < TAIL_BYTES + 1_000);
   }
 
   @Test
-  void aLeaderTellsHowFarBehindAPeerIs() {
+  void leaderReportsPeerLagMetric() {
     NodeId gone = NodeId.of(leader() == nodes.get(NodeId.of("n3")) ? "n1" : "n3");
 
     network.isolate(gone);
@@ -230,12 +230,12 @@ class ThreeNodesTest {
   }
 
   private long lagAtLeader(NodeId peer) {
-    String figure = idOf(leader()) + " bowline.peer.lag.entries " + peer;
-    return ofPeers.getOrDefault(figure, -1L);
+    String metric = idOf(leader()) + " bowline.peer.lag.entries " + peer;
+    return peerGauges.getOrDefault(metric, -1L);
   }
 
   @Test
-  void followerSaysWhoLeads() {
+  void followerRefusesProposalWithLeaderHint() {
     RaftNode<String, Long> leader = leader();
     NodeId leaderId = idOf(leader);
     RaftNode<String, Long> follower =
@@ -259,7 +259,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void anotherLeaderTakesOverAndNothingIsLost() {
+  void failoverPreservesCommittedWrites() {
     RaftNode<String, Long> first = leader();
     committed(first.propose("7"));
 
@@ -277,7 +277,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void whoIsRefusedLearnsWhoLeadsWithinTheCallback() {
+  void callbackCanLookUpLeaderAfterRefusal() {
     NodeId leading = idOf(leader());
     RaftNode<String, Long> follower =
         nodes.values().stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
@@ -290,7 +290,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void everythingIsThereAgainAfterARestart() throws Exception {
+  void stateSurvivesRestartOfAllNodes() throws Exception {
     committed(leader().propose("41"));
     hosts.values().forEach(RaftHost::close);
 
@@ -338,7 +338,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  void aQueryThatThrowsEndsTheReadOnly() {
+  void throwingQueryFailsOnlyThatRead() {
     RaftNode<String, Long> leader = leader();
 
     Outcome<Long> outcome = leader.read("boom").join();

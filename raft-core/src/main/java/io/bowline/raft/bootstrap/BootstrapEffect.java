@@ -13,15 +13,15 @@ import java.util.List;
 public sealed interface BootstrapEffect {
   /**
    * Persists the next bootstrap state in the identity file, then calls {@link
-   * BootstrapProtocol#written}. Until then the protocol requests no other write, and handshakes
-   * report the previous state.
+   * BootstrapProtocol#onWriteDurable}. Until then the protocol requests no other write, and
+   * handshakes report the previous state.
    */
   record Write(Founding next) implements BootstrapEffect {}
 
   /**
    * Sends a handshake hello on the link, with the given number and {@link BootstrapProtocol#state}.
    */
-  record Greet(GroupLink link, long number) implements BootstrapEffect {}
+  record SendHello(GroupLink link, long number) implements BootstrapEffect {}
 
   /** Rejects the group on the link. The reason names both nodes and the remedy. */
   record Refuse(GroupLink link, String reason) implements BootstrapEffect {}
@@ -30,14 +30,14 @@ public sealed interface BootstrapEffect {
    * Logs, once, that this replica is excluded because the group was bootstrapped without it
    * (identity 7).
    */
-  record StayOut(String reason) implements BootstrapEffect {}
+  record Excluded(String reason) implements BootstrapEffect {}
 
   /**
    * Logs that two replicas with the same node ID are connected, with their addresses (identity 8).
    */
-  record Twins(NodeId id, List<String> addresses) implements BootstrapEffect {}
+  record DuplicateNodeId(NodeId id, List<String> addresses) implements BootstrapEffect {}
 
-  /** Calls {@link BootstrapProtocol#time} at the deadline. Replaces any earlier timer. */
+  /** Calls {@link BootstrapProtocol#onTimer} at the deadline. Replaces any earlier timer. */
   record WakeAt(long deadlineNanos) implements BootstrapEffect {}
 
   /** Reports that the final bootstrap record is durable, so the Raft core may start. */

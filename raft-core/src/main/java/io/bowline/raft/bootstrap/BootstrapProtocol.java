@@ -30,46 +30,50 @@ import org.jspecify.annotations.Nullable;
  */
 public class BootstrapProtocol {
   private final NodeId self;
-  private final Membership list;
+  private final Membership initialMembers;
   private final long listenUntilNanos;
   private final Map<NodeId, PeerBootstrapState> peers = new TreeMap<>();
   private final ConnectedReplicas connected;
 
   private DirectoryState state;
-  private @Nullable Founding writing;
+  private @Nullable Founding pendingWrite;
 
   /** The bootstrap state to adopt from the group that added this replica, or null (identity 16). */
-  private @Nullable Founding joinedBy;
+  private @Nullable Founding joinState;
 
-  private @Nullable String staysOut;
-  private @Nullable NodeId twin;
-  private long lastNumber;
+  private @Nullable String exclusionReason;
+  private @Nullable NodeId duplicateId;
+  private long lastHelloNumber;
   private long nowNanos;
 
   /**
    * Creates the protocol state when a replica starts.
    *
    * @param state the replica's handshake state, including its stored bootstrap state
-   * @param list the initial member list, or the bootstrap record if the replica joined later
-   * @param listensFirst whether a single initial member waits two election timeouts, in case its
+   * @param initialMembers the initial member list, or the bootstrap record if the replica joined
+   *     later
+   * @param waitsForPeers whether a single initial member waits two election timeouts, in case its
    *     group already exists on other nodes
    */
   public BootstrapProtocol(
       NodeId self,
       DirectoryState state,
-      Membership list,
-      boolean listensFirst,
+      Membership initialMembers,
+      boolean waitsForPeers,
       long nowNanos,
       long electionTimeoutNanos) {
-    if (list.member(self) == null || list.listHash() != state.listHash()) {
+    if (initialMembers.member(self) == null || initialMembers.listHash() != state.listHash()) {
       throw new IllegalArgumentException(
-          "the initial member list of " + self + " does not match its stored identity: " + list);
+          "the initial member list of "
+              + self
+              + " does not match its stored identity: "
+              + initialMembers);
     }
     this.self = self;
     this.state = state;
-    this.list = list;
+    this.initialMembers = initialMembers;
     this.nowNanos = nowNanos;
-    boolean listens = listensFirst && list.members().size() == 1;
+    boolean listens = waitsForPeers && initialMembers.members().size() == 1;
     this.listenUntilNanos = listens ? nowNanos + 2 * electionTimeoutNanos : nowNanos;
     this.connected = new ConnectedReplicas(self, state.incarnation());
   }
@@ -86,21 +90,21 @@ public class BootstrapProtocol {
 
   /** Returns whether an existing group has added this replica since it started (identity 16). */
   public boolean hasJoined() {
-    return joinedBy != null;
+    return joinState != null;
   }
 
   /**
    * Allocates a hello number. The runtime also uses it for its own hellos, such as on entry
    * streams.
    */
-  public long nextNumber() {
-    return ++lastNumber;
+  public long nextHelloNumber() {
+    return ++lastHelloNumber;
   }
 
   /**
    * Returns whether Raft messages may flow: both replicas must be complete, with the same record.
    */
-  public boolean passes(DirectoryState theirs) {
+  public boolean allowsMessagesWith(DirectoryState theirs) {
     return isComplete()
         && theirs.founding().isComplete()
         && BootstrapRecords.same(theirs.founding().record(), state.founding().record());
@@ -108,55 +112,55 @@ public class BootstrapProtocol {
 
   /** Starts the protocol. Must be the first input. */
   public List<BootstrapEffect> start() {
-    List<BootstrapEffect> acts = new ArrayList<>();
-    if (isSingle() && !isComplete() && nowNanos - listenUntilNanos < 0) {
-      acts.add(new BootstrapEffect.WakeAt(listenUntilNanos));
+    List<BootstrapEffect> effects = new ArrayList<>();
+    if (isOnlyMember() && !isComplete() && nowNanos - listenUntilNanos < 0) {
+      effects.add(new BootstrapEffect.WakeAt(listenUntilNanos));
     }
-    decide(acts);
-    return acts;
+    maybeWriteNextState(effects);
+    return effects;
   }
 
   /** Handles an outbound control stream that has become ready for a handshake, or for a retry. */
   public List<BootstrapEffect> linkOpened(GroupLink link) {
     PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), id -> new PeerBootstrapState());
     peer.link = link;
-    List<BootstrapEffect> acts = new ArrayList<>();
+    List<BootstrapEffect> effects = new ArrayList<>();
     if (isComplete()) {
-      greet(peer, acts);
+      sendHello(peer, effects);
     } else {
-      greetAll(acts);
+      sendHelloToAll(effects);
     }
-    return acts;
+    return effects;
   }
 
   /** Handles a stream that has closed or no longer carries this group. */
   public List<BootstrapEffect> linkClosed(GroupLink link) {
     connected.closed(link);
-    PeerBootstrapState peer = view(link.peer());
+    PeerBootstrapState peer = peerState(link.peer());
     if (link.equals(peer.link)) {
       peer.link = null;
-      peer.answer = null;
+      peer.reply = null;
     }
-    List<BootstrapEffect> acts = new ArrayList<>();
-    noteTwins(acts);
-    decide(acts);
-    return acts;
+    List<BootstrapEffect> effects = new ArrayList<>();
+    checkDuplicateIds(effects);
+    maybeWriteNextState(effects);
+    return effects;
   }
 
   /**
    * Handles a peer's hello on any stream. A hello may be stale, so it cannot advance the bootstrap;
    * a changed state only prompts a new hello to that peer (identity 5).
    */
-  public List<BootstrapEffect> heard(GroupLink link, DirectoryState theirs) {
-    List<BootstrapEffect> acts = new ArrayList<>();
-    PeerBootstrapState peer = view(link.peer());
-    boolean isNews = !theirs.equals(peer.known);
-    judge(link, peer, theirs, acts);
-    if (isNews && !isComplete()) {
-      greet(peer, acts); // replies to earlier hellos may now be stale
+  public List<BootstrapEffect> onHello(GroupLink link, DirectoryState theirs) {
+    List<BootstrapEffect> effects = new ArrayList<>();
+    PeerBootstrapState peer = peerState(link.peer());
+    boolean hasChanged = !theirs.equals(peer.lastReported);
+    validatePeer(link, peer, theirs, effects);
+    if (hasChanged && !isComplete()) {
+      sendHello(peer, effects); // replies to earlier hellos may now be stale
     }
-    decide(acts);
-    return acts;
+    maybeWriteNextState(effects);
+    return effects;
   }
 
   /**
@@ -164,36 +168,36 @@ public class BootstrapProtocol {
    * not in the bootstrap record joins this way. The report needs no confirmation, because having
    * been added never becomes false (identity 16).
    */
-  public List<BootstrapEffect> named(DirectoryState theirs) {
-    List<BootstrapEffect> acts = new ArrayList<>();
+  public List<BootstrapEffect> onAddedToMembership(DirectoryState theirs) {
+    List<BootstrapEffect> effects = new ArrayList<>();
     Membership record = theirs.founding().record();
-    boolean isMine =
+    boolean isCompatible =
         theirs.founding().isComplete() && !state.founding().excludes(theirs.founding());
-    if (!isComplete() && isMine && record != null && !namesMe(record)) {
-      joinedBy = theirs.founding();
-      decide(acts);
+    if (!isComplete() && isCompatible && record != null && !includesSelf(record)) {
+      joinState = theirs.founding();
+      maybeWriteNextState(effects);
     }
-    return acts;
+    return effects;
   }
 
   /** Handles a peer's reply to the hello with the given number. */
-  public List<BootstrapEffect> answered(GroupLink link, long number, DirectoryState theirs) {
-    List<BootstrapEffect> acts = new ArrayList<>();
-    PeerBootstrapState peer = view(link.peer());
-    if (counts(peer, link, number)) {
-      peer.answer = judge(link, peer, theirs, acts) ? theirs : null;
-      decide(acts);
+  public List<BootstrapEffect> onHelloReply(GroupLink link, long number, DirectoryState theirs) {
+    List<BootstrapEffect> effects = new ArrayList<>();
+    PeerBootstrapState peer = peerState(link.peer());
+    if (isLatestReply(peer, link, number)) {
+      peer.reply = validatePeer(link, peer, theirs, effects) ? theirs : null;
+      maybeWriteNextState(effects);
     }
-    return acts;
+    return effects;
   }
 
   /** Handles the completion of the pending {@link BootstrapEffect.Write}. */
-  public List<BootstrapEffect> written() {
-    Founding durable = writing;
+  public List<BootstrapEffect> onWriteDurable() {
+    Founding durable = pendingWrite;
     if (durable == null) {
       throw new IllegalStateException("no bootstrap write is pending");
     }
-    writing = null;
+    pendingWrite = null;
     state =
         new DirectoryState(
             state.incarnation(),
@@ -203,56 +207,60 @@ public class BootstrapProtocol {
             state.featureLevel(),
             state.applicationLevel(),
             state.address());
-    List<BootstrapEffect> acts = new ArrayList<>();
+    List<BootstrapEffect> effects = new ArrayList<>();
     if (durable.isComplete() && durable.record() != null) {
-      acts.add(new BootstrapEffect.Completed(durable.record()));
-    } else if (staysOut != null) { // excluded while the write was pending
-      acts.add(new BootstrapEffect.StayOut(staysOut));
+      effects.add(new BootstrapEffect.Completed(durable.record()));
+    } else if (exclusionReason != null) { // excluded while the write was pending
+      effects.add(new BootstrapEffect.Excluded(exclusionReason));
     }
-    greetAll(acts);
-    decide(acts);
-    return acts;
+    sendHelloToAll(effects);
+    maybeWriteNextState(effects);
+    return effects;
   }
 
   /** Advances the clock, which may end a single initial member's wait for peers (identity 10). */
-  public List<BootstrapEffect> time(long now) {
+  public List<BootstrapEffect> onTimer(long now) {
     nowNanos = now;
-    List<BootstrapEffect> acts = new ArrayList<>();
-    decide(acts);
-    return acts;
+    List<BootstrapEffect> effects = new ArrayList<>();
+    maybeWriteNextState(effects);
+    return effects;
   }
 
   /** Returns the bootstrap progress of this replica and its peers, for operators. */
   public FoundingStatus status() {
-    Stream<NodeId> others = list.members().stream().map(Member::id).filter(id -> !id.equals(self));
-    return new BootstrapStatusReporter(state.founding(), connected, twin)
-        .of(others, this::view, staysOut);
+    Stream<NodeId> others =
+        initialMembers.members().stream().map(Member::id).filter(id -> !id.equals(self));
+    return new BootstrapStatusReporter(state.founding(), connected, duplicateId)
+        .report(others, this::peerState, exclusionReason);
   }
 
   // ---- peer validation (identity 7 to 9)
 
   /** Records and validates a peer's state. Returns whether the state may count toward bootstrap. */
-  private boolean judge(
-      GroupLink link, PeerBootstrapState peer, DirectoryState theirs, List<BootstrapEffect> acts) {
-    peer.known = theirs;
+  private boolean validatePeer(
+      GroupLink link,
+      PeerBootstrapState peer,
+      DirectoryState theirs,
+      List<BootstrapEffect> effects) {
+    peer.lastReported = theirs;
     peer.hasOtherList = false;
-    connected.said(link, theirs);
-    noteTwins(acts);
+    connected.onHandshake(link, theirs);
+    checkDuplicateIds(effects);
     Membership record = theirs.founding().record();
     if (state.founding().excludes(theirs.founding())) {
-      acts.add(
+      effects.add(
           new BootstrapEffect.Refuse(
-              link, RejectionMessages.anotherFounding(self, state, link.peer(), theirs)));
+              link, RejectionMessages.bootstrapIdMismatch(self, state, link.peer(), theirs)));
       return false;
     }
     if (isComplete()) {
       return false;
     }
-    if (!isJoining() && theirs.founding().isComplete() && record != null && !namesMe(record)) {
-      if (staysOut == null) {
-        staysOut = RejectionMessages.foundedWithout(self, state, link, theirs);
-        if (writing == null) {
-          acts.add(new BootstrapEffect.StayOut(staysOut));
+    if (!isJoining() && theirs.founding().isComplete() && record != null && !includesSelf(record)) {
+      if (exclusionReason == null) {
+        exclusionReason = RejectionMessages.excluded(self, state, link, theirs);
+        if (pendingWrite == null) {
+          effects.add(new BootstrapEffect.Excluded(exclusionReason));
         }
       }
       return false;
@@ -260,65 +268,66 @@ public class BootstrapProtocol {
     if (isJoining() || theirs.founding().state() == Founding.State.JOINING) {
       return false; // a joining replica takes no part in bootstrap
     }
-    boolean isOfRecord = theirs.founding().isComplete();
-    long otherHash = isOfRecord && record != null ? record.listHash() : theirs.listHash();
+    boolean peerIsComplete = theirs.founding().isComplete();
+    long otherHash = peerIsComplete && record != null ? record.listHash() : theirs.listHash();
     if (otherHash != state.listHash()) {
       peer.hasOtherList = true;
-      acts.add(
+      effects.add(
           new BootstrapEffect.Refuse(
-              link, RejectionMessages.otherList(self, list, link.peer(), otherHash)));
+              link,
+              RejectionMessages.initialListMismatch(self, initialMembers, link.peer(), otherHash)));
       return false;
     }
     return true;
   }
 
-  private void noteTwins(List<BootstrapEffect> acts) {
-    NodeId found = connected.twin();
-    if (found != null && !found.equals(twin) && !isComplete()) {
-      acts.add(new BootstrapEffect.Twins(found, connected.addresses(found)));
+  private void checkDuplicateIds(List<BootstrapEffect> effects) {
+    NodeId found = connected.duplicateId();
+    if (found != null && !found.equals(duplicateId) && !isComplete()) {
+      effects.add(new BootstrapEffect.DuplicateNodeId(found, connected.addresses(found)));
     }
-    twin = found;
+    duplicateId = found;
   }
 
   // ---- state transitions (identity 2 to 5 and 10)
 
-  private void decide(List<BootstrapEffect> acts) {
-    if (writing != null || isComplete() || twin != null) {
+  private void maybeWriteNextState(List<BootstrapEffect> effects) {
+    if (pendingWrite != null || isComplete() || duplicateId != null) {
       return;
     }
-    Founding next = next();
+    Founding next = nextState();
     if (next != null) {
-      writing = next;
-      acts.add(new BootstrapEffect.Write(next));
+      pendingWrite = next;
+      effects.add(new BootstrapEffect.Write(next));
     }
   }
 
-  private @Nullable Founding next() {
-    if (joinedBy != null) {
-      return joinedBy;
+  private @Nullable Founding nextState() {
+    if (joinState != null) {
+      return joinState;
     }
     if (isJoining()) {
       return null;
     }
     for (PeerBootstrapState peer : peers.values()) {
-      DirectoryState answer = peer.answer;
+      DirectoryState answer = peer.reply;
       // kept only if its record includes this replica
       if (answer != null && answer.founding().isComplete()) {
         return answer.founding();
       }
     }
-    if (staysOut != null || nowNanos - listenUntilNanos < 0) {
+    if (exclusionReason != null || nowNanos - listenUntilNanos < 0) {
       return null;
     }
     Membership mine = state.founding().record();
     if (mine != null && allHaveWritten(mine)) {
       return Founding.complete(mine);
     }
-    Membership record = proposed(list.members().get(0).id());
-    if (record == null || (mine != null && BootstrapRecords.sameDirectories(record, mine))) {
+    Membership record = proposedRecord(initialMembers.members().get(0).id());
+    if (record == null || (mine != null && BootstrapRecords.sameReplicas(record, mine))) {
       return null;
     }
-    return isSingle() ? Founding.complete(record) : Founding.written(record);
+    return isOnlyMember() ? Founding.complete(record) : Founding.written(record);
   }
 
   /**
@@ -328,7 +337,7 @@ public class BootstrapProtocol {
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
       if (!member.id().equals(self)) {
-        DirectoryState answer = view(member.id()).answer;
+        DirectoryState answer = peerState(member.id()).reply;
         if (answer == null
             || !answer.incarnation().equals(member.incarnation())
             || !BootstrapRecords.same(answer.founding().record(), record)) {
@@ -340,25 +349,25 @@ public class BootstrapProtocol {
   }
 
   /** Returns whether a reply answers the latest hello. Older replies may be stale (identity 5). */
-  boolean counts(PeerBootstrapState peer, GroupLink link, long number) {
-    return link.equals(peer.link) && number == peer.number;
+  boolean isLatestReply(PeerBootstrapState peer, GroupLink link, long number) {
+    return link.equals(peer.link) && number == peer.helloNumber;
   }
 
   /**
    * Returns the record to persist, or null if there is none yet. Only the first member creates
    * records, so that no two compete; the others adopt its record (identity 2, 3).
    */
-  @Nullable Membership proposed(NodeId first) {
-    return first.equals(self) ? made() : taken(first);
+  @Nullable Membership proposedRecord(NodeId first) {
+    return first.equals(self) ? createRecord() : adoptRecord(first);
   }
 
   /** Builds a record from the members' replies, or returns null if one is missing (identity 2). */
-  final @Nullable Membership made() {
+  final @Nullable Membership createRecord() {
     List<Member> members = new ArrayList<>();
     int level = state.featureLevel();
     int application = state.applicationLevel();
-    for (Member member : list.members()) {
-      DirectoryState one = member.id().equals(self) ? state : view(member.id()).answer;
+    for (Member member : initialMembers.members()) {
+      DirectoryState one = member.id().equals(self) ? state : peerState(member.id()).reply;
       if (one == null) {
         return null;
       }
@@ -366,31 +375,31 @@ public class BootstrapProtocol {
       application = Math.min(application, one.applicationLevel());
       members.add(member.named(one.incarnation()).able(one.featureLevel(), one.applicationLevel()));
     }
-    return new Membership(members, list.settings().withLevels(level, application));
+    return new Membership(members, initialMembers.settings().withLevels(level, application));
   }
 
   /**
    * Returns the first member's record if it matches the initial list and includes this replica,
    * otherwise null (identity 3).
    */
-  final @Nullable Membership taken(NodeId first) {
-    DirectoryState answer = view(first).answer;
+  final @Nullable Membership adoptRecord(NodeId first) {
+    DirectoryState answer = peerState(first).reply;
     Membership record = answer == null ? null : answer.founding().record();
     boolean isForMe =
         record != null
-            && namesMe(record)
-            && BootstrapRecords.namesAll(record)
+            && includesSelf(record)
+            && BootstrapRecords.hasAllIncarnations(record)
             && record.listHash() == state.listHash();
     return isForMe ? record : null;
   }
 
-  private boolean namesMe(Membership record) {
+  private boolean includesSelf(Membership record) {
     Member mine = record.member(self);
     return mine != null && state.incarnation().equals(mine.incarnation());
   }
 
-  private boolean isSingle() {
-    return list.members().size() == 1 && !isJoining();
+  private boolean isOnlyMember() {
+    return initialMembers.members().size() == 1 && !isJoining();
   }
 
   private boolean isJoining() {
@@ -400,28 +409,28 @@ public class BootstrapProtocol {
   // ---- handshakes
 
   /** Sends every peer a new hello, which invalidates all earlier replies (identity 5). */
-  private void greetAll(List<BootstrapEffect> acts) {
+  private void sendHelloToAll(List<BootstrapEffect> effects) {
     for (PeerBootstrapState peer : peers.values()) {
-      greet(peer, acts);
+      sendHello(peer, effects);
     }
   }
 
-  private void greet(PeerBootstrapState peer, List<BootstrapEffect> acts) {
-    peer.answer = null;
+  private void sendHello(PeerBootstrapState peer, List<BootstrapEffect> effects) {
+    peer.reply = null;
     if (peer.link != null) {
-      peer.number = nextNumber();
-      acts.add(new BootstrapEffect.Greet(peer.link, peer.number));
+      peer.helloNumber = nextHelloNumber();
+      effects.add(new BootstrapEffect.SendHello(peer.link, peer.helloNumber));
     }
   }
 
   /**
    * Returns a peer's state. An unknown node gets a temporary object, which keeps the map bounded.
    */
-  private PeerBootstrapState view(NodeId id) {
+  private PeerBootstrapState peerState(NodeId id) {
     PeerBootstrapState known = peers.get(id);
     if (known == null) {
       known = new PeerBootstrapState();
-      if (list.member(id) != null) {
+      if (initialMembers.member(id) != null) {
         peers.put(id, known);
       }
     }

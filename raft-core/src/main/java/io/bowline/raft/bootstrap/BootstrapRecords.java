@@ -17,12 +17,12 @@ final class BootstrapRecords {
   }
 
   /** Returns whether the record has an incarnation for every member. */
-  static boolean namesAll(Membership record) {
+  static boolean hasAllIncarnations(Membership record) {
     return record.members().stream().allMatch(m -> m.incarnation() != null);
   }
 
   /** Returns whether two records list the same node IDs and incarnations, ignoring other fields. */
-  static boolean sameDirectories(Membership one, Membership other) {
+  static boolean sameReplicas(Membership one, Membership other) {
     List<Member> ours = one.members();
     List<Member> theirs = other.members();
     boolean isSame = ours.size() == theirs.size();

@@ -11,38 +11,42 @@ import org.jspecify.annotations.Nullable;
  * Builds the operator's view of bootstrap progress, for this replica and each other member.
  *
  * @param own this replica's bootstrap state
- * @param twin a node ID that two connected replicas share, or null
+ * @param duplicateId a node ID that two connected replicas share, or null
  */
-record BootstrapStatusReporter(Founding own, ConnectedReplicas connected, @Nullable NodeId twin) {
+record BootstrapStatusReporter(
+    Founding own, ConnectedReplicas connected, @Nullable NodeId duplicateId) {
   /** Builds the status. The last argument is the reason why this replica is excluded, or null. */
-  FoundingStatus of(
+  FoundingStatus report(
       Stream<NodeId> others,
-      Function<NodeId, PeerBootstrapState> views,
-      @Nullable String staysOut) {
-    String stopped = staysOut;
-    if (stopped == null && twin != null) {
-      stopped = "two replicas use node ID " + twin + ": " + connected.addresses(twin);
+      Function<NodeId, PeerBootstrapState> peerStates,
+      @Nullable String exclusionReason) {
+    String stopped = exclusionReason;
+    if (stopped == null && duplicateId != null) {
+      stopped = "two replicas use node ID " + duplicateId + ": " + connected.addresses(duplicateId);
     }
     return new FoundingStatus(
-        own.state(), own.id(), others.map(id -> standing(id, views.apply(id))).toList(), stopped);
+        own.state(),
+        own.id(),
+        others.map(id -> peerStatus(id, peerStates.apply(id))).toList(),
+        stopped);
   }
 
-  private FoundingStatus.Standing standing(NodeId id, PeerBootstrapState peer) {
+  private FoundingStatus.Standing peerStatus(NodeId id, PeerBootstrapState peer) {
     return new FoundingStatus.Standing(
-        id, seen(id, peer), connected.has(id), connected.addresses(id));
+        id, classify(id, peer), connected.isConnected(id), connected.addresses(id));
   }
 
-  private FoundingStatus.Seen seen(NodeId id, PeerBootstrapState peer) {
-    if (id.equals(twin)) {
+  private FoundingStatus.Seen classify(NodeId id, PeerBootstrapState peer) {
+    if (id.equals(duplicateId)) {
       return FoundingStatus.Seen.TWINS;
     }
-    if (peer.known == null) {
+    if (peer.lastReported == null) {
       return FoundingStatus.Seen.NOT_MET;
     }
     if (peer.hasOtherList) {
       return FoundingStatus.Seen.OTHER_LIST;
     }
-    Founding founding = peer.known.founding();
+    Founding founding = peer.lastReported.founding();
     return switch (founding.state()) {
       case JOINING -> FoundingStatus.Seen.JOINING;
       case FRESH -> FoundingStatus.Seen.FRESH;

@@ -18,40 +18,40 @@ import org.jspecify.annotations.Nullable;
 final class ConnectedReplicas {
   private final NodeId self;
   private final Incarnation own;
-  private final Map<GroupLink, DirectoryState> spoken = new LinkedHashMap<>();
+  private final Map<GroupLink, DirectoryState> statesByLink = new LinkedHashMap<>();
 
   ConnectedReplicas(NodeId self, Incarnation own) {
     this.self = self;
     this.own = own;
   }
 
-  void said(GroupLink link, DirectoryState theirs) {
-    spoken.put(link, theirs);
+  void onHandshake(GroupLink link, DirectoryState theirs) {
+    statesByLink.put(link, theirs);
   }
 
   void closed(GroupLink link) {
-    spoken.remove(link);
+    statesByLink.remove(link);
   }
 
-  boolean has(NodeId id) {
-    return spoken.keySet().stream().anyMatch(link -> link.peer().equals(id));
+  boolean isConnected(NodeId id) {
+    return statesByLink.keySet().stream().anyMatch(link -> link.peer().equals(id));
   }
 
   /** Returns the lowest node ID that two replicas share, counting this one, or null. */
-  @Nullable NodeId twin() {
+  @Nullable NodeId duplicateId() {
     Map<NodeId, Incarnation> seen = new TreeMap<>();
     seen.put(self, own);
-    NodeId least = null;
-    for (Map.Entry<GroupLink, DirectoryState> each : spoken.entrySet()) {
+    NodeId lowest = null;
+    for (Map.Entry<GroupLink, DirectoryState> each : statesByLink.entrySet()) {
       NodeId id = each.getKey().peer();
       Incarnation incarnation = each.getValue().incarnation();
       Incarnation other = seen.putIfAbsent(id, incarnation);
-      boolean isTwin = other != null && !other.equals(incarnation);
-      if (isTwin && (least == null || id.compareTo(least) < 0)) {
-        least = id;
+      boolean isDuplicate = other != null && !other.equals(incarnation);
+      if (isDuplicate && (lowest == null || id.compareTo(lowest) < 0)) {
+        lowest = id;
       }
     }
-    return least;
+    return lowest;
   }
 
   /**
@@ -59,7 +59,7 @@ final class ConnectedReplicas {
    */
   List<String> addresses(NodeId id) {
     Set<String> addresses = new LinkedHashSet<>();
-    for (Map.Entry<GroupLink, DirectoryState> each : spoken.entrySet()) {
+    for (Map.Entry<GroupLink, DirectoryState> each : statesByLink.entrySet()) {
       if (each.getKey().peer().equals(id)) {
         DirectoryState state = each.getValue();
         addresses.add(

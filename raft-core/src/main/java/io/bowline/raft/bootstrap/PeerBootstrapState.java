@@ -10,13 +10,13 @@ final class PeerBootstrapState {
   @Nullable GroupLink link;
 
   /** The number of the latest hello sent to the peer. */
-  long number;
+  long helloNumber;
 
   /** The reply to the latest hello. No other message can advance the bootstrap (identity 5). */
-  @Nullable DirectoryState answer;
+  @Nullable DirectoryState reply;
 
   /** The state in the peer's last hello or reply. Used only for status and to detect changes. */
-  @Nullable DirectoryState known;
+  @Nullable DirectoryState lastReported;
 
   /** Whether the peer was rejected for having a different initial member list. */
   boolean hasOtherList;

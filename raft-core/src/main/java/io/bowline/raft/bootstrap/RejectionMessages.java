@@ -8,12 +8,12 @@ import io.bowline.raft.transport.GroupLink;
 
 /** Messages that explain why bootstrap rejected a peer or excluded this replica. */
 final class RejectionMessages {
-  private static final String WAYS_OUT = "; see docs/operations/founding.md";
+  private static final String RUNBOOK_HINT = "; see docs/operations/founding.md";
 
   private RejectionMessages() {}
 
   /** Describes two replicas that have different bootstrap IDs (identity 7). */
-  static String anotherFounding(
+  static String bootstrapIdMismatch(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
     return self
         + " has bootstrap ID "
@@ -23,12 +23,11 @@ final class RejectionMessages {
         + " has bootstrap ID "
         + theirs.founding().id()
         + ": they were bootstrapped separately and cannot form one group"
-        + WAYS_OUT;
+        + RUNBOOK_HINT;
   }
 
   /** Describes an incomplete replica that is missing from a peer's final record (identity 7). */
-  static String foundedWithout(
-      NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
+  static String excluded(NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
     return self
         + " with incarnation "
         + mine.incarnation()
@@ -39,11 +38,11 @@ final class RejectionMessages {
         + " completed bootstrap "
         + theirs.founding().id()
         + " without this replica, which serves no requests until it is added"
-        + WAYS_OUT;
+        + RUNBOOK_HINT;
   }
 
   /** Describes a peer whose initial member list or settings differ (identity 9). */
-  static String otherList(NodeId self, Membership mine, NodeId peer, long theirHash) {
+  static String initialListMismatch(NodeId self, Membership mine, NodeId peer, long theirHash) {
     return peer
         + " has a different initial member list or settings (hash "
         + hex(theirHash)
@@ -54,7 +53,7 @@ final class RejectionMessages {
         + ", members "
         + mine.members().stream().map(Member::id).toList()
         + "): give every initial member the same list and settings"
-        + WAYS_OUT;
+        + RUNBOOK_HINT;
   }
 
   private static String hex(long hash) {

@@ -15,7 +15,7 @@ final class ClientCounters {
   final AtomicLong sessions = new AtomicLong();
   private volatile @Nullable String leader;
 
-  void leads(String address) {
+  void recordLeader(String address) {
     if (!address.equals(leader)) {
       leader = address;
     }

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 final class ClientLoop {
   /** An event that the loop applies to the request dispatchers. */
   interface Event {
-    void happen(DispatcherSelector conversations);
+    void applyTo(DispatcherSelector dispatchers);
   }
 
   private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
 
   /** Iterations that a posting thread runs before it moves the remaining work to the executor. */
-  private static final int ROUNDS_AT_A_TIME = 16;
+  private static final int MAX_INLINE_ITERATIONS = 16;
 
   private final ClientEnvironment environment;
-  private final DispatcherSelector conversations;
-  private final CompletionDispatcher deliveries;
+  private final DispatcherSelector dispatchers;
+  private final CompletionDispatcher completions;
   private final ConcurrentLinkedQueue<Event> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
@@ -40,9 +40,9 @@ final class ClientLoop {
   private long timerNanos;
 
   /** Runs once, after the client and all its connections have closed. */
-  private final Runnable atEnd;
+  private final Runnable onTermination;
 
-  private boolean over;
+  private boolean terminated;
 
   ClientLoop(
       ClientLimits limits,
@@ -51,11 +51,11 @@ final class ClientLoop {
       Executor callbacks,
       InFlightLimiter budget,
       ClientCounters counters,
-      Runnable atEnd) {
+      Runnable onTermination) {
     this.environment = environment;
-    this.atEnd = atEnd;
-    this.deliveries = new CompletionDispatcher(callbacks, this::signal);
-    this.conversations =
+    this.onTermination = onTermination;
+    this.completions = new CompletionDispatcher(callbacks, this::signal);
+    this.dispatchers =
         new DispatcherSelector(limits, transport, this, environment, budget, counters);
   }
 
@@ -64,7 +64,7 @@ final class ClientLoop {
    * that callback.
    */
   void refuseWaitInCallback() {
-    if (deliveries.isDelivering()) {
+    if (completions.isDelivering()) {
       throw new IllegalStateException(
           "a callback must not block on its own client: use the asynchronous submit"
               + " or query instead");
@@ -76,14 +76,14 @@ final class ClientLoop {
    * enqueue events.
    */
   void requireStack() {
-    if (!deliveries.collects()) {
+    if (!completions.defersSubmissions()) {
       StackSpaceProbe.require();
     }
   }
 
   void post(Event event) {
     mailbox.add(event);
-    if (!deliveries.collects()) {
+    if (!completions.defersSubmissions()) {
       signal();
     } // Otherwise the callback thread signals once, after its last callback.
   }
@@ -95,18 +95,18 @@ final class ClientLoop {
   }
 
   private void run() {
-    int round = 0;
+    int iteration = 0;
     int seen = signals.get();
     while (seen != 0) {
-      if (round++ == ROUNDS_AT_A_TIME && handOver()) {
+      if (iteration++ == MAX_INLINE_ITERATIONS && moveToExecutor()) {
         return;
       }
-      round();
+      runIteration();
       seen = signals.addAndGet(-seen);
     }
   }
 
-  private boolean handOver() {
+  private boolean moveToExecutor() {
     try {
       environment.executor().execute(this::run);
       return true;
@@ -116,45 +116,45 @@ final class ClientLoop {
     }
   }
 
-  private void round() {
+  private void runIteration() {
     long now = environment.nanoTime();
-    conversations.begin(now);
+    dispatchers.beginIteration(now);
     try {
       for (Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
-        event.happen(conversations);
+        event.applyTo(dispatchers);
       }
-      conversations.proceed();
-    } catch (RuntimeException | Error broken) {
-      breakDown(broken);
+      dispatchers.dispatch();
+    } catch (RuntimeException | Error failure) {
+      abort(failure);
     }
     try {
-      tell(now);
-    } catch (RuntimeException | Error broken) {
-      breakDown(broken);
-      deliveries.deliver(conversations.takeEnded());
+      finishIteration(now);
+    } catch (RuntimeException | Error failure) {
+      abort(failure);
+      completions.deliver(dispatchers.takeCompleted());
     }
   }
 
-  private void tell(long now) {
-    deliveries.deliver(conversations.takeEnded());
-    if (conversations.isOver() && !over) {
-      over = true;
-      atEnd.run();
+  private void finishIteration(long now) {
+    completions.deliver(dispatchers.takeCompleted());
+    if (dispatchers.isTerminated() && !terminated) {
+      terminated = true;
+      onTermination.run();
     }
-    arm(now, Math.min(conversations.untilNextNanos(), deliveries.watch(now)));
+    scheduleTimer(now, Math.min(dispatchers.untilNextNanos(), completions.checkProgress(now)));
   }
 
   /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */
-  private void breakDown(Throwable broken) {
-    LOG.error(broken, "client loop failed and the client was closed: open a new client");
+  private void abort(Throwable failure) {
+    LOG.error(failure, "client loop failed and the client was closed: open a new client");
     try {
-      conversations.breakOff("client loop failed: " + broken);
+      dispatchers.abort("client loop failed: " + failure);
     } catch (RuntimeException | Error again) {
       LOG.error(again, "could not close the client after its loop failed");
     }
   }
 
-  private void arm(long now, long wait) {
+  private void scheduleTimer(long now, long wait) {
     Runnable cancel = cancelTimer;
     if (wait == Long.MAX_VALUE) {
       if (cancel != null) {

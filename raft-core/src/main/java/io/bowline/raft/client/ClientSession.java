@@ -24,17 +24,17 @@ final class ClientSession {
     return id;
   }
 
-  boolean hasRoom() {
+  boolean hasWindowCapacity() {
     return unanswered.next() - unanswered.lowest() < window;
   }
 
-  void number(PendingCall call) {
+  void assignSequence(PendingCall call) {
     call.session = this;
     call.sequence = unanswered.add(call);
   }
 
   /** Removes an answered or abandoned command, so that the group may discard its cached reply. */
-  void ended(PendingCall call) {
+  void remove(PendingCall call) {
     unanswered.remove(call.sequence);
   }
 

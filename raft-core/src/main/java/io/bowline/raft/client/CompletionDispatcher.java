@@ -18,22 +18,22 @@ import org.jspecify.annotations.Nullable;
  * that the callbacks submit are sent as one batch after the last callback.
  *
  * <p>A callback that throws does not affect the others. A callback that runs longer than {@link
- * #PATIENCE_NANOS} keeps its thread, and another thread delivers the remaining outcomes.
+ * #BLOCKED_CALLBACK_NANOS} keeps its thread, and another thread delivers the remaining outcomes.
  */
 final class CompletionDispatcher {
   /** How long a callback may delay later outcomes before another thread takes over. */
-  static final long PATIENCE_NANOS = 100_000_000;
+  static final long BLOCKED_CALLBACK_NANOS = 100_000_000;
 
   /**
    * Limit on threads left to blocked callbacks. At the limit, outcomes wait for a callback to
    * return.
    */
-  private static final int MOST_STUCK = 8;
+  private static final int MAX_BLOCKED_THREADS = 8;
 
   private static final GuardedLogger LOG = GuardedLogger.of(CompletionDispatcher.class);
 
   private final Executor executor;
-  private final Runnable afterwards;
+  private final Runnable afterBatch;
   private final ConcurrentLinkedQueue<PendingCall> queue = new ConcurrentLinkedQueue<>();
 
   /**
@@ -42,11 +42,11 @@ final class CompletionDispatcher {
    */
   private final AtomicInteger signals = new AtomicInteger();
 
-  private final Set<Thread> stuck = ConcurrentHashMap.newKeySet();
+  private final Set<Thread> blockedThreads = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread deliverer;
 
   /** The only task that may poll the queue. A takeover replaces it under this object's lock. */
-  private volatile Turn owner = new Turn();
+  private volatile DeliveryTask owner = new DeliveryTask();
 
   /** Number of completed futures. It stops increasing when a callback blocks. */
   private final AtomicLong completed = new AtomicLong();
@@ -58,41 +58,42 @@ final class CompletionDispatcher {
   private boolean watching;
   private boolean refusalLogged;
 
-  CompletionDispatcher(Executor executor, Runnable afterwards) {
+  CompletionDispatcher(Executor executor, Runnable afterBatch) {
     this.executor = executor;
-    this.afterwards = afterwards;
+    this.afterBatch = afterBatch;
   }
 
   /** Whether the current thread is running one of this client's callbacks. */
   boolean isDelivering() {
-    return collects() || (!stuck.isEmpty() && stuck.contains(Thread.currentThread()));
+    return defersSubmissions()
+        || (!blockedThreads.isEmpty() && blockedThreads.contains(Thread.currentThread()));
   }
 
   /** Whether the current thread's submissions are deferred until its callbacks have finished. */
-  boolean collects() {
+  boolean defersSubmissions() {
     return Thread.currentThread() == deliverer;
   }
 
   void deliver(List<PendingCall> ended) {
-    boolean handOver = false;
+    boolean queued = false;
     for (PendingCall call : ended) {
-      if (call.waitedFor) {
+      if (call.blocking) {
         complete(call);
       } else {
         queue.add(call);
-        handOver = true;
+        queued = true;
       }
     }
-    if (handOver && signals.getAndIncrement() == 0) {
-      Turn turn = new Turn();
-      owner = turn;
-      start(turn);
+    if (queued && signals.getAndIncrement() == 0) {
+      DeliveryTask task = new DeliveryTask();
+      owner = task;
+      start(task);
     }
   }
 
-  private void start(Turn turn) {
+  private void start(DeliveryTask task) {
     try {
-      executor.execute(turn);
+      executor.execute(task);
       // the executor rejected the task or cannot start a thread
     } catch (RuntimeException | Error refused) {
       if (!refusalLogged) {
@@ -100,7 +101,7 @@ final class CompletionDispatcher {
         LOG.warn(
             refused, "callback executor rejected a task: running callbacks on the current thread");
       }
-      turn.run(); // run inline, so that no outcome is lost
+      task.run(); // run inline, so that no outcome is lost
     }
   }
 
@@ -109,7 +110,7 @@ final class CompletionDispatcher {
    *
    * @return nanoseconds until the next check, or {@code Long.MAX_VALUE} if no delivery is pending
    */
-  long watch(long nowNanos) {
+  long checkProgress(long nowNanos) {
     if (deliverer == null && queue.isEmpty()) {
       watching = false;
       return Long.MAX_VALUE;
@@ -119,31 +120,31 @@ final class CompletionDispatcher {
       watching = true;
       seenCompleted = count;
       seenAtNanos = nowNanos;
-    } else if (nowNanos - seenAtNanos >= PATIENCE_NANOS) {
+    } else if (nowNanos - seenAtNanos >= BLOCKED_CALLBACK_NANOS) {
       seenAtNanos = nowNanos;
       takeOver();
     }
-    return seenAtNanos + PATIENCE_NANOS - nowNanos;
+    return seenAtNanos + BLOCKED_CALLBACK_NANOS - nowNanos;
   }
 
   private void takeOver() {
-    Turn turn = new Turn();
+    DeliveryTask task = new DeliveryTask();
     Thread slow;
     synchronized (this) {
       slow = deliverer;
-      if (slow == null || queue.isEmpty() || stuck.size() >= MOST_STUCK) {
+      if (slow == null || queue.isEmpty() || blockedThreads.size() >= MAX_BLOCKED_THREADS) {
         return; // delivery has not started, no outcome is waiting, or too many threads are blocked
       }
-      stuck.add(slow);
+      blockedThreads.add(slow);
       deliverer = null;
-      owner = turn;
+      owner = task;
     }
     LOG.warn(
         null,
         "callback on thread "
             + slow.getName()
             + " has not returned; continuing on another thread. Do not block in callbacks");
-    start(turn);
+    start(task);
   }
 
   private void complete(PendingCall call) {
@@ -159,7 +160,7 @@ final class CompletionDispatcher {
   }
 
   /** Delivers queued outcomes until the queue is empty or another task takes over. */
-  private final class Turn implements Runnable {
+  private final class DeliveryTask implements Runnable {
     private final AtomicBoolean begun = new AtomicBoolean();
 
     @Override
@@ -175,20 +176,20 @@ final class CompletionDispatcher {
           // a lost update is harmless: only a change matters
           completed.setOpaque(completed.getOpaque() + 1);
         }
-        boolean goesOn = stepAside();
-        afterwards.run();
-        seen = goesOn ? takeBack(seen) : 0;
+        boolean stillOwner = finishBatch();
+        afterBatch.run();
+        seen = stillOwner ? consumeSignals(seen) : 0;
       }
     }
 
     /** Stops acting as the delivering thread. Returns false if another task has taken over. */
-    private boolean stepAside() {
+    private boolean finishBatch() {
       synchronized (CompletionDispatcher.this) {
         if (owner == this) {
           deliverer = null;
           return true;
         }
-        stuck.remove(Thread.currentThread());
+        blockedThreads.remove(Thread.currentThread());
         return false;
       }
     }
@@ -201,7 +202,7 @@ final class CompletionDispatcher {
      * Returns the number of unprocessed signals. Needs no lock, because a takeover happens only
      * during delivery.
      */
-    private int takeBack(int seen) {
+    private int consumeSignals(int seen) {
       return signals.addAndGet(-seen);
     }
   }

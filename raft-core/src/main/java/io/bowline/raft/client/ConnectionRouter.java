@@ -20,13 +20,13 @@ final class ConnectionRouter {
   /**
    * Consecutive redirects allowed per known address before each further redirect incurs a backoff.
    */
-  private static final int FREE_REDIRECTS = 2;
+  private static final int REDIRECTS_BEFORE_BACKOFF = 2;
 
   /**
    * How many attempt timeouts the leader search skips failed non-members; long enough for an
    * election.
    */
-  private static final int PATIENT_ATTEMPTS = 3;
+  private static final int MEMBER_SEARCH_TIMEOUTS = 3;
 
   private final ClientLimits limits;
   private final ClientTransport transport;
@@ -34,7 +34,7 @@ final class ConnectionRouter {
   private final ClientCounters counters;
 
   /** The preferred node for reads, or null if this router follows the leader. */
-  private final @Nullable PreferredReadNode home;
+  private final @Nullable PreferredReadNode preferred;
 
   private final @Nullable StandbyConnections standby;
   private final LeaderCache leaders;
@@ -46,11 +46,11 @@ final class ConnectionRouter {
   private int redirectsInARow;
 
   /** The address of the last lost connection. Cleared when a request succeeds. */
-  private @Nullable String lost;
+  private @Nullable String lastLostAddress;
 
   ConnectionRouter(
       ClientLimits limits,
-      @Nullable PreferredReadNode home,
+      @Nullable PreferredReadNode preferred,
       ClientTransport transport,
       ClientLoop loop,
       RandomGenerator random,
@@ -60,28 +60,28 @@ final class ConnectionRouter {
     this.transport = transport;
     this.loop = loop;
     this.counters = counters;
-    this.home = home;
+    this.preferred = preferred;
     this.standby =
-        limits.standby() && home == null
+        limits.standby() && preferred == null
             ? new StandbyConnections(random, limits.attemptTimeoutNanos(), nowNanos)
             : null;
     List<String> given =
-        home == null
+        preferred == null
             ? limits.addresses()
-            : Stream.concat(Stream.of(home.address), limits.addresses().stream())
+            : Stream.concat(Stream.of(preferred.address), limits.addresses().stream())
                 .distinct()
                 .toList();
     this.leaders =
         new LeaderCache(
             given,
-            home == null ? random.nextInt(given.size()) : 0,
-            PATIENT_ATTEMPTS * limits.attemptTimeoutNanos());
+            preferred == null ? random.nextInt(given.size()) : 0,
+            MEMBER_SEARCH_TIMEOUTS * limits.attemptTimeoutNanos());
     this.retries = new RetryPolicy(random, limits.backOffNanos(), limits.maxBackOffNanos());
     this.now = nowNanos;
     this.pauseUntilNanos = nowNanos;
   }
 
-  void begin(long nowNanos) {
+  void beginIteration(long nowNanos) {
     now = nowNanos;
   }
 
@@ -89,9 +89,9 @@ final class ConnectionRouter {
    * Resets the backoff when a call arrives after an idle period, so that old failures do not delay
    * it.
    */
-  void resumes() {
+  void resetStaleBackoff() {
     if (now - pauseUntilNanos > limits.maxBackOffNanos()) {
-      retries.succeeded();
+      retries.reset();
     }
   }
 
@@ -109,9 +109,9 @@ final class ConnectionRouter {
     }
     NodeConnection link = current;
     if (link == null) {
-      link = turnTo(leaders.target());
-    } else if (standby != null && link.hasLed) {
-      for (String member : standby.missing(leaders.members(), link.address, now)) {
+      link = switchTo(leaders.target());
+    } else if (standby != null && link.servedAsLeader) {
+      for (String member : standby.refreshIfDue(leaders.members(), link.address, now)) {
         NodeConnection idle = new NodeConnection(member, false, loop, now);
         standby.keep(idle);
         connect(idle);
@@ -120,10 +120,10 @@ final class ConnectionRouter {
     return link.writable ? link : null;
   }
 
-  private NodeConnection turnTo(String address) {
+  private NodeConnection switchTo(String address) {
     NodeConnection idle = standby == null ? null : standby.take(address, now);
     NodeConnection next =
-        idle == null ? new NodeConnection(address, home != null, loop, now) : idle;
+        idle == null ? new NodeConnection(address, preferred != null, loop, now) : idle;
     next.forgetRole();
 
     current = next;
@@ -137,17 +137,17 @@ final class ConnectionRouter {
    * Returns the probe connection to the preferred read node if it is ready for its handshake. Opens
    * a probe when a retry of that node is due.
    */
-  @Nullable NodeConnection scoutToGreet() {
-    if (home == null || current == null || current.address.equals(home.address)) {
+  @Nullable NodeConnection probeAwaitingHandshake() {
+    if (preferred == null || current == null || current.address.equals(preferred.address)) {
       return null;
     }
-    if (home.isDue(now)) {
-      NodeConnection next = new NodeConnection(home.address, true, loop, now);
-      home.send(next);
+    if (preferred.isDue(now)) {
+      NodeConnection next = new NodeConnection(preferred.address, true, loop, now);
+      preferred.startProbe(next);
       connect(next);
     }
-    NodeConnection scout = home.scout();
-    return scout != null && scout.writable && scout.inFlight.next() == 1 ? scout : null;
+    NodeConnection probe = preferred.probe();
+    return probe != null && probe.writable && probe.inFlight.next() == 1 ? probe : null;
   }
 
   private void connect(NodeConnection link) {
@@ -179,9 +179,9 @@ final class ConnectionRouter {
    * Records a successful handshake. If it was the probe of the preferred read node, switches to
    * that node and returns the previous connection; otherwise returns null.
    */
-  @Nullable NodeConnection greeted(NodeConnection link) {
+  @Nullable NodeConnection onHandshake(NodeConnection link) {
     leaders.answered(link.address);
-    if (home == null || !home.arrived(link)) {
+    if (preferred == null || !preferred.completeProbe(link)) {
       return null;
     }
     NodeConnection left = current;
@@ -194,8 +194,8 @@ final class ConnectionRouter {
     return left;
   }
 
-  void learn(ClientReply.Members news) {
-    leaders.members(news.index(), news.addresses());
+  void updateMembers(ClientReply.Members update) {
+    leaders.members(update.index(), update.addresses());
   }
 
   /**
@@ -206,19 +206,19 @@ final class ConnectionRouter {
       return; // the leader search continues with its current backoff
     }
     redirectsInARow = 0;
-    lost = null;
-    retries.succeeded();
+    lastLostAddress = null;
+    retries.reset();
     leaders.confirmed(link.address);
-    if (home != null && link == current && link.address.equals(home.address)) {
-      home.served();
+    if (preferred != null && link == current && link.address.equals(preferred.address)) {
+      preferred.served();
     }
     if (!leads) {
       return;
     }
     link.probing = false;
-    link.hasLed = true;
+    link.servedAsLeader = true;
     if (link == current) {
-      counters.leads(link.address);
+      counters.recordLeader(link.address);
     } else if (current == null) {
       leaders.follow(link.address, now); // the node had timed out but is still the leader
     }
@@ -248,27 +248,27 @@ final class ConnectionRouter {
       return;
     }
     counters.redirects.incrementAndGet();
-    if (++redirectsInARow > FREE_REDIRECTS * leaders.addresses().size()) {
+    if (++redirectsInARow > REDIRECTS_BEFORE_BACKOFF * leaders.addresses().size()) {
       pause(); // the nodes are redirecting in a cycle
     }
   }
 
   /** Records a closed connection and returns whether it was the current one. */
-  boolean lost(NodeConnection link) {
+  boolean onClosed(NodeConnection link) {
     link.open = false;
     link.writable = false;
     link.closed = true;
     if (link != current) {
       lingering.remove(link);
       if (standby != null) {
-        standby.lost(link);
+        standby.remove(link);
       }
       return false;
     }
     // After a first loss the node itself may be healthy, so follow hints to it after one backoff.
-    boolean again = link.address.equals(lost);
-    lost = link.address;
-    turnAway(link, again ? limits.maxBackOffNanos() : 0);
+    boolean again = link.address.equals(lastLostAddress);
+    lastLostAddress = link.address;
+    suspectAndRotate(link, again ? limits.maxBackOffNanos() : 0);
     return true;
   }
 
@@ -276,7 +276,7 @@ final class ConnectionRouter {
    * Returns the current connection if it has waited a full attempt timeout to open or for any
    * reply; otherwise null.
    */
-  @Nullable NodeConnection silent() {
+  @Nullable NodeConnection unresponsiveConnection() {
     NodeConnection link = current;
     return link != null
             && link.isWaiting()
@@ -289,16 +289,16 @@ final class ConnectionRouter {
    * Abandons an unresponsive connection. Ignores hints to its node for a while, because other nodes
    * may not have noticed the failure.
    */
-  void giveUp(NodeConnection link) {
+  void abandon(NodeConnection link) {
     leave(link);
-    turnAway(link, limits.attemptTimeoutNanos());
+    suspectAndRotate(link, limits.attemptTimeoutNanos());
   }
 
   /** Leaves a node that will not serve this client for now. */
-  void shun(NodeConnection link) {
+  void avoid(NodeConnection link) {
     if (link == current) {
       leave(link);
-      turnAway(link, limits.attemptTimeoutNanos());
+      suspectAndRotate(link, limits.attemptTimeoutNanos());
     }
   }
 
@@ -307,7 +307,7 @@ final class ConnectionRouter {
     return leaders.addresses();
   }
 
-  private void turnAway(NodeConnection link, long suspicionNanos) {
+  private void suspectAndRotate(NodeConnection link, long suspicionNanos) {
     current = null;
     pauseSearch();
     leaders.suspect(link.address, Math.max(pauseUntilNanos, now + suspicionNanos));
@@ -325,7 +325,7 @@ final class ConnectionRouter {
   }
 
   private void release(NodeConnection link) {
-    if (standby != null && link.follows && link.inFlight.isEmpty()) {
+    if (standby != null && link.repliedNotLeader && link.inFlight.isEmpty()) {
       standby.keep(link);
     } else {
       link.close();
@@ -334,8 +334,8 @@ final class ConnectionRouter {
 
   /** Releases lingering connections that have no unanswered requests or have timed out. */
   void dropLingering() {
-    if (home != null && home.untilNextNanos(now) <= 0) {
-      home.dropScout();
+    if (preferred != null && preferred.untilNextNanos(now) <= 0) {
+      preferred.closeProbe();
     }
     Iterator<NodeConnection> links = lingering.iterator();
     while (links.hasNext()) {
@@ -349,8 +349,8 @@ final class ConnectionRouter {
 
   void closeAll() {
     closeStandby();
-    if (home != null) {
-      home.dropScout();
+    if (preferred != null) {
+      preferred.closeProbe();
     }
     NodeConnection link = current;
     if (link != null) {
@@ -378,13 +378,13 @@ final class ConnectionRouter {
   }
 
   /** Whether no current or lingering connection remains. */
-  boolean isOver() {
+  boolean hasNoConnections() {
     return current == null && lingering.isEmpty();
   }
 
   /** Returns nanoseconds until the next deadline. {@code working} is true if calls are pending. */
   long untilNextNanos(boolean working) {
-    long wait = home == null ? Long.MAX_VALUE : home.untilNextNanos(now);
+    long wait = preferred == null ? Long.MAX_VALUE : preferred.untilNextNanos(now);
     for (NodeConnection link : lingering) {
       wait = Math.min(wait, link.lingerUntilNanos - now);
     }
@@ -399,7 +399,7 @@ final class ConnectionRouter {
       wait = Math.min(wait, link.silentSinceNanos + limits.attemptTimeoutNanos() - now);
       PendingCall oldest = link.inFlight.get(link.inFlight.lowest());
       if (oldest != null) {
-        wait = Math.min(wait, oldest.repeatAtNanos(limits.attemptTimeoutNanos()) - now);
+        wait = Math.min(wait, oldest.retryAtNanos(limits.attemptTimeoutNanos()) - now);
       }
     }
     return wait;

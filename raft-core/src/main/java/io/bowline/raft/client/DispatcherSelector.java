@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * in-flight limits and the pinned bootstrap ID. Owned by the client loop.
  */
 final class DispatcherSelector {
-  private final RequestDispatcher main;
-  private final @Nullable RequestDispatcher near;
+  private final RequestDispatcher leaderDispatcher;
+  private final @Nullable RequestDispatcher readDispatcher;
 
   DispatcherSelector(
       ClientLimits limits,
@@ -25,47 +25,51 @@ final class DispatcherSelector {
     PinnedGroupIdentity pinned = new PinnedGroupIdentity();
     ConnectionRouter toLeader =
         new ConnectionRouter(limits, null, transport, loop, random, counters, now);
-    this.main = new RequestDispatcher(limits, toLeader, pinned, budget, counters, random);
+    this.leaderDispatcher =
+        new RequestDispatcher(limits, toLeader, pinned, budget, counters, random);
     String nearest = limits.readFrom();
     if (nearest == null) {
-      this.near = null;
+      this.readDispatcher = null;
     } else {
-      PreferredReadNode home = new PreferredReadNode(nearest, limits.attemptTimeoutNanos());
-      ConnectionRouter toHome =
-          new ConnectionRouter(limits, home, transport, loop, random, counters, now);
-      this.near = new RequestDispatcher(limits, toHome, pinned.sibling(), budget, counters, random);
+      PreferredReadNode preferred = new PreferredReadNode(nearest, limits.attemptTimeoutNanos());
+      ConnectionRouter toPreferred =
+          new ConnectionRouter(limits, preferred, transport, loop, random, counters, now);
+      this.readDispatcher =
+          new RequestDispatcher(limits, toPreferred, pinned.sibling(), budget, counters, random);
     }
   }
 
   RequestDispatcher of(PendingCall call) {
-    return near == null || call.needsLeader() ? main : near;
+    return readDispatcher == null || call.needsLeader() ? leaderDispatcher : readDispatcher;
   }
 
   RequestDispatcher of(NodeConnection link) {
-    return near == null || !link.isForReads ? main : near;
+    return readDispatcher == null || !link.isForReads ? leaderDispatcher : readDispatcher;
   }
 
-  void begin(long nowNanos) {
-    main.begin(nowNanos);
-    if (near != null) {
-      near.begin(nowNanos);
+  void beginIteration(long nowNanos) {
+    leaderDispatcher.beginIteration(nowNanos);
+    if (readDispatcher != null) {
+      readDispatcher.beginIteration(nowNanos);
     }
   }
 
-  void proceed() {
-    main.proceed();
-    if (near != null) {
-      near.proceed();
+  void dispatch() {
+    leaderDispatcher.dispatch();
+    if (readDispatcher != null) {
+      readDispatcher.dispatch();
     }
   }
 
   long untilNextNanos() {
-    return Math.min(main.untilNextNanos(), near == null ? Long.MAX_VALUE : near.untilNextNanos());
+    return Math.min(
+        leaderDispatcher.untilNextNanos(),
+        readDispatcher == null ? Long.MAX_VALUE : readDispatcher.untilNextNanos());
   }
 
-  List<PendingCall> takeEnded() {
-    List<PendingCall> ended = main.takeEnded();
-    List<PendingCall> reads = near == null ? List.of() : near.takeEnded();
+  List<PendingCall> takeCompleted() {
+    List<PendingCall> ended = leaderDispatcher.takeCompleted();
+    List<PendingCall> reads = readDispatcher == null ? List.of() : readDispatcher.takeCompleted();
     if (ended.isEmpty()) {
       return reads;
     }
@@ -75,25 +79,26 @@ final class DispatcherSelector {
     return ended;
   }
 
-  void close(String because) {
-    main.close(because);
-    if (near != null) {
-      near.close(because);
+  void close(String reason) {
+    leaderDispatcher.close(reason);
+    if (readDispatcher != null) {
+      readDispatcher.close(reason);
     }
   }
 
   /** Aborts both dispatchers, even if the first throws, so that no caller is left waiting. */
-  void breakOff(String because) {
+  void abort(String reason) {
     try {
-      main.breakOff(because);
+      leaderDispatcher.abort(reason);
     } finally {
-      if (near != null) {
-        near.breakOff(because);
+      if (readDispatcher != null) {
+        readDispatcher.abort(reason);
       }
     }
   }
 
-  boolean isOver() {
-    return main.isOver() && (near == null || near.isOver());
+  boolean isTerminated() {
+    return leaderDispatcher.isTerminated()
+        && (readDispatcher == null || readDispatcher.isTerminated());
   }
 }

@@ -21,7 +21,7 @@ final class InFlightLimiter {
    * Reserves capacity for one request. Returns null on success, or the refusal if a limit is
    * reached.
    */
-  @Nullable Refusal take(int length) {
+  @Nullable Refusal tryAcquire(int length) {
     int count = requests.incrementAndGet();
     if (count > maxRequests) {
       requests.decrementAndGet();
@@ -37,7 +37,7 @@ final class InFlightLimiter {
   }
 
   /** Releases the capacity of completed calls; {@code length} is their total size in bytes. */
-  void give(int calls, long length) {
+  void release(int calls, long length) {
     bytes.addAndGet(-length);
     requests.addAndGet(-calls);
   }

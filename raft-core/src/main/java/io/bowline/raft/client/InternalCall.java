@@ -13,7 +13,7 @@ final class InternalCall extends PendingCall {
   }
 
   @Override
-  boolean isOwn() {
+  boolean isInternal() {
     return true;
   }
 

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderCache {
   /** Limit on addresses known only from leader hints. */
-  private static final int MOST_LEARNED = 16;
+  private static final int MAX_HINTS = 16;
 
-  private final List<String> given;
-  private final long patienceNanos;
-  private final List<String> learned = new ArrayList<>();
+  private final List<String> configured;
+  private final long memberSearchNanos;
+  private final List<String> hinted = new ArrayList<>();
   private final Map<String, Long> suspectUntil = new LinkedHashMap<>();
 
   /** Addresses that failed on their last attempt or were removed from the group. */
@@ -35,17 +35,17 @@ final class LeaderCache {
   private String target;
 
   /** When the search starts to include last-resort addresses; null while a leader is responding. */
-  private @Nullable Long impatientAtNanos;
+  private @Nullable Long tryAllAtNanos;
 
   /**
-   * Creates a cache that also tries last-resort addresses after {@code patienceNanos} without a
+   * Creates a cache that also tries last-resort addresses after {@code memberSearchNanos} without a
    * leader.
    */
-  LeaderCache(List<String> given, int first, long patienceNanos) {
-    this.given = given;
-    this.addresses = given;
-    this.target = given.get(first);
-    this.patienceNanos = patienceNanos;
+  LeaderCache(List<String> configured, int first, long memberSearchNanos) {
+    this.configured = configured;
+    this.addresses = configured;
+    this.target = configured.get(first);
+    this.memberSearchNanos = memberSearchNanos;
   }
 
   /** Returns the address to try next. */
@@ -71,14 +71,14 @@ final class LeaderCache {
     members.stream().filter(before -> !now.contains(before)).forEach(failed::add);
     membersIndex = index;
     members = now;
-    learned.clear();
-    gather();
+    hinted.clear();
+    rebuildAddresses();
   }
 
-  private void gather() {
-    Set<String> all = new LinkedHashSet<>(given);
+  private void rebuildAddresses() {
+    Set<String> all = new LinkedHashSet<>(configured);
     all.addAll(members);
-    all.addAll(learned);
+    all.addAll(hinted);
     addresses = List.copyOf(all);
     failed.retainAll(all);
     suspectUntil.keySet().retainAll(all);
@@ -93,11 +93,11 @@ final class LeaderCache {
       return false;
     }
     if (!addresses.contains(hint)) {
-      if (learned.size() == MOST_LEARNED) {
-        learned.remove(0);
+      if (hinted.size() == MAX_HINTS) {
+        hinted.remove(0);
       }
-      learned.add(hint);
-      gather();
+      hinted.add(hint);
+      rebuildAddresses();
     }
     target = hint;
 
@@ -106,15 +106,15 @@ final class LeaderCache {
 
   /** Moves to the next address, preferring one that has not failed recently. */
   void rotate(long nowNanos) {
-    if (impatientAtNanos == null) {
-      impatientAtNanos = nowNanos + patienceNanos;
+    if (tryAllAtNanos == null) {
+      tryAllAtNanos = nowNanos + memberSearchNanos;
     }
-    boolean anyone = failed.containsAll(members) || impatientAtNanos - nowNanos <= 0;
+    boolean tryAll = failed.containsAll(members) || tryAllAtNanos - nowNanos <= 0;
     int at = addresses.indexOf(target);
     String next = null;
     for (int step = 1; step <= addresses.size(); step++) {
       String candidate = addresses.get((at + step) % addresses.size());
-      if (anyone || members.contains(candidate) || !failed.contains(candidate)) {
+      if (tryAll || members.contains(candidate) || !failed.contains(candidate)) {
         if (!isSuspect(candidate, nowNanos)) {
           next = candidate;
           break;
@@ -141,7 +141,7 @@ final class LeaderCache {
 
   /** Records that this address serves requests, which ends the search. */
   void confirmed(String address) {
-    impatientAtNanos = null;
+    tryAllAtNanos = null;
     if (!suspectUntil.isEmpty()) {
       suspectUntil.remove(address);
     }

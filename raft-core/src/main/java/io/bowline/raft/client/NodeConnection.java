@@ -30,16 +30,16 @@ final class NodeConnection implements ClientTransport.Listener {
   long leaderRequest;
 
   /** Whether the node has served a request that only a leader can serve. */
-  boolean hasLed;
+  boolean servedAsLeader;
 
   /** Whether the node last replied {@code NotLeader}, so the connection is healthy and reusable. */
-  boolean follows;
+  boolean repliedNotLeader;
 
   /** The handshake in flight, if any. No other request is sent until it is answered. */
-  @Nullable PendingCall greeting;
+  @Nullable PendingCall handshake;
 
   /** Whether the node has confirmed the bootstrap ID that this client has pinned. */
-  boolean greeted;
+  boolean handshakeComplete;
 
   boolean open;
   boolean closed;
@@ -51,7 +51,7 @@ final class NodeConnection implements ClientTransport.Listener {
    * Whether a request was abandoned and no reply has arrived since. If so, the next request does
    * not restart the reply timer.
    */
-  boolean owesAnAnswer;
+  boolean hasOverdueReply;
 
   /** When an abandoned connection is closed even if it still has unanswered requests. */
   long lingerUntilNanos;
@@ -71,16 +71,16 @@ final class NodeConnection implements ClientTransport.Listener {
   }
 
   boolean send(List<ClientRequest> batch) {
-    ClientTransport.Connection there = connection;
-    return there != null && there.send(batch);
+    ClientTransport.Connection current = connection;
+    return current != null && current.send(batch);
   }
 
   void close() {
     closed = true;
     writable = false;
-    ClientTransport.Connection there = connection;
-    if (there != null) {
-      there.close();
+    ClientTransport.Connection current = connection;
+    if (current != null) {
+      current.close();
     }
   }
 
@@ -88,20 +88,20 @@ final class NodeConnection implements ClientTransport.Listener {
   void forgetRole() {
     probing = true;
     leaderRequest = 0;
-    hasLed = false;
-    follows = false;
+    servedAsLeader = false;
+    repliedNotLeader = false;
   }
 
   /** Starts the reply timer before a send, unless it is already running. */
-  void asks(long nowNanos) {
-    if (inFlight.isEmpty() && !owesAnAnswer) {
+  void startReplyTimer(long nowNanos) {
+    if (inFlight.isEmpty() && !hasOverdueReply) {
       silentSinceNanos = nowNanos;
     }
   }
 
-  void heard(long nowNanos) {
+  void onReplyReceived(long nowNanos) {
     silentSinceNanos = nowNanos;
-    owesAnAnswer = false;
+    hasOverdueReply = false;
   }
 
   /** Whether the connection is still opening or has unanswered requests. */
@@ -111,21 +111,21 @@ final class NodeConnection implements ClientTransport.Listener {
 
   @Override
   public void opened() {
-    loop.post(all -> all.of(this).opened(this));
+    loop.post(all -> all.of(this).onOpened(this));
   }
 
   @Override
   public void replies(List<ClientReply> replies) {
-    loop.post(all -> all.of(this).answered(this, replies));
+    loop.post(all -> all.of(this).onReplies(this, replies));
   }
 
   @Override
   public void writable() {
-    loop.post(all -> all.of(this).writable(this));
+    loop.post(all -> all.of(this).onWritable(this));
   }
 
   @Override
   public void closed(String reason) {
-    loop.post(all -> all.of(this).lost(this, reason));
+    loop.post(all -> all.of(this).onClosed(this, reason));
   }
 }

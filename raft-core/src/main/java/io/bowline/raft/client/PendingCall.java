@@ -13,12 +13,12 @@ abstract class PendingCall implements ClientLoop.Event {
   enum Kind {
     COMMAND,
     QUERY,
-    GREET,
+    HANDSHAKE,
     OPEN_SESSION,
     CLOSE_SESSION
   }
 
-  private static final int MOST_DOUBLINGS = 8;
+  private static final int MAX_DOUBLINGS = 8;
 
   final Kind kind;
   final Payload payload;
@@ -33,7 +33,7 @@ abstract class PendingCall implements ClientLoop.Event {
    * Whether a caller is blocked on this call. If so, the loop completes it without the callback
    * executor.
    */
-  final boolean waitedFor;
+  final boolean blocking;
 
   /** A command's session, assigned on its first attempt and reused by every retry (thesis §6.3). */
   @Nullable ClientSession session;
@@ -41,15 +41,15 @@ abstract class PendingCall implements ClientLoop.Event {
   long sequence;
 
   /** The key of the session that this call opens. Every retry uses the same key. */
-  @Nullable SessionKey opens;
+  @Nullable SessionKey newSessionKey;
 
   /** Attempts sent and not definitely refused. If positive, the command may have been applied. */
-  int uncertain;
+  int uncertainAttempts;
 
   /** The connection of the latest attempt, or null while the call waits to be sent. */
   @Nullable NodeConnection link;
 
-  long linkId;
+  long requestId;
   long sentNanos;
 
   /** Number of times that the call was sent. */
@@ -68,17 +68,17 @@ abstract class PendingCall implements ClientLoop.Event {
 
   @Nullable PendingCall next;
 
-  PendingCall(Kind kind, ReadMode mode, Payload payload, long deadlineNanos, boolean waitedFor) {
+  PendingCall(Kind kind, ReadMode mode, Payload payload, long deadlineNanos, boolean blocking) {
     this.kind = kind;
     this.mode = mode;
     this.payload = payload;
     this.deadlineNanos = deadlineNanos;
-    this.waitedFor = waitedFor;
+    this.blocking = blocking;
   }
 
   @Override
-  public void happen(DispatcherSelector conversations) {
-    conversations.of(this).accept(this);
+  public void applyTo(DispatcherSelector dispatchers) {
+    dispatchers.of(this).accept(this);
   }
 
   /**
@@ -92,23 +92,23 @@ abstract class PendingCall implements ClientLoop.Event {
    * Returns when to resend this call to a node that is answering other requests. The delay doubles
    * with each attempt, because the request is more likely slow than lost.
    */
-  long repeatAtNanos(long attemptTimeoutNanos) {
-    return sentNanos + (attemptTimeoutNanos << Math.min(attempts, MOST_DOUBLINGS));
+  long retryAtNanos(long attemptTimeoutNanos) {
+    return sentNanos + (attemptTimeoutNanos << Math.min(attempts, MAX_DOUBLINGS));
   }
 
   /** Whether the client issued this call itself. Such a call has no deadline and no caller. */
-  boolean isOwn() {
+  boolean isInternal() {
     return false;
   }
 
-  boolean ended() {
+  boolean isCompleted() {
     return outcome != null;
   }
 
   boolean mayHaveBeenApplied() {
-    return kind == Kind.COMMAND && uncertain > 0;
+    return kind == Kind.COMMAND && uncertainAttempts > 0;
   }
 
   /** Passes the outcome to the caller. Called once, never in the middle of dispatching. */
-  abstract void deliver(Outcome<Payload> ending);
+  abstract void deliver(Outcome<Payload> result);
 }

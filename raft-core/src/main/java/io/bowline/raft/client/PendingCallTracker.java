@@ -18,8 +18,8 @@ final class PendingCallTracker {
 
   private final CallDeadlineQueue calls = new CallDeadlineQueue();
 
-  private List<PendingCall> ended = new ArrayList<>();
-  private long endedBytes;
+  private List<PendingCall> completed = new ArrayList<>();
+  private long completedBytes;
 
   PendingCallTracker(long timeoutNanos, InFlightLimiter budget) {
     this.timeoutNanos = timeoutNanos;
@@ -39,15 +39,15 @@ final class PendingCallTracker {
     return calls.isEmpty();
   }
 
-  void end(PendingCall call, Outcome<Payload> outcome) {
+  void complete(PendingCall call, Outcome<Payload> outcome) {
     call.outcome = outcome;
     calls.remove(call);
     ClientSession numbered = call.session;
     if (numbered != null) {
-      numbered.ended(call);
+      numbered.remove(call);
     }
-    endedBytes += call.payload.length();
-    ended.add(call);
+    completedBytes += call.payload.length();
+    completed.add(call);
   }
 
   /**
@@ -55,7 +55,7 @@ final class PendingCallTracker {
    * applied.
    */
   void refuse(PendingCall call, Refusal refusal, @Nullable NodeId leader) {
-    end(
+    complete(
         call,
         call.mayHaveBeenApplied()
             ? new Outcome.Unknown<>(
@@ -72,17 +72,18 @@ final class PendingCallTracker {
   /**
    * Completes the calls whose deadline has passed.
    *
-   * @param trouble the most recent failure
-   * @param turnedAway a wrong-group refusal, which is more informative than a timeout and replaces
+   * @param lastFailure the most recent failure
+   * @param wrongGroup a wrong-group refusal, which is more informative than a timeout and replaces
    *     it
    */
-  void endOverdue(long now, Object trouble, @Nullable Refusal turnedAway, @Nullable NodeId leader) {
+  void expireOverdue(
+      long now, Object lastFailure, @Nullable Refusal wrongGroup, @Nullable NodeId leader) {
     for (PendingCall first = calls.first();
         first != null && first.deadlineNanos - now <= 0;
         first = calls.first()) {
-      String detail = "no answer within " + timeoutNanos / 1_000_000 + " ms; " + trouble;
-      Refusal known = first.notYet == null ? turnedAway : first.notYet;
-      end(
+      String detail = "no answer within " + timeoutNanos / 1_000_000 + " ms; " + lastFailure;
+      Refusal known = first.notYet == null ? wrongGroup : first.notYet;
+      complete(
           first,
           first.mayHaveBeenApplied()
               ? new Outcome.Unknown<>(detail)
@@ -92,13 +93,13 @@ final class PendingCallTracker {
   }
 
   /** Completes all calls because the client is closed. */
-  void giveUpAll(String because, @Nullable NodeId leader) {
+  void abortAll(String reason, @Nullable NodeId leader) {
     for (PendingCall call = calls.first(); call != null; call = calls.first()) {
-      end(
+      complete(
           call,
           call.mayHaveBeenApplied()
-              ? new Outcome.Unknown<>(because)
-              : new Outcome.NotCommitted<>(new Refusal.Closed(because), leader));
+              ? new Outcome.Unknown<>(reason)
+              : new Outcome.NotCommitted<>(new Refusal.Closed(reason), leader));
     }
   }
 
@@ -106,14 +107,14 @@ final class PendingCallTracker {
    * Returns the completed calls. Releases their capacity first, so that their callbacks can submit
    * again.
    */
-  List<PendingCall> takeEnded() {
-    if (ended.isEmpty()) {
+  List<PendingCall> takeCompleted() {
+    if (completed.isEmpty()) {
       return List.of();
     }
-    List<PendingCall> taken = ended;
-    ended = new ArrayList<>();
-    budget.give(taken.size(), endedBytes);
-    endedBytes = 0;
+    List<PendingCall> taken = completed;
+    completed = new ArrayList<>();
+    budget.release(taken.size(), completedBytes);
+    completedBytes = 0;
     return taken;
   }
 }

@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Owned by the client loop.
  */
 final class PinnedGroupIdentity {
-  private final Set<String> turnedAwayBy = new HashSet<>();
-  private final AtomicReference<@Nullable FoundingId> founding;
+  private final Set<String> rejectedBy = new HashSet<>();
+  private final AtomicReference<@Nullable FoundingId> bootstrapId;
   private @Nullable Refusal refusal;
 
   PinnedGroupIdentity() {
     this(new AtomicReference<>());
   }
 
-  private PinnedGroupIdentity(AtomicReference<@Nullable FoundingId> founding) {
-    this.founding = founding;
+  private PinnedGroupIdentity(AtomicReference<@Nullable FoundingId> bootstrapId) {
+    this.bootstrapId = bootstrapId;
   }
 
   /**
@@ -31,39 +31,39 @@ final class PinnedGroupIdentity {
    * rejections separately.
    */
   PinnedGroupIdentity sibling() {
-    return new PinnedGroupIdentity(founding);
+    return new PinnedGroupIdentity(bootstrapId);
   }
 
-  @Nullable FoundingId founding() {
-    return founding.get();
+  @Nullable FoundingId bootstrapId() {
+    return bootstrapId.get();
   }
 
   /**
    * Pins the ID if it is the first one seen. Returns a refusal if it differs from the pinned ID,
    * otherwise null.
    */
-  @Nullable Refusal meet(FoundingId here) {
-    FoundingId asked = founding.get();
-    if (asked == null) {
-      founding.set(here);
+  @Nullable Refusal pinOrVerify(FoundingId reported) {
+    FoundingId pinned = bootstrapId.get();
+    if (pinned == null) {
+      bootstrapId.set(reported);
       return null;
     }
-    return asked.equals(here) ? null : new Refusal.OtherFounding(asked, here);
+    return pinned.equals(reported) ? null : new Refusal.OtherFounding(pinned, reported);
   }
 
-  void turnedAway(String address, Refusal because) {
-    turnedAwayBy.add(address);
+  void recordRejection(String address, Refusal because) {
+    rejectedBy.add(address);
     refusal = because;
   }
 
-  void welcomed(String address) {
-    turnedAwayBy.remove(address);
+  void recordAcceptance(String address) {
+    rejectedBy.remove(address);
   }
 
   /** Forgets all rejections, after a request succeeded or all pending calls were refused. */
-  void forgive() {
+  void clearRejections() {
     refusal = null;
-    turnedAwayBy.clear();
+    rejectedBy.clear();
   }
 
   /** Returns the last rejection, or null if there was none since they were cleared. */
@@ -71,7 +71,7 @@ final class PinnedGroupIdentity {
     return refusal;
   }
 
-  boolean isTurnedAwayBy(Collection<String> all) {
-    return refusal != null && turnedAwayBy.containsAll(all);
+  boolean isRejectedByAll(Collection<String> all) {
+    return refusal != null && rejectedBy.containsAll(all);
   }
 }

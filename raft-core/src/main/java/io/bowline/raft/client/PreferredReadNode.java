@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class PreferredReadNode {
   /** The first retry delay, in attempt timeouts. It doubles until the node serves a read again. */
-  private static final int AWAY_ATTEMPTS = 2;
+  private static final int INITIAL_RETRY_TIMEOUTS = 2;
 
-  private static final int MOST_DOUBLINGS = 4;
+  private static final int MAX_DOUBLINGS = 4;
 
   final String address;
 
   private final long attemptTimeoutNanos;
-  private int absences;
-  private @Nullable Long returnAtNanos;
-  private @Nullable NodeConnection scout;
+  private int doublings;
+  private @Nullable Long retryAtNanos;
+  private @Nullable NodeConnection probe;
 
   PreferredReadNode(String address, long attemptTimeoutNanos) {
     this.address = address;
@@ -29,52 +29,52 @@ final class PreferredReadNode {
 
   /** Whether a probe connection should be opened now. Called while reads go to another node. */
   boolean isDue(long now) {
-    if (scout != null) {
+    if (probe != null) {
       return false;
     }
-    if (returnAtNanos == null) {
-      returnAtNanos = now + ((AWAY_ATTEMPTS * attemptTimeoutNanos) << absences);
-      absences = Math.min(absences + 1, MOST_DOUBLINGS);
+    if (retryAtNanos == null) {
+      retryAtNanos = now + ((INITIAL_RETRY_TIMEOUTS * attemptTimeoutNanos) << doublings);
+      doublings = Math.min(doublings + 1, MAX_DOUBLINGS);
     }
-    return returnAtNanos - now <= 0;
+    return retryAtNanos - now <= 0;
   }
 
-  void send(NodeConnection link) {
-    scout = link;
-    returnAtNanos = null;
+  void startProbe(NodeConnection link) {
+    probe = link;
+    retryAtNanos = null;
   }
 
-  @Nullable NodeConnection scout() {
-    return scout;
+  @Nullable NodeConnection probe() {
+    return probe;
   }
 
   /**
    * Ends the probe and returns true if this connection, whose handshake completed, is the probe.
    */
-  boolean arrived(NodeConnection link) {
-    boolean isScout = link == scout;
-    if (isScout) {
-      scout = null;
+  boolean completeProbe(NodeConnection link) {
+    boolean isProbe = link == probe;
+    if (isProbe) {
+      probe = null;
     }
-    return isScout;
+    return isProbe;
   }
 
   /** Resets the retry delay after the node has served a read. */
   void served() {
-    absences = 0;
-    returnAtNanos = null;
+    doublings = 0;
+    retryAtNanos = null;
   }
 
   /**
    * Returns nanoseconds until the probe times out, or {@code Long.MAX_VALUE} if there is no probe.
    */
   long untilNextNanos(long now) {
-    return scout == null ? Long.MAX_VALUE : scout.silentSinceNanos + attemptTimeoutNanos - now;
+    return probe == null ? Long.MAX_VALUE : probe.silentSinceNanos + attemptTimeoutNanos - now;
   }
 
-  void dropScout() {
-    NodeConnection link = scout;
-    scout = null;
+  void closeProbe() {
+    NodeConnection link = probe;
+    probe = null;
     if (link != null) {
       link.close();
     }

@@ -69,7 +69,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
       ClientEnvironment environment,
       @Nullable Executor callbacks,
       @Nullable Tracer tracer,
-      Runnable atEnd) {
+      Runnable onTermination) {
     this.traces = tracer == null ? null : new GuardedClientTracer(tracer, limits.group());
     this.commands = commands;
     this.replies = replies;
@@ -77,7 +77,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
     this.environment = environment;
     this.budget = new InFlightLimiter(limits.maxInFlight(), limits.maxInFlightBytes());
     Executor executor = callbacks == null ? environment.executor() : callbacks;
-    this.loop = new ClientLoop(limits, transport, environment, executor, budget, counters, atEnd);
+    this.loop =
+        new ClientLoop(limits, transport, environment, executor, budget, counters, onTermination);
   }
 
   /**
@@ -110,7 +111,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * @throws CommandTooLargeException if the encoded command exceeds {@code maxCommandBytes}
    */
   public CompletableFuture<Outcome<R>> submit(C command) {
-    return ask(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, false);
+    return startCall(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, false);
   }
 
   /**
@@ -124,7 +125,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Outcome<R> submitAndWait(C command) throws InterruptedException {
     refuseInCallback();
-    return await(ask(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, true));
+    return await(startCall(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, true));
   }
 
   /**
@@ -152,7 +153,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    *     leases
    */
   public CompletableFuture<Outcome<R>> query(C query, ReadMode mode) {
-    return ask(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
+    return startCall(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, false);
   }
 
   /**
@@ -178,7 +179,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Outcome<R> queryAndWait(C query, ReadMode mode) throws InterruptedException {
     refuseInCallback();
-    return await(ask(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, true));
+    return await(
+        startCall(PendingCall.Kind.QUERY, Objects.requireNonNull(mode, "mode"), query, true));
   }
 
   /**
@@ -203,47 +205,50 @@ public final class RaftClient<C, R> implements AutoCloseable {
     loop.post(all -> all.close("the client is closed"));
   }
 
-  private CompletableFuture<Outcome<R>> ask(
+  private CompletableFuture<Outcome<R>> startCall(
       PendingCall.Kind kind, ReadMode mode, C value, boolean waitedFor) {
     Codec<C> codec = commands;
     byte[] bytes;
     try {
       bytes = codec.encode(value);
     } catch (Exception | Error thrown) {
-      return refused(new Refusal.Invalid(named(codec) + " threw on encode: " + told(thrown)));
+      return refused(
+          new Refusal.Invalid(
+              describeCodec(codec) + " threw on encode: " + describeSafely(thrown)));
     }
     if (bytes == null) {
       return refused(
-          new Refusal.Invalid(named(codec) + " encoded to null: return an empty array instead"));
+          new Refusal.Invalid(
+              describeCodec(codec) + " encoded to null: return an empty array instead"));
     }
     if (bytes.length > limits.maxCommandBytes()) {
       throw new CommandTooLargeException(bytes.length, limits.maxCommandBytes());
     }
     loop.requireStack();
-    Refusal full = budget.take(bytes.length);
+    Refusal full = budget.tryAcquire(bytes.length);
     if (full != null) {
       return refused(full);
     }
     long deadline = environment.nanoTime() + limits.timeoutNanos();
-    Question<R> question =
-        new Question<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
+    UserCall<R> call =
+        new UserCall<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
     if (traces != null && kind == PendingCall.Kind.COMMAND) {
-      question.trace = traces.submitted(question.future);
+      call.trace = traces.submitted(call.future);
     }
-    loop.post(question);
-    return question.future;
+    loop.post(call);
+    return call.future;
   }
 
   private CompletableFuture<Outcome<R>> refused(Refusal refusal) {
     return CompletableFuture.completedFuture(new Outcome.NotCommitted<>(refusal, null));
   }
 
-  private static String named(Codec<?> codec) {
+  private static String describeCodec(Codec<?> codec) {
     return "codec " + codec.getClass().getName();
   }
 
   /** Describes an exception from user code, whose {@code toString} may itself throw. */
-  private static String told(Throwable thrown) {
+  private static String describeSafely(Throwable thrown) {
     try {
       return thrown.toString();
     } catch (RuntimeException | Error again) {
@@ -264,16 +269,16 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /** A future that rejects blocking from its client's callbacks, which could deadlock. */
-  private static final class Answer<T> extends CompletableFuture<T> {
+  private static final class GuardedFuture<T> extends CompletableFuture<T> {
     private final ClientLoop loop;
 
-    Answer(ClientLoop loop) {
+    GuardedFuture(ClientLoop loop) {
       this.loop = loop;
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-      return new Answer<>(loop);
+      return new GuardedFuture<>(loop);
     }
 
     @Override
@@ -303,11 +308,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /** An application's command or query, with the future for its outcome. */
-  private static final class Question<R> extends PendingCall {
+  private static final class UserCall<R> extends PendingCall {
     final CompletableFuture<Outcome<R>> future;
     private final Codec<R> codec;
 
-    Question(
+    UserCall(
         Kind kind,
         ReadMode mode,
         Payload payload,
@@ -317,7 +322,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
         ClientLoop loop) {
       super(kind, mode, payload, deadline, waitedFor);
       this.codec = codec;
-      this.future = new Answer<>(loop);
+      this.future = new GuardedFuture<>(loop);
     }
 
     @Override
@@ -345,7 +350,12 @@ public final class RaftClient<C, R> implements AutoCloseable {
      * be reported as {@code NotCommitted}; a query had no effect.
      */
     private Outcome<R> undecodable(long index, Throwable thrown) {
-      String reason = named(codec) + " threw on the reply of index " + index + ": " + told(thrown);
+      String reason =
+          describeCodec(codec)
+              + " threw on the reply of index "
+              + index
+              + ": "
+              + describeSafely(thrown);
       return kind == Kind.COMMAND
           ? new Outcome.Unknown<>(reason)
           : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the application's reply type
  */
 public final class RaftClientBuilder<C, R> {
-  private static final Duration SHORTEST = Duration.ofMillis(1);
-  private static final Duration LONGEST = Duration.ofHours(24);
-  private static final int MOST_IN_FLIGHT = 1 << 20;
-  private static final int MOST_COMMAND_BYTES = 64 << 20;
+  private static final Duration MIN_DURATION = Duration.ofMillis(1);
+  private static final Duration MAX_DURATION = Duration.ofHours(24);
+  private static final int MAX_IN_FLIGHT = 1 << 20;
+  private static final int MAX_COMMAND_BYTES = 64 << 20;
 
   private @Nullable GroupId group;
   private @Nullable Codec<?> commands;
@@ -200,12 +200,12 @@ public final class RaftClientBuilder<C, R> {
    * doubles after each failure, or after every third node during a leader search.
    *
    * @param first the initial delay, 1 ms to 24 h; 10 ms by default
-   * @param most the maximum delay, from the initial delay to 24 h; 200 ms by default
+   * @param max the maximum delay, from the initial delay to 24 h; 200 ms by default
    * @return this builder
    */
-  public RaftClientBuilder<C, R> backOff(Duration first, Duration most) {
+  public RaftClientBuilder<C, R> backOff(Duration first, Duration max) {
     backOff = first;
-    maxBackOff = most;
+    maxBackOff = max;
     return this;
   }
 
@@ -254,16 +254,16 @@ public final class RaftClientBuilder<C, R> {
   public RaftClient<C, R> open() {
     check();
     ClientEnvironment given = environment;
-    ClientEnvironment world = given == null ? SharedClientThreads.take() : given;
+    ClientEnvironment effective = given == null ? SharedClientThreads.acquire() : given;
     return new RaftClient<>(
         (Codec<C>) requireNonNull(commands),
         (Codec<R>) requireNonNull(replies),
         limits(),
         requireNonNull(transport),
-        world,
+        effective,
         callbacks,
         tracer,
-        given == null ? SharedClientThreads::giveBack : () -> {});
+        given == null ? SharedClientThreads::release : () -> {});
   }
 
   private void check() {
@@ -283,29 +283,29 @@ public final class RaftClientBuilder<C, R> {
         "readFrom='%s' must be a host:port; omit it to send reads and writes to the" + " same node",
         String.valueOf(readFrom));
     checkAddresses(problems);
-    problems.within("timeout", timeout, SHORTEST, LONGEST);
-    problems.within("attemptTimeout", attemptTimeout, SHORTEST, LONGEST);
-    boolean isPause = problems.within("backOff", backOff, SHORTEST, LONGEST);
-    if (problems.within("maxBackOff", maxBackOff, SHORTEST, LONGEST) && isPause) {
+    problems.within("timeout", timeout, MIN_DURATION, MAX_DURATION);
+    problems.within("attemptTimeout", attemptTimeout, MIN_DURATION, MAX_DURATION);
+    boolean backOffValid = problems.within("backOff", backOff, MIN_DURATION, MAX_DURATION);
+    if (problems.within("maxBackOff", maxBackOff, MIN_DURATION, MAX_DURATION) && backOffValid) {
       problems.unless(
           backOff.compareTo(maxBackOff) <= 0,
           "backOff=%s is over maxBackOff=%s: lower the initial delay or raise the " + "maximum",
           backOff,
           maxBackOff);
     }
-    problems.within("maxInFlight", maxInFlight, 1, MOST_IN_FLIGHT);
+    problems.within("maxInFlight", maxInFlight, 1, MAX_IN_FLIGHT);
     problems.within("maxInFlightBytes", maxInFlightBytes, 1, Long.MAX_VALUE);
-    problems.within("maxCommandBytes", maxCommandBytes, 1, MOST_COMMAND_BYTES);
+    problems.within("maxCommandBytes", maxCommandBytes, 1, MAX_COMMAND_BYTES);
     problems.throwIfAny();
   }
 
   private void checkAddresses(Problems problems) {
-    ClientTransport judge = transport;
-    if (judge == null || addresses == null) {
+    ClientTransport validator = transport;
+    if (validator == null || addresses == null) {
       return;
     }
     for (String address : Stream.concat(addresses.stream(), Stream.ofNullable(readFrom)).toList()) {
-      String problem = address == null || address.isBlank() ? null : judge.problem(address);
+      String problem = address == null || address.isBlank() ? null : validator.problem(address);
       problems.unless(problem == null, "%s", problem);
     }
   }

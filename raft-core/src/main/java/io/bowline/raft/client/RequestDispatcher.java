@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestDispatcher {
   private final ClientLimits limits;
-  private final ConnectionRouter route;
+  private final ConnectionRouter router;
 
   private final ClientCounters counters;
   private final SendQueue queue;
@@ -41,41 +41,41 @@ final class RequestDispatcher {
   private @Nullable NodeId leader;
 
   /** The most recent failure, reported in the outcome of a call that times out. */
-  private Object trouble = "no node was reached";
+  private Object lastFailure = "no node was reached";
 
-  private @Nullable String closedBecause;
+  private @Nullable String closeReason;
 
   RequestDispatcher(
       ClientLimits limits,
-      ConnectionRouter route,
+      ConnectionRouter router,
       PinnedGroupIdentity pinned,
       InFlightLimiter budget,
       ClientCounters counters,
       RandomGenerator random) {
     this.limits = limits;
     this.random = random;
-    this.route = route;
+    this.router = router;
     this.pinned = pinned;
     this.pending = new PendingCallTracker(limits.timeoutNanos(), budget);
     this.counters = counters;
     this.queue = new SendQueue(limits, counters);
   }
 
-  void begin(long nowNanos) {
+  void beginIteration(long nowNanos) {
     now = nowNanos;
-    route.begin(nowNanos);
-    queue.begin(nowNanos);
+    router.beginIteration(nowNanos);
+    queue.beginIteration(nowNanos);
   }
 
   void accept(PendingCall call) {
     if (pending.isEmpty()) {
-      route.resumes();
+      router.resetStaleBackoff();
     }
     pending.add(call);
-    String because = closedBecause;
-    FoundingId here = pinned.founding();
-    if (because != null) {
-      pending.giveUpAll(because, leader);
+    String reason = closeReason;
+    FoundingId here = pinned.bootstrapId();
+    if (reason != null) {
+      pending.abortAll(reason, leader);
     } else if (here != null
         && call.mode instanceof ReadMode.AtLeast least
         && !least.founding().equals(here)) {
@@ -86,198 +86,199 @@ final class RequestDispatcher {
   }
 
   /** Handles timeouts and sends queued requests. Runs after the events of each loop iteration. */
-  void proceed() {
-    pending.endOverdue(now, trouble, pinned.refusal(), leader);
+  void dispatch() {
+    pending.expireOverdue(now, lastFailure, pinned.refusal(), leader);
     queue.trim();
-    route.dropLingering();
-    if (pending.isEmpty() || closedBecause != null) {
+    router.dropLingering();
+    if (pending.isEmpty() || closeReason != null) {
       return;
     }
-    NodeConnection silent = route.silent();
+    NodeConnection silent = router.unresponsiveConnection();
     if (silent != null) {
-      trouble = silent.address + " did not respond";
-      queue.repeatAll(silent);
-      route.giveUp(silent);
+      lastFailure = silent.address + " did not respond";
+      queue.retryAll(silent);
+      router.abandon(silent);
     }
-    NodeConnection current = route.current();
+    NodeConnection current = router.current();
     if (current != null) {
-      queue.repeatOverdue(current);
+      queue.retryOverdue(current);
     }
     if (session == null && opening == null && queue.needsSession()) {
       opening = new InternalCall(PendingCall.Kind.OPEN_SESSION);
-      opening.opens = SessionKey.draw(random);
+      opening.newSessionKey = SessionKey.draw(random);
       queue.addFirst(opening);
     }
-    NodeConnection scout = route.scoutToGreet();
-    if (scout != null) {
-      greet(scout);
+    NodeConnection probe = router.probeAwaitingHandshake();
+    if (probe != null) {
+      sendHandshake(probe);
     }
-    NodeConnection link = route.writable();
-    if (link != null && link.greeted) {
+    NodeConnection link = router.writable();
+    if (link != null && link.handshakeComplete) {
       queue.sendOver(link, session);
-    } else if (link != null && link.greeting == null) {
-      greet(link);
+    } else if (link != null && link.handshake == null) {
+      sendHandshake(link);
     }
   }
 
-  private void greet(NodeConnection link) {
-    queue.greet(link, new InternalCall(PendingCall.Kind.GREET), pinned.founding());
+  private void sendHandshake(NodeConnection link) {
+    queue.sendHandshake(link, new InternalCall(PendingCall.Kind.HANDSHAKE), pinned.bootstrapId());
   }
 
   long untilNextNanos() {
     PendingCall first = pending.first();
-    long wait = route.untilNextNanos(first != null);
+    long wait = router.untilNextNanos(first != null);
     return first == null ? wait : Math.min(wait, first.deadlineNanos - now);
   }
 
-  List<PendingCall> takeEnded() {
-    return pending.takeEnded();
+  List<PendingCall> takeCompleted() {
+    return pending.takeCompleted();
   }
 
   // Connection events.
 
-  void opened(NodeConnection link) {
-    if (route.opened(link)) {
-      greet(link);
+  void onOpened(NodeConnection link) {
+    if (router.opened(link)) {
+      sendHandshake(link);
     }
   }
 
-  void writable(NodeConnection link) {
-    route.writable(link);
+  void onWritable(NodeConnection link) {
+    router.writable(link);
   }
 
-  void lost(NodeConnection link, String reason) {
-    if (route.lost(link)) {
-      trouble = "the connection to " + link.address + " was lost: " + reason;
-      queue.repeatAll(link);
+  void onClosed(NodeConnection link, String reason) {
+    if (router.onClosed(link)) {
+      lastFailure = "the connection to " + link.address + " was lost: " + reason;
+      queue.retryAll(link);
     }
   }
 
   // Reply handling.
 
-  void answered(NodeConnection link, List<ClientReply> replies) {
-    link.heard(now);
+  void onReplies(NodeConnection link, List<ClientReply> replies) {
+    link.onReplyReceived(now);
     boolean done = false;
     boolean leads = false;
-    boolean rest = false;
-    ClientReply.@Nullable Refused elsewhere = null;
+    boolean backOff = false;
+    ClientReply.@Nullable Refused redirect = null;
     for (ClientReply reply : replies) {
       PendingCall call = link.inFlight.remove(reply.id());
       if (call == null) {
-        unasked(reply);
+        onUnmatchedReply(reply);
         continue;
       }
       if (call == closing) {
-        route.closeAll();
-      } else if (call.kind == PendingCall.Kind.GREET) {
-        link.greeting = null;
-        Refusal refusal = greeted(link, reply);
+        router.closeAll();
+      } else if (call.kind == PendingCall.Kind.HANDSHAKE) {
+        link.handshake = null;
+        Refusal refusal = onHandshakeReply(link, reply);
         if (refusal != null
             && reply instanceof ClientReply.Refused refused
-            && isElsewhere(refusal)) {
-          elsewhere = refused;
+            && shouldTryAnotherNode(refusal)) {
+          redirect = refused;
         }
-        rest |= !link.greeted;
+        backOff |= !link.handshakeComplete;
       } else if (reply instanceof ClientReply.Done answer) {
         done = true;
         leads |= call.needsLeader();
-        done(call, answer);
+        onDone(call, answer);
       } else if (reply instanceof ClientReply.Refused refused) {
-        call.uncertain--;
+        call.uncertainAttempts--;
         Refusal refusal = refused.refusal();
         if (refusal instanceof Refusal.NotYet notYet) {
           call.notYet = notYet;
-          elsewhere = isAtLeader(link, refused) ? elsewhere : refused;
-          queue.repeat(call, link, reply.id());
-        } else if (isElsewhere(refusal)) {
-          elsewhere = refused;
-          queue.repeat(call, link, reply.id());
+          redirect = isFromLeader(link, refused) ? redirect : refused;
+          queue.markForRetry(call, link, reply.id());
+        } else if (shouldTryAnotherNode(refusal)) {
+          redirect = refused;
+          queue.markForRetry(call, link, reply.id());
         } else {
-          rest |= refused(call, link, refused);
+          backOff |= onRefused(call, link, refused);
         }
       } else if (reply instanceof ClientReply.Unknown unknown) {
-        trouble = unknown.reason();
-        rest = true;
-        queue.repeat(call, link, reply.id());
+        lastFailure = unknown.reason();
+        backOff = true;
+        queue.markForRetry(call, link, reply.id());
       }
     }
     if (done) {
-      route.succeeded(link, leads);
-      pinned.forgive();
+      router.succeeded(link, leads);
+      pinned.clearRejections();
     }
-    turn(link, elsewhere, rest);
-    endIfTurnedAwayByAll();
+    redirectOrBackOff(link, redirect, backOff);
+    failIfRejectedByAll();
   }
 
   /**
    * Whether the refusal came from the leader, in which case no other node is further ahead. The
    * members may know the leader by a different address than this client does.
    */
-  private static boolean isAtLeader(NodeConnection link, ClientReply.Refused refused) {
+  private static boolean isFromLeader(NodeConnection link, ClientReply.Refused refused) {
     String hint = refused.leaderAddress();
-    return hint != null && (link.hasLed || hint.equals(link.address));
+    return hint != null && (link.servedAsLeader || hint.equals(link.address));
   }
 
   /**
    * Whether another node might serve the refused request. {@code OtherFounding} from a node with
    * the pinned bootstrap ID is final, because then the query's index belongs to a different group.
    */
-  private boolean isElsewhere(Refusal refusal) {
+  private boolean shouldTryAnotherNode(Refusal refusal) {
     return refusal instanceof Refusal.NotLeader
         || refusal instanceof Refusal.Closed
         || refusal instanceof Refusal.NotServed
         || refusal instanceof Refusal.NotFounded
         || refusal instanceof Refusal.Unconfirmed
         || (refusal instanceof Refusal.OtherFounding other
-            && !other.here().equals(pinned.founding()));
+            && !other.here().equals(pinned.bootstrapId()));
   }
 
   /**
    * Handles a handshake reply. Returns the refusal, or null if the handshake succeeded or was
    * inconclusive.
    */
-  private @Nullable Refusal greeted(NodeConnection link, ClientReply reply) {
+  private @Nullable Refusal onHandshakeReply(NodeConnection link, ClientReply reply) {
     Refusal refusal = null;
     if (reply instanceof ClientReply.Founded founded) {
-      refusal = pinned.meet(founded.founding());
-      link.greeted = refusal == null;
+      refusal = pinned.pinOrVerify(founded.founding());
+      link.handshakeComplete = refusal == null;
     } else if (reply instanceof ClientReply.Refused refused) {
       refusal = refused.refusal();
     }
-    boolean stranger = refusal instanceof Refusal.NotServed && pinned.founding() == null;
-    if (link.greeted) {
-      pinned.welcomed(link.address);
-      NodeConnection left = route.greeted(link);
+    boolean unknownGroup = refusal instanceof Refusal.NotServed && pinned.bootstrapId() == null;
+    if (link.handshakeComplete) {
+      pinned.recordAcceptance(link.address);
+      NodeConnection left = router.onHandshake(link);
       if (left != null) {
-        queue.repeatAll(left);
+        queue.retryAll(left);
       }
-    } else if (refusal instanceof Refusal.OtherFounding || stranger) {
-      trouble = link.address + " answered " + refusal;
-      pinned.turnedAway(link.address, Objects.requireNonNull(refusal));
-      route.shun(link);
+    } else if (refusal instanceof Refusal.OtherFounding || unknownGroup) {
+      lastFailure = link.address + " answered " + refusal;
+      pinned.recordRejection(link.address, Objects.requireNonNull(refusal));
+      router.avoid(link);
     }
     return refusal;
   }
 
   /** Refuses all pending calls once every known node has reported a different or missing group. */
-  private void endIfTurnedAwayByAll() {
+  private void failIfRejectedByAll() {
     Refusal refusal = pinned.refusal();
-    if (refusal == null || !pinned.isTurnedAwayBy(route.addresses())) {
+    if (refusal == null || !pinned.isRejectedByAll(router.addresses())) {
       return;
     }
     pending.refuseAll(refusal);
     queue.clear();
     opening = null;
-    pinned.forgive(); // later calls try every node again
+    pinned.clearRejections(); // later calls try every node again
   }
 
   /**
    * Handles a membership update, or a late reply. A late {@code SessionExpired} still invalidates
    * the session.
    */
-  private void unasked(ClientReply reply) {
-    if (reply instanceof ClientReply.Members news && pinned.meet(news.founding()) == null) {
-      route.learn(news);
+  private void onUnmatchedReply(ClientReply reply) {
+    if (reply instanceof ClientReply.Members update
+        && pinned.pinOrVerify(update.founding()) == null) {
+      router.updateMembers(update);
     } else if (session != null
         && reply instanceof ClientReply.Refused refused
         && refused.refusal() instanceof Refusal.SessionExpired gone
@@ -286,71 +287,73 @@ final class RequestDispatcher {
     }
   }
 
-  private void turn(NodeConnection link, ClientReply.@Nullable Refused elsewhere, boolean rest) {
-    if (elsewhere != null && link == route.current()) {
-      trouble = link.address + " answered " + elsewhere.refusal();
-      leader = elsewhere.leader();
-      String hint = isHint(link, elsewhere) ? elsewhere.leaderAddress() : null;
+  private void redirectOrBackOff(
+      NodeConnection link, ClientReply.@Nullable Refused redirect, boolean backOff) {
+    if (redirect != null && link == router.current()) {
+      lastFailure = link.address + " answered " + redirect.refusal();
+      leader = redirect.leader();
+      String hint = hasUsableHint(link, redirect) ? redirect.leaderAddress() : null;
       if (!link.address.equals(hint)) {
-        queue.repeatAll(link);
+        queue.retryAll(link);
       }
-      link.follows = link.greeted && elsewhere.refusal() instanceof Refusal.NotLeader;
-      route.redirect(link, hint);
-    } else if (rest && link == route.current()) {
-      route.pause();
+      link.repliedNotLeader =
+          link.handshakeComplete && redirect.refusal() instanceof Refusal.NotLeader;
+      router.redirect(link, hint);
+    } else if (backOff && link == router.current()) {
+      router.pause();
     }
-    queue.repeatFirst();
+    queue.enqueueRetries();
   }
 
   /**
    * Whether the refusal's leader hint is usable. A closed node's hint is stale, unless the node was
    * the leader and names its successor.
    */
-  private static boolean isHint(NodeConnection link, ClientReply.Refused refused) {
+  private static boolean hasUsableHint(NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
     if (refusal instanceof Refusal.Closed) {
-      return link.hasLed && !link.address.equals(refused.leaderAddress());
+      return link.servedAsLeader && !link.address.equals(refused.leaderAddress());
     }
     return refusal instanceof Refusal.NotLeader
         || refusal instanceof Refusal.NotYet
         || refusal instanceof Refusal.Unconfirmed;
   }
 
-  private void done(PendingCall call, ClientReply.Done answer) {
-    if (call.ended()) {
+  private void onDone(PendingCall call, ClientReply.Done answer) {
+    if (call.isCompleted()) {
       return;
     }
-    FoundingId founding = Objects.requireNonNull(pinned.founding());
+    FoundingId founding = Objects.requireNonNull(pinned.bootstrapId());
     Outcome<Payload> outcome = new Outcome.Committed<>(founding, answer.index(), answer.reply());
     if (call == opening) {
       call.outcome = outcome;
       opening = null;
       session =
           new ClientSession(
-              answer.index(), Objects.requireNonNull(call.opens), limits.maxInFlight());
+              answer.index(), Objects.requireNonNull(call.newSessionKey), limits.maxInFlight());
       counters.sessions.incrementAndGet();
     } else {
-      pending.end(call, outcome);
+      pending.complete(call, outcome);
     }
   }
 
   /** Retries or completes a refused call. Returns whether the client should back off. */
-  private boolean refused(PendingCall call, NodeConnection link, ClientReply.Refused refused) {
+  private boolean onRefused(PendingCall call, NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
-    trouble = refusal;
+    lastFailure = refusal;
     if (refusal.retryable() || call == opening) {
-      queue.repeat(call, link, refused.id());
+      queue.markForRetry(call, link, refused.id());
       return true;
     }
     if (refusal instanceof Refusal.SessionExpired && call.session == session) {
       session = null; // later commands open a new session
     }
-    if (!call.ended() && canBeRenumbered(call, refusal)) {
-      Objects.requireNonNull(call.session).ended(call);
+    if (!call.isCompleted() && canBeRenumbered(call, refusal)) {
+      Objects.requireNonNull(call.session).remove(call);
       queue.renumber(call);
       return true;
     }
-    if (!call.ended()) {
+    if (!call.isCompleted()) {
       pending.refuse(call, refusal, leader);
     }
     return false;
@@ -369,39 +372,39 @@ final class RequestDispatcher {
   // Shutdown.
 
   /** Completes all pending calls and closes the session. Later calls are refused immediately. */
-  void close(String because) {
-    if (closedBecause != null) {
+  void close(String reason) {
+    if (closeReason != null) {
       return;
     }
-    endAll(because);
-    NodeConnection link = route.current();
+    abortPending(reason);
+    NodeConnection link = router.current();
     ClientSession open = session;
-    if (link == null || !link.writable || !link.greeted || open == null) {
-      route.closeAll();
+    if (link == null || !link.writable || !link.handshakeComplete || open == null) {
+      router.closeAll();
       return;
     }
     closing = new InternalCall(PendingCall.Kind.CLOSE_SESSION);
     closing.session = open;
     queue.sendNow(link, closing);
-    route.closeAllButCurrent();
+    router.closeAllButCurrent();
   }
 
   /**
    * Like {@link #close}, but disconnects without closing the session. Used after an internal error.
    */
-  void breakOff(String because) {
-    endAll(because);
-    route.closeAll();
+  void abort(String reason) {
+    abortPending(reason);
+    router.closeAll();
   }
 
-  private void endAll(String because) {
-    closedBecause = because;
-    pending.giveUpAll(because, leader);
+  private void abortPending(String reason) {
+    closeReason = reason;
+    pending.abortAll(reason, leader);
     queue.clear();
   }
 
   /** Whether the dispatcher and all its connections are closed. */
-  boolean isOver() {
-    return closedBecause != null && route.isOver();
+  boolean isTerminated() {
+    return closeReason != null && router.hasNoConnections();
   }
 }

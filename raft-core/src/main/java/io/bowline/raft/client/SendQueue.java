@@ -18,7 +18,7 @@ final class SendQueue {
   private static final int MAX_BATCH_REQUESTS = 1_024;
   private static final int MAX_BATCH_BYTES = 256 << 10;
 
-  private static final long SHORTEST_WAIT_NANOS = 1_000_000;
+  private static final long MIN_WAIT_NANOS = 1_000_000;
 
   private final ClientLimits limits;
   private final ClientCounters counters;
@@ -27,15 +27,15 @@ final class SendQueue {
   private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
 
   /** Queries that any member can serve. They need not wait until the leader is found. */
-  private final ArrayDeque<PendingCall> anywhere = new ArrayDeque<>();
+  private final ArrayDeque<PendingCall> anyMemberQueries = new ArrayDeque<>();
 
   /** Commands without a sequence number, waiting for a session or for capacity in its window. */
-  private final ArrayDeque<PendingCall> fresh = new ArrayDeque<>();
+  private final ArrayDeque<PendingCall> unsequenced = new ArrayDeque<>();
 
   /** The batch that is being put together. */
   private final List<PendingCall> sending = new ArrayList<>();
 
-  private final List<PendingCall> toRepeat = new ArrayList<>();
+  private final List<PendingCall> toRetry = new ArrayList<>();
   private final List<PendingCall> toRenumber = new ArrayList<>();
   private long now;
 
@@ -44,16 +44,16 @@ final class SendQueue {
     this.counters = counters;
   }
 
-  void begin(long nowNanos) {
+  void beginIteration(long nowNanos) {
     now = nowNanos;
   }
 
   void add(PendingCall call) {
-    (call.kind == PendingCall.Kind.COMMAND ? fresh : readyFor(call)).add(call);
+    (call.kind == PendingCall.Kind.COMMAND ? unsequenced : readyFor(call)).add(call);
   }
 
   private ArrayDeque<PendingCall> readyFor(PendingCall call) {
-    return call.needsLeader() ? ready : anywhere;
+    return call.needsLeader() ? ready : anyMemberQueries;
   }
 
   void addFirst(PendingCall call) {
@@ -61,27 +61,27 @@ final class SendQueue {
   }
 
   boolean needsSession() {
-    return !fresh.isEmpty();
+    return !unsequenced.isEmpty();
   }
 
   void clear() {
     ready.clear();
-    anywhere.clear();
-    fresh.clear();
+    anyMemberQueries.clear();
+    unsequenced.clear();
     sending.clear();
-    toRepeat.clear();
+    toRetry.clear();
     toRenumber.clear();
   }
 
   /** Drops completed calls, so that timed-out calls do not accumulate while there is no leader. */
   void trim() {
-    trim(fresh);
+    trim(unsequenced);
     trim(ready);
-    trim(anywhere);
+    trim(anyMemberQueries);
   }
 
   private static void trim(ArrayDeque<PendingCall> queue) {
-    for (PendingCall head = queue.peek(); head != null && head.ended(); head = queue.peek()) {
+    for (PendingCall head = queue.peek(); head != null && head.isCompleted(); head = queue.peek()) {
       queue.poll();
     }
   }
@@ -90,8 +90,8 @@ final class SendQueue {
    * Sends as much as the connection accepts, but only one leader-only request until the node proves
    * to be the leader.
    */
-  void sendOver(NodeConnection link, @Nullable ClientSession numbering) {
-    while (link.writable && gather(link, numbering)) {
+  void sendOver(NodeConnection link, @Nullable ClientSession session) {
+    while (link.writable && fillBatch(link, session)) {
       sendBatch(link);
     }
   }
@@ -106,49 +106,52 @@ final class SendQueue {
    * Sends the handshake, which asks for the node's bootstrap ID. It is never batched or retried on
    * another connection.
    */
-  void greet(NodeConnection link, PendingCall greeting, @Nullable FoundingId pinned) {
-    link.asks(now);
-    greeting.link = link;
-    greeting.linkId = link.inFlight.add(greeting);
-    greeting.sentNanos = now;
+  void sendHandshake(NodeConnection link, PendingCall handshake, @Nullable FoundingId pinned) {
+    link.startReplyTimer(now);
+    handshake.link = link;
+    handshake.requestId = link.inFlight.add(handshake);
+    handshake.sentNanos = now;
     if (link.send(
         List.of(
             new ClientRequest.Greet(
-                greeting.linkId, limits.group(), limits.timeoutNanos(), pinned)))) {
-      link.greeting = greeting;
+                handshake.requestId, limits.group(), limits.timeoutNanos(), pinned)))) {
+      link.handshake = handshake;
     } else {
       link.writable = false;
-      link.inFlight.remove(greeting.linkId);
+      link.inFlight.remove(handshake.requestId);
     }
   }
 
   /** Takes the next batch off the queues; false if there is none. */
-  private boolean gather(NodeConnection link, @Nullable ClientSession numbering) {
-    int most = MAX_BATCH_REQUESTS;
+  private boolean fillBatch(NodeConnection link, @Nullable ClientSession session) {
+    int maxRequests = MAX_BATCH_REQUESTS;
     if (link.probing) {
-      most = link.inFlight.get(link.leaderRequest) == null ? 1 : 0;
+      maxRequests = link.inFlight.get(link.leaderRequest) == null ? 1 : 0;
     }
     int bytes = 0;
-    while (sending.size() < most && bytes < MAX_BATCH_BYTES) {
+    while (sending.size() < maxRequests && bytes < MAX_BATCH_BYTES) {
       PendingCall call = ready.poll();
-      if (call == null && numbering != null && numbering.hasRoom()) {
-        call = fresh.poll();
-        if (call != null && !call.ended()) {
-          numbering.number(call);
+      if (call == null && session != null && session.hasWindowCapacity()) {
+        call = unsequenced.poll();
+        if (call != null && !call.isCompleted()) {
+          session.assignSequence(call);
         }
       }
       if (call == null) {
         break;
       }
       boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
-      if (!call.ended() && !renumbered) { // a renumbered command is also queued as unsequenced
+      if (!call.isCompleted()
+          && !renumbered) { // a renumbered command is also queued as unsequenced
         sending.add(call);
         bytes += call.payload.length();
       }
     }
-    while (!anywhere.isEmpty() && sending.size() < MAX_BATCH_REQUESTS && bytes < MAX_BATCH_BYTES) {
-      PendingCall call = anywhere.remove();
-      if (!call.ended()) {
+    while (!anyMemberQueries.isEmpty()
+        && sending.size() < MAX_BATCH_REQUESTS
+        && bytes < MAX_BATCH_BYTES) {
+      PendingCall call = anyMemberQueries.remove();
+      if (!call.isCompleted()) {
         sending.add(call);
         bytes += call.payload.length();
       }
@@ -157,15 +160,15 @@ final class SendQueue {
   }
 
   private void sendBatch(NodeConnection link) {
-    link.asks(now);
+    link.startReplyTimer(now);
     List<ClientRequest> batch = new ArrayList<>(sending.size());
     int repeated = 0;
     for (PendingCall call : sending) {
       call.link = link;
-      call.linkId = link.inFlight.add(call);
+      call.requestId = link.inFlight.add(call);
       call.sentNanos = now;
       if (call.needsLeader()) {
-        link.leaderRequest = call.linkId;
+        link.leaderRequest = call.requestId;
       }
       batch.add(request(call));
       repeated += call.attempts > 0 ? 1 : 0;
@@ -173,37 +176,37 @@ final class SendQueue {
     if (link.send(batch)) {
       for (PendingCall call : sending) {
         call.attempts++;
-        call.uncertain++;
+        call.uncertainAttempts++;
       }
       counters.attempts.addAndGet(batch.size());
       counters.retries.addAndGet(repeated);
     } else {
       link.writable = false;
       for (PendingCall call : sending) {
-        link.inFlight.remove(call.linkId);
+        link.inFlight.remove(call.requestId);
         call.link = null;
       }
-      toRepeat.addAll(sending);
-      repeatFirst();
+      toRetry.addAll(sending);
+      enqueueRetries();
     }
     sending.clear();
   }
 
   private ClientRequest request(PendingCall call) {
-    long left = call.isOwn() ? limits.timeoutNanos() : call.deadlineNanos - now;
+    long left = call.isInternal() ? limits.timeoutNanos() : call.deadlineNanos - now;
     GroupId group = limits.group();
-    ClientSession of = call.session;
-    if (of == null) {
+    ClientSession session = call.session;
+    if (session == null) {
       return call.kind == PendingCall.Kind.QUERY
           ? new ClientRequest.Query(
-              call.linkId, group, waitNanos(call, left), call.payload, call.mode)
+              call.requestId, group, waitNanos(call, left), call.payload, call.mode)
           : new ClientRequest.OpenSession(
-              call.linkId, group, left, Objects.requireNonNull(call.opens));
+              call.requestId, group, left, Objects.requireNonNull(call.newSessionKey));
     }
     return call.kind == PendingCall.Kind.COMMAND
         ? new ClientRequest.Command(
-            call.linkId, group, left, of.header(call), call.payload, call.trace)
-        : new ClientRequest.CloseSession(call.linkId, group, left, of.closingHeader());
+            call.requestId, group, left, session.header(call), call.payload, call.trace)
+        : new ClientRequest.CloseSession(call.requestId, group, left, session.closingHeader());
   }
 
   /**
@@ -215,46 +218,47 @@ final class SendQueue {
     if (!(query.mode instanceof ReadMode.AtLeast)) {
       return leftNanos;
     }
-    return Math.min(Math.max(leftNanos / 2, SHORTEST_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
+    return Math.min(Math.max(leftNanos / 2, MIN_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
   }
 
   /** Requeues all unanswered requests of a connection that the client is leaving. */
-  void repeatAll(NodeConnection link) {
+  void retryAll(NodeConnection link) {
     CallRingBuffer inFlight = link.inFlight;
     for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
       PendingCall call = inFlight.get(id);
       if (call != null) {
-        repeat(call, link, id);
+        markForRetry(call, link, id);
       }
     }
-    repeatFirst();
+    enqueueRetries();
   }
 
   /** Requeues overdue requests on a connection that is otherwise responsive. */
-  void repeatOverdue(NodeConnection link) {
+  void retryOverdue(NodeConnection link) {
     CallRingBuffer inFlight = link.inFlight;
     for (PendingCall oldest = inFlight.get(inFlight.lowest());
         oldest != null
-            && (oldest.ended() || oldest.repeatAtNanos(limits.attemptTimeoutNanos()) - now <= 0);
+            && (oldest.isCompleted()
+                || oldest.retryAtNanos(limits.attemptTimeoutNanos()) - now <= 0);
         oldest = inFlight.get(inFlight.lowest())) {
       long id = inFlight.lowest();
       inFlight.remove(id);
-      link.owesAnAnswer = true;
-      repeat(oldest, link, id);
+      link.hasOverdueReply = true;
+      markForRetry(oldest, link, id);
     }
-    repeatFirst();
+    enqueueRetries();
   }
 
   /**
    * Marks a call for retry if this was its latest attempt. Otherwise a retry is already queued or
    * in flight.
    */
-  void repeat(PendingCall call, NodeConnection link, long id) {
-    if (call.kind == PendingCall.Kind.GREET) {
-      link.greeting = null;
-    } else if (!call.ended() && call.link == link && call.linkId == id) {
+  void markForRetry(PendingCall call, NodeConnection link, long id) {
+    if (call.kind == PendingCall.Kind.HANDSHAKE) {
+      link.handshake = null;
+    } else if (!call.isCompleted() && call.link == link && call.requestId == id) {
       call.link = null;
-      toRepeat.add(call);
+      toRetry.add(call);
     }
   }
 
@@ -274,18 +278,18 @@ final class SendQueue {
    * session table may refuse it for a long time, and it would block queries while only one request
    * at a time is allowed.
    */
-  void repeatFirst() {
-    for (int i = toRepeat.size() - 1; i >= 0; i--) {
-      PendingCall call = toRepeat.get(i);
+  void enqueueRetries() {
+    for (int i = toRetry.size() - 1; i >= 0; i--) {
+      PendingCall call = toRetry.get(i);
       if (call.kind == PendingCall.Kind.OPEN_SESSION) {
         ready.addLast(call);
       } else {
         readyFor(call).addFirst(call);
       }
     }
-    toRepeat.clear();
+    toRetry.clear();
     for (int i = toRenumber.size() - 1; i >= 0; i--) {
-      fresh.addFirst(toRenumber.get(i));
+      unsequenced.addFirst(toRenumber.get(i));
     }
     toRenumber.clear();
   }

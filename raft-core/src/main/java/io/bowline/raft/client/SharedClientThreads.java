@@ -14,7 +14,7 @@ final class SharedClientThreads {
 
   private SharedClientThreads() {}
 
-  static synchronized ClientEnvironment take() {
+  static synchronized ClientEnvironment acquire() {
     if (environment == null) {
       environment = ClientEnvironment.ofThreads("raft-client");
     }
@@ -22,8 +22,8 @@ final class SharedClientThreads {
     return environment;
   }
 
-  /** Releases the environment. Call once for each {@link #take}. */
-  static synchronized void giveBack() {
+  /** Releases the environment. Call once for each {@link #acquire}. */
+  static synchronized void release() {
     if (--clients == 0) {
       requireNonNull(environment).close();
       environment = null;

@@ -17,7 +17,7 @@ final class StandbyConnections {
   private final RandomGenerator random;
   private final long intervalNanos;
   private long dueNanos;
-  private boolean isOver;
+  private boolean closed;
 
   /** Creates a pool that opens missing connections every one to two intervals. */
   StandbyConnections(RandomGenerator random, long intervalNanos, long nowNanos) {
@@ -28,7 +28,8 @@ final class StandbyConnections {
 
   /** Removes and returns the open connection to the address, or null if there is none. */
   @Nullable NodeConnection take(String address, long nowNanos) {
-    putOff(nowNanos); // open no standby connections while all clients are searching for the leader
+    postponeRefresh(
+        nowNanos); // open no standby connections while all clients are searching for the leader
     NodeConnection link = links.remove(address);
     if (link == null || link.open) {
       return link;
@@ -45,12 +46,12 @@ final class StandbyConnections {
    * Keeps a connection without unanswered requests as a standby, or closes it if it is not needed.
    */
   void keep(NodeConnection link) {
-    if (isOver || link.closed || links.putIfAbsent(link.address, link) != null) {
+    if (closed || link.closed || links.putIfAbsent(link.address, link) != null) {
       link.close();
     }
   }
 
-  void lost(NodeConnection link) {
+  void remove(NodeConnection link) {
     links.remove(link.address, link);
   }
 
@@ -60,23 +61,23 @@ final class StandbyConnections {
    *
    * @return the members to connect to now
    */
-  List<String> missing(List<String> members, String leader, long nowNanos) {
-    if (isOver || dueNanos - nowNanos > 0) {
+  List<String> refreshIfDue(List<String> members, String leader, long nowNanos) {
+    if (closed || dueNanos - nowNanos > 0) {
       return List.of();
     }
-    putOff(nowNanos);
-    closeIf(link -> !link.greeted || !members.contains(link.address));
+    postponeRefresh(nowNanos);
+    closeIf(link -> !link.handshakeComplete || !members.contains(link.address));
     return members.stream().filter(one -> !one.equals(leader) && !links.containsKey(one)).toList();
   }
 
   /** Closes all standby connections and accepts no new ones. */
   void close() {
-    isOver = true;
+    closed = true;
     closeIf(link -> true);
   }
 
   /** Schedules the next refresh with jitter, so that clients do not all redial a node at once. */
-  private void putOff(long nowNanos) {
+  private void postponeRefresh(long nowNanos) {
     dueNanos = nowNanos + intervalNanos + random.nextLong(intervalNanos);
   }
 

@@ -18,14 +18,14 @@ import java.util.random.RandomGenerator;
 final class ThreadClientEnvironment implements ClientEnvironment {
   private static final int WORKERS =
       Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
-  private static final int MOST_WORKERS = 256;
+  private static final int MAX_WORKERS = 256;
   private static final long IDLE_SECONDS = 10;
   private static final long STUCK_MILLIS = 20;
 
   private final ScheduledThreadPoolExecutor timers;
   private final ThreadPoolExecutor workers;
   private final Executor executor = this::execute;
-  private final AtomicBoolean watched = new AtomicBoolean();
+  private final AtomicBoolean resizeScheduled = new AtomicBoolean();
   private final RandomGenerator random = new SecureRandom();
 
   ThreadClientEnvironment(String name) {
@@ -47,14 +47,16 @@ final class ThreadClientEnvironment implements ClientEnvironment {
 
   private void execute(Runnable task) {
     workers.execute(task);
-    watchIfAnyWaits();
+    scheduleResizeIfQueued();
   }
 
-  private void watchIfAnyWaits() {
-    if (!watched.get() && !workers.getQueue().isEmpty() && watched.compareAndSet(false, true)) {
+  private void scheduleResizeIfQueued() {
+    if (!resizeScheduled.get()
+        && !workers.getQueue().isEmpty()
+        && resizeScheduled.compareAndSet(false, true)) {
       long done = workers.getCompletedTaskCount();
       ScheduledFuture<?> unused =
-          timers.schedule(() -> look(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
+          timers.schedule(() -> resizePool(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -62,19 +64,19 @@ final class ThreadClientEnvironment implements ClientEnvironment {
    * Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
    * timer thread.
    */
-  private void look(long doneBefore) {
+  private void resizePool(long doneBefore) {
     int size = workers.getCorePoolSize();
     if (workers.getQueue().isEmpty()) {
       int needed = Math.min(size, workers.getActiveCount() + WORKERS);
       workers.setCorePoolSize(needed);
       workers.setMaximumPoolSize(needed);
     } else if (workers.getCompletedTaskCount() == doneBefore && workers.getActiveCount() >= size) {
-      int more = Math.min(MOST_WORKERS, 2 * size);
+      int more = Math.min(MAX_WORKERS, 2 * size);
       workers.setMaximumPoolSize(more);
       workers.setCorePoolSize(more);
     }
-    watched.set(false);
-    watchIfAnyWaits();
+    resizeScheduled.set(false);
+    scheduleResizeIfQueued();
   }
 
   @Override

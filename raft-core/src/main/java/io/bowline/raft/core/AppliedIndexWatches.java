@@ -19,7 +19,7 @@ final class AppliedIndexWatches {
   private record Waiting(long ticket, long index, long deadline) {}
 
   /** Watches that share a membership and a {@link Reach}, ordered by index. */
-  private final class Kind {
+  private final class WatchGroup {
     final Reach reach;
     final long membershipIndex = state.members.effectiveIndex();
     final Membership membership = state.members.effective();
@@ -28,27 +28,27 @@ final class AppliedIndexWatches {
         new PriorityQueue<>(
             Comparator.comparingLong(Waiting::index).thenComparingLong(Waiting::ticket));
 
-    Kind(Reach reach) {
+    WatchGroup(Reach reach) {
       this.reach = reach;
     }
 
-    long reached() {
+    long appliedIndex() {
       long[] applied = new long[peers.size()];
-      long least = Long.MAX_VALUE;
+      long lowest = Long.MAX_VALUE;
       for (int slot = 0; slot < applied.length; slot++) {
         FollowerProgress peer = peers.get(slot);
         applied[slot] = peer == null ? state.applied() : peer.applied();
         if (membership.members().get(slot).role().votes()) {
-          least = Math.min(least, applied[slot]);
+          lowest = Math.min(lowest, applied[slot]);
         }
       }
-      return reach == Reach.ALL_VOTERS ? least : Quorum.agreedIndex(membership, applied);
+      return reach == Reach.ALL_VOTERS ? lowest : Quorum.quorumValue(membership, applied);
     }
   }
 
   private final CoreState state;
   private final Replicator replicator;
-  private final List<Kind> kinds = new ArrayList<>();
+  private final List<WatchGroup> groups = new ArrayList<>();
 
   AppliedIndexWatches(CoreState state, Replicator replicator) {
     this.state = state;
@@ -56,37 +56,37 @@ final class AppliedIndexWatches {
   }
 
   void add(Input.Watch watch) {
-    kind(watch.reach())
+    groupFor(watch.reach())
         .waiting
         .add(new Waiting(watch.ticket(), watch.index(), state.now() + watch.withinNanos()));
-    look();
+    completeSatisfied();
   }
 
-  private Kind kind(Reach reach) {
-    for (Kind kind : kinds) {
-      if (kind.reach == reach && kind.membershipIndex == state.members.effectiveIndex()) {
-        return kind;
+  private WatchGroup groupFor(Reach reach) {
+    for (WatchGroup group : groups) {
+      if (group.reach == reach && group.membershipIndex == state.members.effectiveIndex()) {
+        return group;
       }
     }
-    Kind first = new Kind(reach);
-    kinds.add(first);
+    WatchGroup first = new WatchGroup(reach);
+    groups.add(first);
     return first;
   }
 
   boolean isEmpty() {
-    return kinds.isEmpty();
+    return groups.isEmpty();
   }
 
   /** Completes the watches whose index enough voters have applied. */
-  void look() {
-    for (int i = kinds.size() - 1; i >= 0; i--) {
-      Kind kind = kinds.get(i);
-      long reached = kind.reached();
-      while (!kind.waiting.isEmpty() && kind.waiting.element().index() <= reached) {
-        state.ask(new Effect.Watched(kind.waiting.remove().ticket()));
+  void completeSatisfied() {
+    for (int i = groups.size() - 1; i >= 0; i--) {
+      WatchGroup group = groups.get(i);
+      long reached = group.appliedIndex();
+      while (!group.waiting.isEmpty() && group.waiting.element().index() <= reached) {
+        state.emit(new Effect.Watched(group.waiting.remove().ticket()));
       }
-      if (kind.waiting.isEmpty()) {
-        kinds.remove(i);
+      if (group.waiting.isEmpty()) {
+        groups.remove(i);
       }
     }
   }
@@ -95,23 +95,23 @@ final class AppliedIndexWatches {
    * Fails the watches that could expire before the next heartbeat's check. Failing slightly early
    * gives the caller the index reached so far instead of a bare timeout.
    */
-  void timePassed() {
-    look();
-    long nextLook = state.now() + 2 * state.config.heartbeatNanos();
-    for (Kind kind : kinds) {
-      long reached = kind.reached();
-      kind.waiting.stream()
-          .filter(watch -> watch.deadline() <= nextLook)
+  void checkDeadlines() {
+    completeSatisfied();
+    long nextCheck = state.now() + 2 * state.config.heartbeatNanos();
+    for (WatchGroup group : groups) {
+      long reached = group.appliedIndex();
+      group.waiting.stream()
+          .filter(watch -> watch.deadline() <= nextCheck)
           .forEach(
               watch -> state.refuse(watch.ticket(), new Refusal.NotYet(watch.index(), reached)));
-      kind.waiting.removeIf(watch -> watch.deadline() <= nextLook);
+      group.waiting.removeIf(watch -> watch.deadline() <= nextCheck);
     }
   }
 
   void refuseAll() {
-    for (Kind kind : kinds) {
-      kind.waiting.forEach(watch -> state.refuse(watch.ticket(), new Refusal.NotLeader()));
+    for (WatchGroup group : groups) {
+      group.waiting.forEach(watch -> state.refuse(watch.ticket(), new Refusal.NotLeader()));
     }
-    kinds.clear();
+    groups.clear();
   }
 }

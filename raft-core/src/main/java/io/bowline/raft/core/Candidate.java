@@ -24,27 +24,27 @@ final class Candidate implements Role {
    * Whether the leader requested this election. Such an election skips pre-vote, and voters answer
    * even though they have a live leader.
    */
-  private final boolean isSuccessor;
+  private final boolean isTransferTarget;
 
-  private final boolean hurries;
+  private final boolean isFastFailover;
 
   /** Nanoseconds before an unanswered vote or pre-vote request is resent. */
-  private long askAgainAfter;
+  private long retryInterval;
 
   /**
    * In a fast failover, the candidate may yield once to a rival by briefly ignoring pre-vote
    * replies.
    */
-  private boolean mayGiveWay;
+  private boolean mayYield;
 
-  private long givesWayUntil = Long.MIN_VALUE;
+  private long yieldUntil = Long.MIN_VALUE;
 
   private long deadline;
-  private boolean asksForVotes;
+  private boolean inVotePhase;
   private boolean ownVoteIsDurable;
   private long votedAt;
   private byte[] votes = new byte[0];
-  private long askAgainAt;
+  private long retryAt;
 
   Candidate(CoreState state) {
     this(state, false, false);
@@ -54,7 +54,7 @@ final class Candidate implements Role {
    * Creates the candidate of a leadership transfer, after {@link Message.TimeoutNow} (thesis
    * §3.10).
    */
-  static Candidate successor(CoreState state) {
+  static Candidate forTransfer(CoreState state) {
     return new Candidate(state, true, false);
   }
 
@@ -63,35 +63,37 @@ final class Candidate implements Role {
    * because other voters may get the hint later, and uses a quarter of the usual timeout to recover
    * sooner from a split vote (protocol 30).
    */
-  static Candidate inAHurry(CoreState state) {
+  static Candidate forFastFailover(CoreState state) {
     return new Candidate(state, false, true);
   }
 
-  private Candidate(CoreState state, boolean isSuccessor, boolean hurries) {
+  private Candidate(CoreState state, boolean isTransferTarget, boolean isFastFailover) {
     this.state = state;
-    this.isSuccessor = isSuccessor;
-    this.mayGiveWay = hurries;
-    this.hurries = hurries;
-    this.electionTimeout = state.drawElectionTimeout() / (hurries ? 4 : 1);
-    this.deadline = patienceEnds();
+    this.isTransferTarget = isTransferTarget;
+    this.mayYield = isFastFailover;
+    this.isFastFailover = isFastFailover;
+    this.electionTimeout = state.randomElectionTimeout() / (isFastFailover ? 4 : 1);
+    this.deadline = nextElectionDeadline();
   }
 
-  private long patienceEnds() {
-    return state.now() + electionTimeout + (hurries ? 0 : state.backoff.extraNanos(state.now()));
+  private long nextElectionDeadline() {
+    return state.now()
+        + electionTimeout
+        + (isFastFailover ? 0 : state.backoff.extraNanos(state.now()));
   }
 
   @Override
   public Role begin() {
     Invariant.CANDIDATE_IS_A_VOTER.require(
-        state.members.selfCampaigns(), state.term(), state.members.effectiveIndex());
-    if (isSuccessor || !state.config.preVote()) {
-      askForVotes();
+        state.members.selfMayCampaign(), state.term(), state.members.effectiveIndex());
+    if (isTransferTarget || !state.config.preVote()) {
+      startVotePhase();
       return this;
     }
-    newRound();
-    record(state.selfPeer(), true);
-    askAll();
-    return count();
+    resetVotes();
+    recordVote(state.selfPeer(), true);
+    requestMissingVotes();
+    return tallyVotes();
   }
 
   @Override
@@ -105,68 +107,70 @@ final class Candidate implements Role {
   }
 
   @Override
-  public boolean hearsLeader() {
+  public boolean hasLiveLeader() {
     return false;
   }
 
-  private void askForVotes() {
-    asksForVotes = true;
-    if (!isSuccessor) {
-      state.backoff.election();
+  private void startVotePhase() {
+    inVotePhase = true;
+    if (!isTransferTarget) {
+      state.backoff.onElection();
     }
     state.enterTerm(state.term() + 1);
-    state.current().voteFor(state.selfPeer());
-    state.tell(name(), leader());
-    newRound();
+    state.termState().voteFor(state.selfPeer());
+    state.notifyRole(name(), leader());
+    resetVotes();
     votedAt = state.now();
-    state.saveBallot();
-    askAll();
+    state.persistTermAndVote();
+    requestMissingVotes();
     deadline = NEVER; // the requests and the timer both wait until the vote is durable
-    askAgainAt = NEVER;
+    retryAt = NEVER;
   }
 
-  private void newRound() {
+  private void resetVotes() {
     votes = new byte[state.members.effective().members().size()];
-    askAgainAfter = hurries ? state.config.turnNanos() : state.config.heartbeatNanos();
+    retryInterval =
+        isFastFailover ? state.config.failoverStaggerNanos() : state.config.heartbeatNanos();
   }
 
   // ---- requesting votes
 
-  private void askAll() {
-    askAgainAt = state.now() + askAgainAfter;
+  private void requestMissingVotes() {
+    retryAt = state.now() + retryInterval;
     List<Member> members = state.members.effective().members();
     for (int i = 0; i < members.size(); i++) {
       Peer peer = members.get(i).peer();
       if (peer != null && votes[i] == Quorum.UNKNOWN && !peer.equals(state.selfPeer())) {
-        ask(peer);
+        sendRequest(peer);
       }
     }
   }
 
-  private void ask(Peer peer) {
-    Message ask =
-        asksForVotes
-            ? new Message.RequestVote(state.self(), state.term(), state.log.last(), isSuccessor)
+  private void sendRequest(Peer peer) {
+    Message request =
+        inVotePhase
+            ? new Message.RequestVote(
+                state.self(), state.term(), state.log.last(), isTransferTarget)
             : new Message.PreVote(state.self(), state.term() + 1, state.log.last());
-    state.sendWhenBallotDurable(peer, ask);
+    state.sendAfterTermAndVote(peer, request);
   }
 
   @Override
-  public void connected(Peer peer) {
+  public void onConnected(Peer peer) {
     int slot = state.members.slot(peer);
     if (slot < votes.length && votes[slot] == Quorum.UNKNOWN) {
-      ask(peer);
+      sendRequest(peer);
     }
   }
 
   @Override
-  public long campaignsAt() {
+  public long electionDeadline() {
     return deadline;
   }
 
   @Override
   public long wakeAtNanos() {
-    return Math.min(deadline, askAgainAt);
+    return Math.min(deadline, retryAt);
   }
 
   /**
@@ -174,19 +178,20 @@ final class Candidate implements Role {
    * due.
    */
   @Override
-  public Role wake() {
+  public Role onTimer() {
     if (state.now() >= deadline) {
       return new Candidate(state);
     }
-    if (state.now() >= askAgainAt) {
-      askAgainAfter = hurries ? askAgainAfter : state.backoff.after(askAgainAfter);
-      askAll();
+    if (state.now() >= retryAt) {
+      retryInterval =
+          isFastFailover ? retryInterval : state.backoff.nextRetryInterval(retryInterval);
+      requestMissingVotes();
     }
     return this;
   }
 
   @Override
-  public Role diskSpace(boolean available) {
+  public Role onDiskSpace(boolean available) {
     return available ? this : new Follower(state, null);
   }
 
@@ -196,12 +201,12 @@ final class Candidate implements Role {
    * (protocol 30).
    */
   @Override
-  public void preVoted(Peer candidate) {
+  public void onPreVoteGranted(Peer candidate) {
     boolean comesFirst = state.members.slot(candidate) < state.members.slot(state.selfPeer());
-    if (mayGiveWay && !asksForVotes && comesFirst) {
-      mayGiveWay = false;
-      givesWayUntil = state.now() + 4 * state.config.turnNanos();
-      askAgainAt = givesWayUntil;
+    if (mayYield && !inVotePhase && comesFirst) {
+      mayYield = false;
+      yieldUntil = state.now() + 4 * state.config.failoverStaggerNanos();
+      retryAt = yieldUntil;
     }
   }
 
@@ -209,16 +214,16 @@ final class Candidate implements Role {
 
   @Override
   public Role receive(Message message, Peer sender) {
-    if (message instanceof Message.VoteReply reply && asksForVotes) {
-      record(sender, reply.granted());
-      return count();
+    if (message instanceof Message.VoteReply reply && inVotePhase) {
+      recordVote(sender, reply.granted());
+      return tallyVotes();
     }
     if (message instanceof Message.PreVoteReply reply
-        && state.now() >= givesWayUntil
-        && !asksForVotes
+        && state.now() >= yieldUntil
+        && !inVotePhase
         && (!reply.granted() || reply.term() == state.term() + 1)) {
-      record(sender, reply.granted());
-      return count();
+      recordVote(sender, reply.granted());
+      return tallyVotes();
     }
     return this;
   }
@@ -230,23 +235,23 @@ final class Candidate implements Role {
    * before the votes arrived.
    */
   @Override
-  public Role durable() {
-    if (!asksForVotes || !state.ballotIsDurable() || ownVoteIsDurable) {
+  public Role onDurable() {
+    if (!inVotePhase || !state.isTermAndVoteDurable() || ownVoteIsDurable) {
       return this;
     }
     ownVoteIsDurable = true;
-    record(state.selfPeer(), true);
-    long ballotTook = Math.min(state.now() - votedAt, 2 * state.config.electionTimeoutNanos());
-    deadline = patienceEnds() + ballotTook;
-    askAgainAt = state.now() + state.config.heartbeatNanos();
-    return count();
+    recordVote(state.selfPeer(), true);
+    long voteWriteNanos = Math.min(state.now() - votedAt, 2 * state.config.electionTimeoutNanos());
+    deadline = nextElectionDeadline() + voteWriteNanos;
+    retryAt = state.now() + state.config.heartbeatNanos();
+    return tallyVotes();
   }
 
   /**
    * Records a vote. Only members of the candidate's effective membership count, and that applies to
    * its own vote too (identity 13).
    */
-  private void record(Peer voter, boolean granted) {
+  private void recordVote(Peer voter, boolean granted) {
     int slot = state.members.slot(voter);
     if (slot < votes.length && votes[slot] != Quorum.YES) {
       votes[slot] = granted ? Quorum.YES : Quorum.NO;
@@ -254,15 +259,15 @@ final class Candidate implements Role {
   }
 
   /** On reaching a quorum, moves from pre-vote to vote, or from vote to leader. */
-  private Role count() {
+  private Role tallyVotes() {
     if (Quorum.vote(state.members.effective(), votes) != Quorum.Verdict.WON) {
       return this;
     }
-    if (asksForVotes) {
-      state.current().leads(state.selfPeer());
+    if (inVotePhase) {
+      state.termState().setLeader(state.selfPeer());
       return new Leader(state);
     }
-    askForVotes();
+    startVotePhase();
     return this;
   }
 }

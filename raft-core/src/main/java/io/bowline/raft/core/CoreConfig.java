@@ -33,10 +33,10 @@ public record CoreConfig(
     boolean preVote,
     boolean checkQuorum,
     long restAfterNanos) {
-  private static final long RARE_NANOS = 1_000_000_000;
+  private static final long LONG_HEARTBEAT_NANOS = 1_000_000_000;
 
   /** Returns whether this node makes and accepts offers to quiesce (protocol 36). */
-  public boolean mayRest() {
+  public boolean mayQuiesce() {
     return restAfterNanos > 0;
   }
 
@@ -45,15 +45,15 @@ public record CoreConfig(
    * that dropped the previous connection as idle would otherwise drop this one before its first
    * heartbeat.
    */
-  public boolean beatsRarely() {
-    return heartbeatNanos > RARE_NANOS;
+  public boolean hasLongHeartbeatInterval() {
+    return heartbeatNanos > LONG_HEARTBEAT_NANOS;
   }
 
   /**
    * Returns the delay between successive voters' campaigns in a fast failover. It is long enough
    * for one election among healthy nodes (protocol 30).
    */
-  long turnNanos() {
+  long failoverStaggerNanos() {
     return electionTimeoutNanos / 40;
   }
 }

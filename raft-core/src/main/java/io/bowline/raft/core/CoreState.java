@@ -38,18 +38,18 @@ final class CoreState {
   final LogMetadata log;
   final MembershipLog members;
   final LocalWriteState disk;
-  final PeerConnectionTracker streams = new PeerConnectionTracker();
-  final ReplicationIdGenerator replications = new ReplicationIdGenerator();
-  final LeaseGrant promise = new LeaseGrant(this);
-  final LeadershipTransfer handOver = new LeadershipTransfer(this);
+  final PeerConnectionTracker connections = new PeerConnectionTracker();
+  final ReplicationIdGenerator replicationIds = new ReplicationIdGenerator();
+  final LeaseGrant leaseGrant = new LeaseGrant(this);
+  final LeadershipTransfer transfer = new LeadershipTransfer(this);
   final ElectionBackoff backoff = new ElectionBackoff(this);
   private final Peer self;
   private final RandomGenerator random;
 
   private long now = Long.MIN_VALUE;
   private List<Effect> effects = new ArrayList<>();
-  private long armedWake = Role.NEVER;
-  private TermState current;
+  private long timerDeadline = Role.NEVER;
+  private TermState termState;
   private long commitIndex;
 
   /** Replicated time of the last entry in the snapshot loaded at startup, or 0. */
@@ -58,19 +58,20 @@ final class CoreState {
   private boolean hasLostState;
   private long applied;
   private @Nullable Contradiction contradiction;
-  private Effect.RoleChanged told;
+  private Effect.RoleChanged lastRoleChange;
 
   CoreState(
       CoreConfig config,
       Ballot ballot,
       LogShape log,
-      Membership founding,
+      Membership bootstrapRecord,
       @Nullable SnapshotMeta snapshot,
       RandomGenerator random) {
     this.config = config;
     this.self = new Peer(config.self(), config.incarnation());
     this.log = new LogMetadata(log);
-    this.members = new MembershipLog(self, founding, MembershipLog.known(snapshot, log));
+    this.members =
+        new MembershipLog(self, bootstrapRecord, MembershipLog.fromStorage(snapshot, log));
     this.disk = new LocalWriteState(config.electionTimeoutNanos(), this.log.lastIndex());
     this.random = random;
     this.snapshotTime = snapshot == null ? 0 : snapshot.replicatedTime();
@@ -83,13 +84,13 @@ final class CoreState {
     // last,
     // because committing the snapshot's own membership would clear the flag.
     if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
-      members.guessed();
+      members.markCommittedMembershipLost();
     }
-    this.current = TermState.recovered(ballot.term(), ballot.votedFor());
-    this.told = new Effect.RoleChanged(NodeRole.FOLLOWER, ballot.term(), null);
+    this.termState = TermState.recovered(ballot.term(), ballot.votedFor());
+    this.lastRoleChange = new Effect.RoleChanged(NodeRole.FOLLOWER, ballot.term(), null);
   }
 
-  void begin(long nowNanos, List<Effect> into) {
+  void beginStep(long nowNanos, List<Effect> into) {
     now = Math.max(now, nowNanos);
     effects = into;
   }
@@ -108,31 +109,32 @@ final class CoreState {
   }
 
   /** Returns a random election timeout in [T, 2T), which makes split votes rare (§5.2). */
-  long drawElectionTimeout() {
+  long randomElectionTimeout() {
     return config.electionTimeoutNanos() + random.nextLong(config.electionTimeoutNanos());
   }
 
   /** Returns a random value in [0, bound), or 0 if the bound is not positive. */
-  long draw(long bound) {
+  long randomBelow(long bound) {
     return random.nextLong(Math.max(1, bound));
   }
 
   // ---- term and vote
 
   long term() {
-    return current.number();
+    return termState.number();
   }
 
   /** Returns the state of the current term, including its vote and leader. */
-  TermState current() {
-    return current;
+  TermState termState() {
+    return termState;
   }
 
   /**
-   * Moves to a later term in memory. {@link #saveBallot} persists it before any message carries it.
+   * Moves to a later term in memory. {@link #persistTermAndVote} persists it before any message
+   * carries it.
    */
   void enterTerm(long next) {
-    current = current.next(next);
+    termState = termState.next(next);
     if (contradiction != null && next > contradiction.term()) {
       contradiction = null;
       effects.add(new Effect.Unhealthy(null));
@@ -143,10 +145,10 @@ final class CoreState {
    * Persists the term and vote in one write, if either has changed. They must be durable before a
    * message reveals them, or a restarted node could vote twice in a term (§5.1).
    */
-  void saveBallot() {
-    if (!current.isSaved()) {
-      current.saved();
-      effects.add(new Effect.SaveBallot(disk.writeBallot(now), term(), current.votedFor()));
+  void persistTermAndVote() {
+    if (!termState.isSaved()) {
+      termState.markSaved();
+      effects.add(new Effect.SaveBallot(disk.writeTermAndVote(now), term(), termState.votedFor()));
     }
   }
 
@@ -154,8 +156,8 @@ final class CoreState {
    * Returns whether the current term and vote are on disk. A candidate counts its own vote only
    * then (durability O4).
    */
-  boolean ballotIsDurable() {
-    return current.isSaved() && disk.ballotIsDurable();
+  boolean isTermAndVoteDurable() {
+    return termState.isSaved() && disk.isTermAndVoteDurable();
   }
 
   // ---- commit
@@ -170,17 +172,17 @@ final class CoreState {
     Invariant.COMMIT_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
     commitIndex = index;
     effects.add(new Effect.Commit(index));
-    if (!members.isSettled()) {
+    if (!members.isEffectiveCommitted()) {
       MembershipAt before = members.committed();
       members.committed(index);
-      tellCommittedUnless(before);
+      notifyIfCommittedMembershipChanged(before);
     }
   }
 
-  private void tellCommittedUnless(MembershipAt before) {
+  private void notifyIfCommittedMembershipChanged(MembershipAt before) {
     MembershipAt committed = members.committed();
     if (!committed.equals(before)) {
-      streams.keepOnly(peer -> !members.isRemoved(peer), members.effective());
+      connections.keepOnly(peer -> !members.isRemoved(peer), members.effective());
       effects.add(new Effect.MembershipCommitted(committed.id().index(), committed.membership()));
     }
   }
@@ -198,7 +200,7 @@ final class CoreState {
    * Commits an entry that the leader has found on a quorum. The entry must be from the current
    * term, because an older one could still be overwritten (§5.4.2, Figure 8).
    */
-  void commitCounted(long index) {
+  void commitAsLeader(long index) {
     long counted = log.termAt(index);
     Invariant.COMMIT_OF_OWN_TERM.require(counted == term(), counted, term());
     commitTo(index);
@@ -208,7 +210,7 @@ final class CoreState {
    * Records whether the state machine cannot be rebuilt locally, because the log is compacted and
    * no snapshot is intact (durability P6).
    */
-  void lostState(boolean lost) {
+  void setStateLost(boolean lost) {
     hasLostState = lost;
   }
 
@@ -226,7 +228,7 @@ final class CoreState {
   /** Appends the no-op entry with which a leader starts its term. */
   void appendNoOp(long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
-    long write = logWrite(id.index(), id.index());
+    long write = nextLogWrite(id.index(), id.index());
     log.append(term(), 1, time, commitIndex);
     effects.add(new Effect.AppendOwn(write, id, null, time));
   }
@@ -234,7 +236,7 @@ final class CoreState {
   /** Appends a membership entry on the leader. It takes effect at once, before it commits (§6). */
   void appendMembership(Membership next, long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
-    long write = logWrite(id.index(), id.index());
+    long write = nextLogWrite(id.index(), id.index());
     log.append(term(), 1, time, commitIndex);
     members.append(new MembershipAt(id, next));
     effects.add(new Effect.AppendOwn(write, id, next, time));
@@ -244,7 +246,7 @@ final class CoreState {
   /** Appends proposed entries on the leader. The runtime holds their payloads. */
   void appendProposed(int count, long time) {
     EntryId first = new EntryId(log.lastIndex() + 1, term());
-    long write = logWrite(first.index(), log.lastIndex() + count);
+    long write = nextLogWrite(first.index(), log.lastIndex() + count);
     log.append(term(), count, time, commitIndex);
     effects.add(new Effect.Append(write, first, count, time));
   }
@@ -254,7 +256,8 @@ final class CoreState {
    * entries at or above that index.
    */
   void appendReceived(EntryBatch entries, List<TermRun> runs, long first) {
-    Invariant.LEADER_APPENDS_ONLY.require(told.role() != NodeRole.LEADER, first, log.lastIndex());
+    Invariant.LEADER_APPENDS_ONLY.require(
+        lastRoleChange.role() != NodeRole.LEADER, first, log.lastIndex());
     boolean changed = false;
     if (first <= log.lastIndex()) {
       Invariant.COMMITTED_STAYS.require(first > commitIndex, first, commitIndex);
@@ -264,7 +267,7 @@ final class CoreState {
     }
     long lastTerm = entries.last().term();
     Invariant.TERMS_ALONG_LOG.require(lastTerm <= term(), lastTerm, term());
-    long write = logWrite(first, entries.lastIndex());
+    long write = nextLogWrite(first, entries.lastIndex());
     log.append(entries, runs, first, commitIndex);
     int count = (int) (entries.lastIndex() - first + 1);
     effects.add(new Effect.Append(write, log.idAt(first), count, 0));
@@ -274,10 +277,11 @@ final class CoreState {
         changed = true;
       }
     }
-    long inForce = members.effectiveIndex();
-    Invariant.MEMBERSHIP_WITHIN_LOG.require(inForce <= log.lastIndex(), inForce, log.lastIndex());
+    long effectiveIndex = members.effectiveIndex();
+    Invariant.MEMBERSHIP_WITHIN_LOG.require(
+        effectiveIndex <= log.lastIndex(), effectiveIndex, log.lastIndex());
     if (changed) {
-      effects.add(new Effect.MembershipChanged(inForce, members.effective()));
+      effects.add(new Effect.MembershipChanged(effectiveIndex, members.effective()));
     }
   }
 
@@ -285,15 +289,15 @@ final class CoreState {
    * Replaces the log with a leader's snapshot and commits up to the snapshot's last entry. Term and
    * role do not change (§7, durability D-i).
    */
-  void install(SnapshotMeta snapshot) {
+  void installSnapshot(SnapshotMeta snapshot) {
     EntryId last = snapshot.last();
     Invariant.TERMS_ALONG_LOG.require(last.term() <= term(), last.term(), term());
-    long write = logWrite(commitIndex + 1, last.index());
-    log.beginBehind(last, snapshot.replicatedTime());
+    long write = nextLogWrite(commitIndex + 1, last.index());
+    log.resetAfter(last, snapshot.replicatedTime());
     effects.add(new Effect.InstallSnapshot(write, snapshot));
     MembershipAt committed = members.committed();
     boolean changed = members.install(snapshot.membership(), commitIndex);
-    tellCommittedUnless(committed);
+    notifyIfCommittedMembershipChanged(committed);
     commitTo(last.index());
     if (changed) {
       effects.add(new Effect.MembershipChanged(members.effectiveIndex(), members.effective()));
@@ -304,12 +308,12 @@ final class CoreState {
    * Recovers a lost membership from a received snapshot that reaches the start of the log, even if
    * the snapshot is not installed (durability P6).
    */
-  void learnMembers(SnapshotMeta snapshot) {
+  void recoverMembership(SnapshotMeta snapshot) {
     if (snapshot.last().index() >= log.terms().before().index()) {
       Membership before = members.effective();
       MembershipAt committed = members.committed();
-      members.learn(snapshot.membership());
-      tellCommittedUnless(committed);
+      members.recoverLost(snapshot.membership());
+      notifyIfCommittedMembershipChanged(committed);
       if (!members.effective().equals(before)) {
         effects.add(new Effect.MembershipChanged(members.effectiveIndex(), members.effective()));
       }
@@ -320,14 +324,14 @@ final class CoreState {
    * Allocates the number of a log write. The term is written first, so that recovery never finds an
    * entry from a later term than the stored one (durability O2).
    */
-  private long logWrite(long first, long last) {
-    saveBallot();
+  private long nextLogWrite(long first, long last) {
+    persistTermAndVote();
     return disk.writeEntries(first, last, now);
   }
 
   /** Records that all writes up to the given number are durable (durability O1). */
-  void durable(long write) {
-    disk.durable(write, now);
+  void onDurable(long write) {
+    disk.onDurable(write, now);
     long index = disk.durableIndex();
     Invariant.DURABLE_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
   }
@@ -339,7 +343,7 @@ final class CoreState {
    * because the leader counts them toward commit (durability O4).
    */
   void sendWhenDurable(Peer to, Message message) {
-    saveBallot();
+    persistTermAndVote();
     send(to, message, disk.lastWrite());
   }
 
@@ -347,18 +351,18 @@ final class CoreState {
    * Sends a message after the term and vote are durable, without waiting for later log writes. Used
    * for votes, heartbeats and other messages that acknowledge no entries (durability O4).
    */
-  void sendWhenBallotDurable(Peer to, Message message) {
-    saveBallot();
-    send(to, message, disk.lastBallotWrite());
+  void sendAfterTermAndVote(Peer to, Message message) {
+    persistTermAndVote();
+    send(to, message, disk.lastTermAndVoteWrite());
   }
 
   private void send(Peer to, Message message, long afterWrite) {
-    disk.requireWhole();
+    disk.requireNotFailed();
     effects.add(new Effect.Send(to, message, afterWrite));
   }
 
   /** Emits an effect that changes no core state and waits for no write. */
-  void ask(Effect effect) {
+  void emit(Effect effect) {
     effects.add(effect);
   }
 
@@ -370,8 +374,8 @@ final class CoreState {
    * Closes a peer's streams. Repeats within a heartbeat interval are suppressed, because many bad
    * messages from the peer may already be queued.
    */
-  void reset(Peer peer, String reason, boolean isSilent) {
-    if (streams.reset(peer, now, config.heartbeatNanos())) {
+  void resetStreams(Peer peer, String reason, boolean isSilent) {
+    if (connections.reset(peer, now, config.heartbeatNanos())) {
       effects.add(new Effect.Reset(peer, reason, isSilent));
     }
   }
@@ -406,16 +410,18 @@ final class CoreState {
   }
 
   /** Emits {@link Effect.RoleChanged} if the role, term or leader has changed. */
-  void tell(NodeRole role, @Nullable NodeId leader) {
-    if (role != told.role() || term() != told.term() || !Objects.equals(leader, told.leader())) {
-      told = new Effect.RoleChanged(role, term(), leader);
-      effects.add(told);
+  void notifyRole(NodeRole role, @Nullable NodeId leader) {
+    if (role != lastRoleChange.role()
+        || term() != lastRoleChange.term()
+        || !Objects.equals(leader, lastRoleChange.leader())) {
+      lastRoleChange = new Effect.RoleChanged(role, term(), leader);
+      effects.add(lastRoleChange);
     }
   }
 
   /** Records that the timer of the last {@link Effect.WakeAt} has fired. */
-  void woken() {
-    armedWake = Role.NEVER;
+  void onTimerFired() {
+    timerDeadline = Role.NEVER;
   }
 
   /**
@@ -424,8 +430,8 @@ final class CoreState {
    * 19).
    */
   void wakeAt(long deadlineNanos) {
-    if (deadlineNanos < armedWake) {
-      armedWake = deadlineNanos;
+    if (deadlineNanos < timerDeadline) {
+      timerDeadline = deadlineNanos;
       effects.add(new Effect.WakeAt(deadlineNanos));
     }
   }

@@ -30,7 +30,7 @@ public record CoreStatus(
    * Returns the status of a replica that has no core yet because bootstrap is incomplete (identity
    * 6).
    */
-  public static CoreStatus beforeFounding(NodeId self, Ballot ballot, Membership list) {
+  public static CoreStatus beforeBootstrap(NodeId self, Ballot ballot, Membership list) {
     return new CoreStatus(
         self,
         NodeRole.FOLLOWER,
@@ -52,7 +52,8 @@ public record CoreStatus(
    *
    * @param state {@code probe}, {@code replicate} or {@code snapshot}
    * @param condition the follower's latest report, or null if it has not replied to this leader
-   * @param stranger a different incarnation that is connected under the follower's node ID, or null
+   * @param unexpectedIncarnation a different incarnation that is connected under the follower's
+   *     node ID, or null
    */
   public record Replication(
       Peer to,
@@ -62,7 +63,7 @@ public record CoreStatus(
       long matchIndex,
       long inflightBytes,
       @Nullable Condition condition,
-      @Nullable Incarnation stranger) {}
+      @Nullable Incarnation unexpectedIncarnation) {}
 
   /**
    * A follower's latest report on its own health.

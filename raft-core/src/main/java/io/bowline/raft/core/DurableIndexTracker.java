@@ -11,10 +11,10 @@ final class DurableIndexTracker {
   /**
    * Pending writes as (write number, last valid index). Neither value decreases along the queue.
    */
-  private final LongPairQueue open = new LongPairQueue();
+  private final LongPairQueue pending = new LongPairQueue();
 
   private long durableIndex;
-  private long newest;
+  private long lastWrite;
 
   DurableIndexTracker(long durableIndex) {
     this.durableIndex = durableIndex;
@@ -24,19 +24,19 @@ final class DurableIndexTracker {
     return durableIndex;
   }
 
-  void claim(long write, long first, long last) {
-    Invariant.WRITE_NUMBERS_GROW.require(write > newest, write, newest);
-    newest = write;
-    open.capSecond(first - 1);
+  void onWriteIssued(long write, long first, long last) {
+    Invariant.WRITE_NUMBERS_GROW.require(write > lastWrite, write, lastWrite);
+    lastWrite = write;
+    pending.capSecond(first - 1);
     durableIndex = Math.min(durableIndex, first - 1);
-    open.add(write, last);
+    pending.add(write, last);
   }
 
   /** Records that all writes up to the given number are durable (durability O1). */
-  void durable(long write) {
-    while (!open.isEmpty() && open.first() <= write) {
-      durableIndex = Math.max(durableIndex, open.second());
-      open.remove();
+  void onDurable(long write) {
+    while (!pending.isEmpty() && pending.first() <= write) {
+      durableIndex = Math.max(durableIndex, pending.second());
+      pending.remove();
     }
   }
 }

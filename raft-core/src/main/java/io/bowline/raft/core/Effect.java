@@ -58,7 +58,7 @@ public sealed interface Effect {
   /**
    * Sends the chunk of snapshot {@code id} at {@code offset}, or the first chunk of the newest
    * snapshot if that ID does not exist. The snapshot must cover index {@code atLeast}; the runtime
-   * takes a new one if necessary. It responds with {@link Input.PartSent}.
+   * takes a new one if necessary. It responds with {@link Input.ChunkSent}.
    */
   record SendSnapshot(
       Peer to, long term, int replication, @Nullable SnapshotId id, long offset, long atLeast)
@@ -95,7 +95,7 @@ public sealed interface Effect {
    * Reports that a leadership transfer has started for the given reason, or has ended if the reason
    * is null. The runtime holds back proposals in between (protocol 28).
    */
-  record HandsOver(@Nullable String why) implements Effect {}
+  record TransferInProgress(@Nullable String why) implements Effect {}
 
   /** Reports the outcome of an {@link Input.Transfer}. */
   record Transferred(long ticket, TransferOutcome outcome) implements Effect {}
@@ -111,9 +111,9 @@ public sealed interface Effect {
 
   /**
    * Connects to these prospective members, replacing the previous list. The runtime reports each
-   * handshake with {@link Input.Met}.
+   * handshake with {@link Input.ReplicaIdentified}.
    */
-  record LookFor(List<ProspectiveMember> nodes) implements Effect {}
+  record ConnectTo(List<ProspectiveMember> nodes) implements Effect {}
 
   /** Reports the newest membership known to be committed. */
   record MembershipCommitted(long index, Membership membership) implements Effect {}
@@ -141,13 +141,14 @@ public sealed interface Effect {
 
   /**
    * Reports that this replica quiesces with the given peers, under the offer identified by leader,
-   * term and round (protocol 36). The runtime must then supply {@link Input.Heard} before each
-   * further step, and {@link Input.Stir} if one of those peers is no longer quiescent.
+   * term and round (protocol 36). The runtime must then supply {@link Input.CoalescedHeartbeat}
+   * before each further step, and {@link Input.Unquiesce} if one of those peers is no longer
+   * quiescent.
    */
-  record Rests(Peer leader, long term, long round, List<Peer> with) implements Effect {}
+  record Quiesced(Peer leader, long term, long round, List<Peer> with) implements Effect {}
 
   /** Reports that this replica has woken from quiescence. */
-  record Stirs() implements Effect {}
+  record Unquiesced() implements Effect {}
 
   /**
    * Requests an {@link Input.Wake} at the deadline, on the clock passed to {@link RaftCore#step}.

@@ -10,12 +10,12 @@ package io.bowline.raft.core;
  */
 final class ElectionBackoff {
   /** The backoff resets after this many election timeouts without an election. */
-  private static final int REMEMBERED = 20;
+  private static final int RESET_AFTER_TIMEOUTS = 20;
 
-  private static final int MOST_DOUBLINGS = 3;
+  private static final int MAX_DOUBLINGS = 3;
 
   private final CoreState state;
-  private long forgottenAt = Long.MIN_VALUE;
+  private long resetAt = Long.MIN_VALUE;
   private int doublings;
   private long extraNanos;
 
@@ -24,24 +24,24 @@ final class ElectionBackoff {
   }
 
   /** Records an election that is not part of a leadership transfer. */
-  void election() {
-    if (!state.config.mayRest()) {
+  void onElection() {
+    if (!state.config.mayQuiesce()) {
       return;
     }
     long timeout = state.config.electionTimeoutNanos();
-    doublings = state.now() < forgottenAt ? Math.min(doublings + 1, MOST_DOUBLINGS) : 0;
-    forgottenAt = state.now() + REMEMBERED * timeout;
-    extraNanos = doublings == 0 ? 0 : state.draw(((2 * timeout) << doublings) - 2 * timeout);
+    doublings = state.now() < resetAt ? Math.min(doublings + 1, MAX_DOUBLINGS) : 0;
+    resetAt = state.now() + RESET_AFTER_TIMEOUTS * timeout;
+    extraNanos = doublings == 0 ? 0 : state.randomBelow(((2 * timeout) << doublings) - 2 * timeout);
   }
 
   /** Returns the backoff to add to an election timer that starts at {@code since}. */
   long extraNanos(long since) {
-    return since < forgottenAt ? extraNanos : 0;
+    return since < resetAt ? extraNanos : 0;
   }
 
   /** Returns a candidate's next retry interval, given its previous one. */
-  long after(long pauseNanos) {
-    return state.config.mayRest()
+  long nextRetryInterval(long pauseNanos) {
+    return state.config.mayQuiesce()
         ? Math.min(2 * pauseNanos, state.config.electionTimeoutNanos())
         : pauseNanos;
   }

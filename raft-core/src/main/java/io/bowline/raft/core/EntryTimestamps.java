@@ -10,7 +10,7 @@ import java.util.Arrays;
  */
 final class EntryTimestamps {
   /** The first index of each run. A run ends just before the next one starts. */
-  private long[] firsts = new long[16];
+  private long[] firstIndexes = new long[16];
 
   private long[] times = new long[16];
   private int runs;
@@ -18,47 +18,47 @@ final class EntryTimestamps {
   /**
    * Sets the time of entries from {@code first} onward. May discard runs below the commit index.
    */
-  void append(long first, long time, long settled) {
+  void append(long first, long time, long commitIndex) {
     if (runs > 0 && times[runs - 1] == time) {
       return;
     }
-    if (runs == firsts.length) {
-      makeRoom(settled);
+    if (runs == firstIndexes.length) {
+      compactOrGrow(commitIndex);
     }
-    firsts[runs] = first;
+    firstIndexes[runs] = first;
     times[runs++] = time;
   }
 
   /** Records the times of the batch's entries from index {@code first} onward. */
-  void append(EntryBatch entries, long first, long settled) {
+  void append(EntryBatch entries, long first, long commitIndex) {
     if (entries.timeAt(first) == entries.lastTime()) {
-      append(first, entries.lastTime(), settled);
+      append(first, entries.lastTime(), commitIndex);
       return;
     }
     for (EntryBatch.Cursor entry = entries.cursor(); entry.next(); ) {
       if (entry.index() >= first) {
-        append(entry.index(), entry.time(), settled);
+        append(entry.index(), entry.time(), commitIndex);
       }
     }
   }
 
-  private void makeRoom(long settled) {
-    int gone = 0;
-    while (gone + 1 < runs && firsts[gone + 1] <= settled) {
-      gone++;
+  private void compactOrGrow(long commitIndex) {
+    int obsolete = 0;
+    while (obsolete + 1 < runs && firstIndexes[obsolete + 1] <= commitIndex) {
+      obsolete++;
     }
-    runs -= gone;
-    System.arraycopy(firsts, gone, firsts, 0, runs);
-    System.arraycopy(times, gone, times, 0, runs);
-    if (runs > firsts.length / 2) {
-      firsts = Arrays.copyOf(firsts, firsts.length * 2);
+    runs -= obsolete;
+    System.arraycopy(firstIndexes, obsolete, firstIndexes, 0, runs);
+    System.arraycopy(times, obsolete, times, 0, runs);
+    if (runs > firstIndexes.length / 2) {
+      firstIndexes = Arrays.copyOf(firstIndexes, firstIndexes.length * 2);
       times = Arrays.copyOf(times, times.length * 2);
     }
   }
 
   /** Discards the times of entries at or above {@code first}. */
   void truncate(long first) {
-    while (runs > 0 && firsts[runs - 1] >= first) {
+    while (runs > 0 && firstIndexes[runs - 1] >= first) {
       runs--;
     }
   }
@@ -66,7 +66,7 @@ final class EntryTimestamps {
   /** Returns the replicated time of an entry, or 0 if it is no longer known. */
   long timeAt(long index) {
     int run = runs - 1;
-    while (run >= 0 && firsts[run] > index) {
+    while (run >= 0 && firstIndexes[run] > index) {
       run--;
     }
     return run < 0 ? 0 : times[run];

@@ -21,7 +21,7 @@ import java.util.List;
  */
 public final class FailoverWarmup {
   private static final long TIMEOUT_NANOS = 1_000_000_000;
-  private static final int ROOM = 1 << 20;
+  private static final int AMPLE_LIMIT = 1 << 20;
   private static final Peer SELF = new Peer(NodeId.of("self"), new Incarnation(1, 1));
   private static final Peer OTHER = new Peer(NodeId.of("other"), new Incarnation(2, 2));
 
@@ -32,11 +32,11 @@ public final class FailoverWarmup {
               SELF.incarnation(),
               TIMEOUT_NANOS / 10,
               TIMEOUT_NANOS,
-              ROOM,
-              ROOM,
-              ROOM,
-              ROOM,
-              ROOM,
+              AMPLE_LIMIT,
+              AMPLE_LIMIT,
+              AMPLE_LIMIT,
+              AMPLE_LIMIT,
+              AMPLE_LIMIT,
               true,
               true,
               0),
@@ -54,20 +54,20 @@ public final class FailoverWarmup {
   }
 
   /** Runs the warm-up, which has no side effects, and returns the throwaway core's final status. */
-  public static CoreStatus play() {
+  public static CoreStatus run() {
     FailoverWarmup node = new FailoverWarmup();
-    node.take(fromOther(new Message.Heartbeat(OTHER.id(), 1, 1, 1, 0, 0)));
-    node.take(new Input.LeaderGone(OTHER.id(), 1, 1));
+    node.process(fromOther(new Message.Heartbeat(OTHER.id(), 1, 1, 1, 0, 0)));
+    node.process(new Input.LeaderGone(OTHER.id(), 1, 1));
     node.now += TIMEOUT_NANOS / 10;
-    node.take(new Input.Wake());
-    node.take(new Input.Propose(1, 1, Frame.HEADER_BYTES));
-    node.take(new Input.Read(2, 1));
-    node.take(new Input.Transfer(3, null));
+    node.process(new Input.Wake());
+    node.process(new Input.Propose(1, 1, Frame.HEADER_BYTES));
+    node.process(new Input.Read(2, 1));
+    node.process(new Input.Transfer(3, null));
     return node.core.status();
   }
 
   /** Processes the input and all follow-up inputs that its effects produce. */
-  private void take(Input input) {
+  private void process(Input input) {
     for (Input next = input; next != null; next = inputs.poll()) {
       List<Effect> effects = new ArrayList<>();
       core.step(next, now, effects);

@@ -22,41 +22,41 @@ final class Follower implements Role {
   private final CoreState state;
   private final long electionTimeout;
   private @Nullable Peer leader;
-  private long leaderHeardAt;
-  private long waitsSince;
+  private long lastLeaderContact;
+  private long timerStartedAt;
 
   /**
    * An upper limit on the election deadline, carried over from the previous term or set at startup.
    */
-  private long notAfter = NEVER;
+  private long deadlineCap = NEVER;
 
   /** Whether the election timer is suspended because the term or vote is not yet durable. */
-  private boolean ballotWaits;
+  private boolean termOrVotePending;
 
   /**
    * Whether entries were dropped on a full disk, so that the leader needs a reply once space is
    * free.
    */
-  private boolean owesAnAnswer;
+  private boolean droppedEntries;
 
   /** When the leader stops counting as live, after a hint that its process has exited. */
-  private long deafAt = NEVER;
+  private long leaderPresumedDeadAt = NEVER;
 
   /** When this node campaigns, after a hint that the leader's process has exited. */
-  private long hurriesAt = NEVER;
+  private long fastFailoverAt = NEVER;
 
   /** The highest index received in a ReadIndex reply. Such an index is committed. */
-  private long confirmed;
+  private long confirmedReadIndex;
 
-  private boolean rests;
+  private boolean isQuiescent;
 
   Follower(CoreState state, @Nullable Peer leader) {
     this.state = state;
     this.leader = leader;
-    this.electionTimeout = state.drawElectionTimeout();
-    this.waitsSince = state.now();
-    this.ballotWaits = !state.ballotIsDurable();
-    this.leaderHeardAt = state.now();
+    this.electionTimeout = state.randomElectionTimeout();
+    this.timerStartedAt = state.now();
+    this.termOrVotePending = !state.isTermAndVoteDurable();
+    this.lastLeaderContact = state.now();
   }
 
   /**
@@ -66,14 +66,14 @@ final class Follower implements Role {
    * <p>This matters when pre-vote is disabled. A node with an outdated log and the shortest timeout
    * could otherwise campaign forever, never winning but always resetting the other nodes' timers.
    */
-  static Follower waitingOn(CoreState state, Role before) {
+  static Follower keepingDeadline(CoreState state, Role before) {
     Follower next = new Follower(state, null);
-    next.notAfter = before.campaignsAt();
+    next.deadlineCap = before.electionDeadline();
     return next;
   }
 
   @Override
-  public long campaignsAt() {
+  public long electionDeadline() {
     return deadline();
   }
 
@@ -88,68 +88,68 @@ final class Follower implements Role {
   }
 
   @Override
-  public boolean hearsLeader() {
-    if (state.now() >= deafAt) {
+  public boolean hasLiveLeader() {
+    if (state.now() >= leaderPresumedDeadAt) {
       return false;
     }
-    return leader != null && state.now() - leaderHeardAt < state.config.electionTimeoutNanos();
+    return leader != null && state.now() - lastLeaderContact < state.config.electionTimeoutNanos();
   }
 
   // ---- messages from the leader
 
   /** Records a message from the current leader, which resets the election timer. */
-  void hear(Peer from) {
+  void onLeaderContact(Peer from) {
     leader = from;
-    notAfter = NEVER;
-    deafAt = NEVER;
-    hurriesAt = NEVER;
-    leaderHeardAt = state.now();
-    waitsSince = state.now();
-    state.tell(name(), leader());
+    deadlineCap = NEVER;
+    leaderPresumedDeadAt = NEVER;
+    fastFailoverAt = NEVER;
+    lastLeaderContact = state.now();
+    timerStartedAt = state.now();
+    state.notifyRole(name(), leader());
   }
 
   /**
    * Handles AppendEntries (Figure 2, receiver rules 2 to 5). Messages from an older replication
    * stream are ignored (protocol 6).
    */
-  void append(Message.AppendEntries message, Peer sender) {
-    if (message.replication() < state.current().followedReplication()) {
+  void onAppendEntries(Message.AppendEntries message, Peer sender) {
+    if (message.replication() < state.termState().verifiedStreamId()) {
       return;
     }
     if (!state.log.terms().holds(message.prev())) {
-      refuse(message, sender);
+      rejectAppend(message, sender);
       return;
     }
     EntryBatch entries = message.entries();
     if (!entries.isEmpty() && !store(entries)) {
-      state.current().verified(message.replication(), message.prev().index());
-      owesAnAnswer = true;
+      state.termState().verifiedIndex(message.replication(), message.prev().index());
+      droppedEntries = true;
       return;
     }
     // The logs are known to match only up to the end of this message (§5.3). If it ends at 5 with
     // commit index 8, the local entries 6 to 8 may be from an old leader and must not commit.
     long last = message.prev().index() + entries.count();
-    state.current().verified(message.replication(), last);
+    state.termState().verifiedIndex(message.replication(), last);
     commitUpTo(message.commit());
-    commitUpTo(confirmed);
+    commitUpTo(confirmedReadIndex);
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
   }
 
   /** Handles a snapshot chunk. The log does not change until the snapshot is complete (§7). */
-  void chunk(Message.SnapshotChunk chunk, Peer sender) {
-    if (chunk.replication() < state.current().followedReplication()) {
+  void onSnapshotChunk(Message.SnapshotChunk chunk, Peer sender) {
+    if (chunk.replication() < state.termState().verifiedStreamId()) {
       return;
     }
-    if (chunk.last().index() <= state.commitIndex() && !needs(chunk.last())) {
-      holds(chunk.last().index(), chunk.replication(), sender);
+    if (chunk.last().index() <= state.commitIndex() && !restoresLostState(chunk.last())) {
+      acknowledge(chunk.last().index(), chunk.replication(), sender);
     } else if (state
-        .ballotIsDurable()) { // the term must reach disk before the snapshot (durability O2)
+        .isTermAndVoteDurable()) { // the term must reach disk before the snapshot (durability O2)
       state.storeSnapshot(sender, chunk.replication());
     }
   }
 
   /** Returns whether a snapshot ending at {@code last} would restore lost state (durability P6). */
-  private boolean needs(EntryId last) {
+  private boolean restoresLostState(EntryId last) {
     return state.hasLostState() && last.index() >= state.log.terms().before().index();
   }
 
@@ -157,24 +157,24 @@ final class Follower implements Role {
    * Handles a complete snapshot. It is installed only if its last entry is neither committed nor in
    * the local log, so a late snapshot cannot remove acknowledged entries (protocol 21).
    */
-  void received(Input.SnapshotReceived in) {
+  void onSnapshotReceived(Input.SnapshotReceived in) {
     EntryId last = in.meta().last();
     if (last.index() > state.commitIndex()) {
       if (state.log.terms().holds(last)) {
         state.commitTo(last.index()); // keep the entries after the snapshot (§7)
       } else {
-        state.install(in.meta());
+        state.installSnapshot(in.meta());
       }
     }
-    state.learnMembers(in.meta());
-    if (in.term() == state.term() && in.replication() >= state.current().followedReplication()) {
-      holds(last.index(), in.replication(), in.from());
+    state.recoverMembership(in.meta());
+    if (in.term() == state.term() && in.replication() >= state.termState().verifiedStreamId()) {
+      acknowledge(last.index(), in.replication(), in.from());
     }
   }
 
   /** Acknowledges that the log matches the leader's up to {@code index}. */
-  private void holds(long index, int replication, Peer sender) {
-    state.current().verified(replication, index);
+  private void acknowledge(long index, int replication, Peer sender) {
+    state.termState().verifiedIndex(replication, index);
     state.sendWhenDurable(
         sender,
         new Message.AppendReply(
@@ -187,9 +187,9 @@ final class Follower implements Role {
             List.of()));
   }
 
-  private void refuse(Message.AppendEntries message, Peer sender) {
+  private void rejectAppend(Message.AppendEntries message, Peer sender) {
     List<TermRun> runs = state.log.terms().below(message.prev().index() - 1, Message.MAX_RUNS);
-    state.sendWhenBallotDurable(sender, reply(message, false, message.prev().index(), runs));
+    state.sendAfterTermAndVote(sender, reply(message, false, message.prev().index(), runs));
   }
 
   private Message reply(
@@ -218,7 +218,7 @@ final class Follower implements Role {
     if (first > entries.lastIndex()) {
       return true;
     }
-    if (!state.disk.hasRoom()) {
+    if (!state.disk.hasSpace()) {
       return false;
     }
     state.appendReceived(entries, runs, first);
@@ -229,11 +229,11 @@ final class Follower implements Role {
    * Replies to the leader once space is free, so that it resends dropped entries (durability D-e).
    */
   @Override
-  public Role diskSpace(boolean available) {
-    if (available && owesAnAnswer && leader != null) {
-      owesAnAnswer = false;
-      TermState term = state.current();
-      holds(term.verified(), term.followedReplication(), leader);
+  public Role onDiskSpace(boolean available) {
+    if (available && droppedEntries && leader != null) {
+      droppedEntries = false;
+      TermState term = state.termState();
+      acknowledge(term.verifiedIndex(), term.verifiedStreamId(), leader);
     }
     return this;
   }
@@ -242,11 +242,11 @@ final class Follower implements Role {
    * Handles a heartbeat. Its commit index is used only if it belongs to the replication stream on
    * which the log was verified (protocol 6).
    */
-  void heartbeat(Message.Heartbeat beat, Peer sender) {
-    if (beat.replication() == state.current().followedReplication()) {
+  void onHeartbeat(Message.Heartbeat beat, Peer sender) {
+    if (beat.replication() == state.termState().verifiedStreamId()) {
       commitUpTo(beat.commit());
     }
-    state.sendWhenBallotDurable(
+    state.sendAfterTermAndVote(
         sender,
         new Message.HeartbeatReply(
             state.self(),
@@ -254,10 +254,10 @@ final class Follower implements Role {
             beat.replication(),
             beat.round(),
             state.applied(),
-            !state.disk.hasRoom(),
-            state.promise.give(beat.leaseNanos())));
+            !state.disk.hasSpace(),
+            state.leaseGrant.grant(beat.leaseNanos())));
     if (state.hasLostState()) {
-      state.sendWhenBallotDurable(
+      state.sendAfterTermAndVote(
           sender,
           new Message.StateLostReply(
               state.self(), state.term(), beat.replication(), state.log.terms().before().index()));
@@ -269,7 +269,7 @@ final class Follower implements Role {
    * 5).
    */
   private void commitUpTo(long leaderCommit) {
-    long index = Math.min(leaderCommit, state.current().verified());
+    long index = Math.min(leaderCommit, state.termState().verifiedIndex());
     if (index > state.commitIndex()) {
       state.commitTo(index);
     }
@@ -279,55 +279,55 @@ final class Follower implements Role {
    * Commits up to the index of a ReadIndex reply, so that the read need not wait for the next
    * heartbeat (protocol 33).
    */
-  void confirmed(long index) {
-    confirmed = Math.max(confirmed, index);
-    commitUpTo(confirmed);
+  void onReadIndexConfirmed(long index) {
+    confirmedReadIndex = Math.max(confirmedReadIndex, index);
+    commitUpTo(confirmedReadIndex);
   }
 
   /**
    * Drops the lease grant at the leader's request, so that a successor can be elected (protocol
    * 32).
    */
-  void release(Peer sender) {
-    state.promise.release();
-    state.sendWhenBallotDurable(sender, new Message.ReleaseReply(state.self(), state.term()));
+  void onLeaseRelease(Peer sender) {
+    state.leaseGrant.release();
+    state.sendAfterTermAndVote(sender, new Message.ReleaseReply(state.self(), state.term()));
   }
 
   /** Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10). */
-  Role timeoutNow() {
-    if (state.promise.binds()) {
+  Role onTimeoutNow() {
+    if (state.leaseGrant.isActive()) {
       return this;
     }
-    return state.members.selfVotes() && state.members.selfCampaigns() && mayCampaign()
-        ? Candidate.successor(state)
+    return state.members.selfIsVoter() && state.members.selfMayCampaign() && mayCampaign()
+        ? Candidate.forTransfer(state)
         : this;
   }
 
   // ---- quiescence
 
-  void rest(Message.Rest offer, Peer sender) {
-    rests = Quiescence.agrees(state, offer, sender);
+  void onQuiesceOffer(Message.Rest offer, Peer sender) {
+    isQuiescent = Quiescence.tryAcceptOffer(state, offer, sender);
   }
 
   @Override
-  public void heard(Input.Heard heard) {
-    if (rests) {
-      leaderHeardAt = Math.max(leaderHeardAt, heard.atNanos());
-      waitsSince = Math.max(waitsSince, heard.atNanos());
+  public void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
+    if (isQuiescent) {
+      lastLeaderContact = Math.max(lastLeaderContact, heard.atNanos());
+      timerStartedAt = Math.max(timerStartedAt, heard.atNanos());
     }
   }
 
   @Override
-  public void stir(boolean isCall) {
-    if (rests) {
-      rests = false;
-      state.ask(new Effect.Stirs());
+  public void unquiesce(boolean isCall) {
+    if (isQuiescent) {
+      isQuiescent = false;
+      state.emit(new Effect.Unquiesced());
     }
   }
 
   @Override
   public void end() {
-    stir(false);
+    unquiesce(false);
   }
 
   // ---- election timer
@@ -341,60 +341,62 @@ final class Follower implements Role {
    * leader.
    */
   @Override
-  public void leaderGone(Input.LeaderGone hint) {
+  public void onLeaderExitHint(Input.LeaderGone hint) {
     CoreConfig config = state.config;
     if (config.preVote()
         && config.checkQuorum()
         && hint.leader().equals(leader())
         && hint.term() == state.term()
         && state
-            .current()
-            .takesHint(hint.connection(), state.now(), config.electionTimeoutNanos())) {
-      long wait = (config.turnNanos() + state.draw(config.turnNanos())) / 5;
-      deafAt = state.now() + wait / 2;
-      hurriesAt =
-          Math.max(state.now(), state.promise.until())
+            .termState()
+            .tryAcceptExitHint(hint.connection(), state.now(), config.electionTimeoutNanos())) {
+      long wait =
+          (config.failoverStaggerNanos() + state.randomBelow(config.failoverStaggerNanos())) / 5;
+      leaderPresumedDeadAt = state.now() + wait / 2;
+      fastFailoverAt =
+          Math.max(state.now(), state.leaseGrant.expiresAt())
               + wait
-              + state.members.rankBeside(hint.leader()) * config.turnNanos();
+              + state.members.failoverRank(hint.leader()) * config.failoverStaggerNanos();
     }
   }
 
-  void waitsNoLonger() {
-    notAfter = state.now();
+  void expireElectionTimer() {
+    deadlineCap = state.now();
   }
 
   /** Postpones this node's fast failover to give the other candidate time to win. */
   @Override
-  public void preVoted(Peer candidate) {
-    hurriesAt = Math.max(hurriesAt, state.now() + 2 * state.config.turnNanos());
+  public void onPreVoteGranted(Peer candidate) {
+    fastFailoverAt =
+        Math.max(fastFailoverAt, state.now() + 2 * state.config.failoverStaggerNanos());
   }
 
   /** Restarts the election timer after granting a vote (§5.2). */
-  void voted() {
-    hurriesAt = NEVER;
-    notAfter = NEVER;
-    waitsSince = state.now();
-    ballotWaits = !state.ballotIsDurable();
+  void onVoteGranted() {
+    fastFailoverAt = NEVER;
+    deadlineCap = NEVER;
+    timerStartedAt = state.now();
+    termOrVotePending = !state.isTermAndVoteDurable();
   }
 
   /**
    * Starts the election timer once the term and vote are durable, since no peer sees them earlier.
    */
   @Override
-  public Role durable() {
-    if (ballotWaits && state.ballotIsDurable()) {
-      ballotWaits = false;
-      waitsSince = state.now();
+  public Role onDurable() {
+    if (termOrVotePending && state.isTermAndVoteDurable()) {
+      termOrVotePending = false;
+      timerStartedAt = state.now();
     }
     return this;
   }
 
   @Override
   public long wakeAtNanos() {
-    if (rests) {
+    if (isQuiescent) {
       return NEVER;
     }
-    return state.members.selfCampaigns() && !ballotWaits ? deadline() : NEVER;
+    return state.members.selfMayCampaign() && !termOrVotePending ? deadline() : NEVER;
   }
 
   /**
@@ -402,25 +404,29 @@ final class Follower implements Role {
    * because the voters' grants expire together.
    */
   private long deadline() {
-    long free = state.promise.until();
+    long grantExpiresAt = state.leaseGrant.expiresAt();
     long jitter = electionTimeout - state.config.electionTimeoutNanos();
-    return Math.min(hurriesAt, patienceEnds() >= free ? patienceEnds() : free + jitter);
+    return Math.min(
+        fastFailoverAt,
+        timerExpiresAt() >= grantExpiresAt ? timerExpiresAt() : grantExpiresAt + jitter);
   }
 
   /** Returns when the election timer expires (§5.2). A sole voter need not wait. */
-  private long patienceEnds() {
-    return state.members.selfDecidesAlone() && mayCampaign()
-        ? waitsSince
-        : Math.min(notAfter, waitsSince + electionTimeout + state.backoff.extraNanos(waitsSince));
+  private long timerExpiresAt() {
+    return state.members.selfIsOnlyVoter() && mayCampaign()
+        ? timerStartedAt
+        : Math.min(
+            deadlineCap,
+            timerStartedAt + electionTimeout + state.backoff.extraNanos(timerStartedAt));
   }
 
   @Override
-  public Role wake() {
+  public Role onTimer() {
     if (state.now() < wakeAtNanos()) {
       return this;
     }
-    if (state.now() >= hurriesAt && mayCampaign()) {
-      return Candidate.inAHurry(state);
+    if (state.now() >= fastFailoverAt && mayCampaign()) {
+      return Candidate.forFastFailover(state);
     }
     return mayCampaign() ? new Candidate(state) : new Follower(state, null);
   }
@@ -430,6 +436,6 @@ final class Follower implements Role {
    * and intact state (durability P6).
    */
   private boolean mayCampaign() {
-    return !state.hasLostState() && state.disk.hasRoom() && !state.disk.stalls(state.now());
+    return !state.hasLostState() && state.disk.hasSpace() && !state.disk.isStalled(state.now());
   }
 }

@@ -38,7 +38,7 @@ final class FollowerProgress {
   private final Peer peer;
 
   private int replication;
-  private boolean answered;
+  private boolean hasReplied;
   private State state = State.PROBE;
   private long nextIndex;
 
@@ -54,68 +54,69 @@ final class FollowerProgress {
   private long windowMovedAt;
 
   /** Grows each time the window stalls, and resets when the follower accepts an append. */
-  private final RetransmitBackoff patience = new RetransmitBackoff();
+  private final RetransmitBackoff backoff = new RetransmitBackoff();
 
   /** First index of the outstanding {@link Effect.SendEntries}, or 0 if there is none. */
-  private long asked;
+  private long requestedIndex;
 
   private long retryAt = Long.MIN_VALUE;
 
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
   /** The leader's last index at the start of the current catch-up round (thesis §4.2.1). */
-  private long goal;
+  private long catchUpTarget;
 
-  private long goalSetAt;
+  private long catchUpStartedAt;
 
   /** Duration of the previous catch-up round, or {@code Long.MAX_VALUE} before one has finished. */
-  private long tookToGoal = Long.MAX_VALUE;
+  private long lastCatchUpNanos = Long.MAX_VALUE;
 
   /** The latest heartbeat round acknowledged on the current replication stream. */
   private long round;
 
   /** Send time of the latest heartbeat round acknowledged on any replication stream. */
-  private long contact;
+  private long lastContact;
 
-  private long answeredOrOpenedAt;
+  private long silentSince;
 
   /**
-   * When the follower was last known to be alive. Unlike {@link #contact}, unset until it replies.
+   * When the follower was last known to be alive. Unlike {@link #lastContact}, unset until it
+   * replies.
    */
-  private long heardAt = Long.MIN_VALUE;
+  private long lastSeenAt = Long.MIN_VALUE;
 
   private long applied;
-  private boolean isFull;
+  private boolean isDiskFull;
   private long sentBytes;
 
   /** Since when the follower has passed every health check on this connection (protocol 29). */
-  private long wellSince;
+  private long healthySince;
 
   FollowerProgress(Peer peer, int replication, long nextIndex, long now) {
     this.peer = peer;
     this.replication = replication;
     this.nextIndex = nextIndex;
-    this.contact = now;
-    this.wellSince = now;
-    this.answeredOrOpenedAt = now;
+    this.lastContact = now;
+    this.healthySince = now;
+    this.silentSince = now;
   }
 
   /**
    * Starts a new replication stream. Its first reply sets the match index, even to a lower value
    * (durability P2).
    */
-  void open(int number, long behindLast, long now) {
+  void startStream(int number, long leaderNextIndex, long now) {
     Invariant.REPLICATION_NUMBERS_GROW.require(number > replication, number, replication);
     replication = number;
-    answered = false;
-    patience.begin();
+    hasReplied = false;
+    backoff.reset();
     round = 0;
-    wellSince = now;
+    healthySince = now;
     window = new SendWindow();
-    answeredOrOpenedAt = now;
-    asked = 0;
-    snapshot.interrupted();
-    probeFrom(matchIndex == 0 ? behindLast : matchIndex + 1, State.PROBE);
+    silentSince = now;
+    requestedIndex = 0;
+    snapshot.onReconnected();
+    probeFrom(matchIndex == 0 ? leaderNextIndex : matchIndex + 1, State.PROBE);
     retryAt = Long.MIN_VALUE;
   }
 
@@ -143,7 +144,7 @@ final class FollowerProgress {
 
   /** Returns whether flow control allows another AppendEntries message now. */
   boolean maySend(long lastIndex, CoreConfig config, long now) {
-    if (asked != 0 || now < retryAt || state == State.SNAPSHOT) {
+    if (requestedIndex != 0 || now < retryAt || state == State.SNAPSHOT) {
       return false;
     }
     return state == State.REPLICATE
@@ -155,9 +156,9 @@ final class FollowerProgress {
   }
 
   /** Returns the byte limit for the next message. */
-  long room(CoreConfig config) {
+  long nextBatchLimit(CoreConfig config) {
     long allowed = Math.min(config.maxBatchBytes(), config.maxInflightBytes() - inflight.bytes());
-    return Math.min(allowed, window.room(inflight.bytes()));
+    return Math.min(allowed, window.nextBatchLimit(inflight.bytes()));
   }
 
   SendWindow window() {
@@ -169,16 +170,16 @@ final class FollowerProgress {
   }
 
   /** Records that the runtime was asked to send entries starting at the next index. */
-  void ask() {
-    Invariant.ONE_RANGE_ASKED.require(asked == 0, nextIndex, asked);
-    asked = nextIndex;
+  void onSendRequested() {
+    Invariant.ONE_RANGE_ASKED.require(requestedIndex == 0, nextIndex, requestedIndex);
+    requestedIndex = nextIndex;
   }
 
   /**
    * Suspends log replication until the follower has a snapshot, because its next entry was
    * compacted.
    */
-  void lacksEntries() {
+  void becomeSnapshot() {
     state = State.SNAPSHOT;
     inflight.clear();
   }
@@ -187,32 +188,33 @@ final class FollowerProgress {
    * Returns whether the follower needs a snapshot, because it lags too far or has lost its state.
    */
   boolean needsSnapshot(long now) {
-    return state == State.SNAPSHOT || snapshot.isWanted(now);
+    return state == State.SNAPSHOT || snapshot.isRequestedByFollower(now);
   }
 
   SnapshotSendState snapshot() {
     return snapshot;
   }
 
-  void sentProbe(long now) {
-    enterWindow(nextIndex - 1, 0, now);
+  void onProbeSent(long now) {
+    addInflight(nextIndex - 1, 0, now);
   }
 
-  void sent(long lastIndex, long bytes, long now) {
+  void onSent(long lastIndex, long bytes, long now) {
     // Since the send was requested, an acknowledgement may have raised nextIndex, or a rejection
     // may have lowered it.
-    boolean isWanted = state == State.REPLICATE ? nextIndex >= asked : nextIndex == asked;
-    asked = 0;
+    boolean isCurrent =
+        state == State.REPLICATE ? nextIndex >= requestedIndex : nextIndex == requestedIndex;
+    requestedIndex = 0;
     sentBytes += bytes;
-    if (isWanted) {
-      enterWindow(lastIndex, bytes, now);
+    if (isCurrent) {
+      addInflight(lastIndex, bytes, now);
       if (state == State.REPLICATE) {
         nextIndex = Math.max(nextIndex, lastIndex + 1);
       }
     }
   }
 
-  private void enterWindow(long lastIndex, long bytes, long now) {
+  private void addInflight(long lastIndex, long bytes, long now) {
     if (inflight.isEmpty()) {
       windowMovedAt = now;
     }
@@ -223,15 +225,15 @@ final class FollowerProgress {
    * Handles a failed send by pausing and then probing without entries, so that an unreachable
    * follower causes no log reads.
    */
-  void failed(long retryAtNanos) {
-    asked = 0;
+  void onSendFailed(long retryAtNanos) {
+    requestedIndex = 0;
     retryAt = retryAtNanos;
-    fallBack();
+    becomeProbe();
     state = State.PROBE_WITHOUT_ENTRIES;
   }
 
   /** Treats all in-flight batches as lost and returns to probing. */
-  void fallBack() {
+  void becomeProbe() {
     if (state == State.REPLICATE) {
       probeFrom(matchIndex + 1, State.PROBE);
     } else {
@@ -240,31 +242,31 @@ final class FollowerProgress {
   }
 
   /** Returns whether in-flight batches have gone unacknowledged for the retransmission timeout. */
-  boolean isStalled(long now, long firstPatience) {
-    return !inflight.isEmpty() && patience.isOver(now - windowMovedAt, firstPatience);
+  boolean isStalled(long now, long baseTimeout) {
+    return !inflight.isEmpty() && backoff.hasExpired(now - windowMovedAt, baseTimeout);
   }
 
   /**
    * Restarts and doubles the retransmission timeout while an empty append tests a stalled window.
    */
-  void windowDoubted(long now) {
-    patience.lost();
+  void onStallProbeSent(long now) {
+    backoff.onTimeout();
     windowMovedAt = now;
   }
 
-  void windowLost() {
-    patience.lost();
-    fallBack();
+  void onWindowLost() {
+    backoff.onTimeout();
+    becomeProbe();
   }
 
   // ---- replies
 
-  void matched(long index, long now) {
-    matchIndex = answered ? Math.max(matchIndex, index) : index;
-    heardAt = now;
-    answered = true;
-    patience.begin();
-    if (inflight.answered(index)) {
+  void onMatched(long index, long now) {
+    matchIndex = hasReplied ? Math.max(matchIndex, index) : index;
+    lastSeenAt = now;
+    hasReplied = true;
+    backoff.reset();
+    if (inflight.acknowledgeUpTo(index)) {
       windowMovedAt = now;
     }
     if (state != State.REPLICATE) {
@@ -280,9 +282,9 @@ final class FollowerProgress {
    * Returns whether a rejection of {@code prevIndex} is current rather than a reply to an outdated
    * message. A rejection that is the stream's first reply also resets the match index.
    */
-  boolean isRefused(long prevIndex) {
-    if (!answered) {
-      answered = true;
+  boolean acceptRejection(long prevIndex) {
+    if (!hasReplied) {
+      hasReplied = true;
       matchIndex = 0;
     }
     return prevIndex > matchIndex && (state == State.REPLICATE || prevIndex == nextIndex - 1);
@@ -299,11 +301,11 @@ final class FollowerProgress {
    * Starts a new catch-up round, up to {@code lastIndex}, if the follower has finished the current
    * one.
    */
-  void aims(long lastIndex, long now) {
-    if (reached() >= goal) {
-      tookToGoal = goal == 0 ? Long.MAX_VALUE : now - goalSetAt;
-      goal = lastIndex;
-      goalSetAt = now;
+  void advanceCatchUpRound(long lastIndex, long now) {
+    if (caughtUpIndex() >= catchUpTarget) {
+      lastCatchUpNanos = catchUpTarget == 0 ? Long.MAX_VALUE : now - catchUpStartedAt;
+      catchUpTarget = lastIndex;
+      catchUpStartedAt = now;
     }
   }
 
@@ -311,7 +313,7 @@ final class FollowerProgress {
    * Returns the highest index that the follower has both stored and applied. Applying counts
    * because a new leader with an apply backlog could not serve requests (protocol 24).
    */
-  long reached() {
+  long caughtUpIndex() {
     return Math.min(matchIndex, applied);
   }
 
@@ -321,8 +323,9 @@ final class FollowerProgress {
    */
   boolean isCaughtUp(long lastIndex, long now, long within) {
     return state == State.REPLICATE
-        && !isFull
-        && (reached() >= lastIndex || (tookToGoal <= within && now - goalSetAt <= within));
+        && !isDiskFull
+        && (caughtUpIndex() >= lastIndex
+            || (lastCatchUpNanos <= within && now - catchUpStartedAt <= within));
   }
 
   /** Returns the entry and snapshot bytes that this leader has sent to the follower. */
@@ -331,9 +334,9 @@ final class FollowerProgress {
   }
 
   /** Records the applied index and disk state from a heartbeat reply. */
-  void says(long appliedIndex, boolean full) {
+  void updateCondition(long appliedIndex, boolean full) {
     applied = appliedIndex;
-    isFull = full;
+    isDiskFull = full;
   }
 
   long applied() {
@@ -342,24 +345,25 @@ final class FollowerProgress {
 
   /** Returns whether the follower could campaign: it has disk space and needs no snapshot. */
   boolean canLead(long now) {
-    return !isFull && !needsSnapshot(now);
+    return !isDiskFull && !needsSnapshot(now);
   }
 
   /** Records a health check and returns how long the follower has been continuously healthy. */
-  long wellFor(boolean isWell, long now) {
-    wellSince = isWell ? wellSince : now;
-    return now - wellSince;
+  long trackHealthyNanos(boolean isHealthy, long now) {
+    healthySince = isHealthy ? healthySince : now;
+    return now - healthySince;
   }
 
   /** Returns whether the follower was known to be alive in the last {@code within} nanoseconds. */
   boolean isAlive(long now, long within) {
-    return heardAt > now - within;
+    return lastSeenAt > now - within;
   }
 
   CoreStatus.@Nullable Condition condition(long now) {
-    return heardAt == Long.MIN_VALUE
+    return lastSeenAt == Long.MIN_VALUE
         ? null
-        : new CoreStatus.Condition(heardAt, applied, isFull, snapshot.isWanted(now));
+        : new CoreStatus.Condition(
+            lastSeenAt, applied, isDiskFull, snapshot.isRequestedByFollower(now));
   }
 
   // ---- heartbeat rounds
@@ -368,11 +372,11 @@ final class FollowerProgress {
    * Records a heartbeat reply. A reply from an older replication stream proves liveness but
    * confirms no reads.
    */
-  void answeredRound(long number, int ofReplication, long sentAt, long now) {
-    contact = Math.max(contact, sentAt);
-    heardAt = Math.max(heardAt, sentAt);
-    answeredOrOpenedAt = now;
-    if (ofReplication == replication) {
+  void onHeartbeatReply(long number, int replyStreamId, long sentAt, long now) {
+    lastContact = Math.max(lastContact, sentAt);
+    lastSeenAt = Math.max(lastSeenAt, sentAt);
+    silentSince = now;
+    if (replyStreamId == replication) {
       round = Math.max(round, number);
     }
   }
@@ -385,12 +389,12 @@ final class FollowerProgress {
    * Returns the contact time for check-quorum. This is the heartbeat's send time, because a delayed
    * reply does not show that the follower still accepts this leader (thesis §6.2).
    */
-  long contact() {
-    return contact;
+  long lastContact() {
+    return lastContact;
   }
 
   /** Returns the time of the last heartbeat reply or reconnection, whichever is later. */
-  long answeredOrOpenedAt() {
-    return answeredOrOpenedAt;
+  long silentSince() {
+    return silentSince;
   }
 }

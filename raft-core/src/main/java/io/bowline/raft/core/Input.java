@@ -78,7 +78,7 @@ public sealed interface Input {
   /**
    * Reports which replica answers under a node ID, which may be this node's own; null if none does.
    */
-  record Met(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
+  record ReplicaIdentified(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
 
   /** A peer reports that a committed membership has removed this replica (identity 17). */
   record Removed() implements Input {}
@@ -116,7 +116,7 @@ public sealed interface Input {
   /**
    * A chunk of snapshot {@code sent} was passed to the transport; null means that the send failed.
    */
-  record PartSent(Peer to, int replication, @Nullable SnapshotId sent) implements Input {}
+  record ChunkSent(Peer to, int replication, @Nullable SnapshotId sent) implements Input {}
 
   /**
    * Reports that the state machine cannot be rebuilt because the log is compacted and no snapshot
@@ -136,16 +136,16 @@ public sealed interface Input {
    * A coalesced heartbeat showed that the member was alive and quiescent at that time (protocol
    * 37).
    */
-  record Heard(NodeId member, long atNanos) implements Input {}
+  record CoalescedHeartbeat(NodeId member, long atNanos) implements Input {}
 
   /** Wakes a quiescent replica because a peer is no longer known to be quiescent. */
-  record Stir() implements Input {}
+  record Unquiesce() implements Input {}
 
   /**
    * Selects one voter to campaign immediately when a group starts. {@code lot} is a hash of the
    * group ID, so all members select the same voter (protocol 39).
    */
-  record Lot(int lot) implements Input {}
+  record StartupElection(int lot) implements Input {}
 
   /** The deadline of the last {@link Effect.WakeAt} has passed. */
   record Wake() implements Input {}

@@ -28,19 +28,19 @@ final class Leader implements Role {
   private final Replicator replicator;
   private final ReadQueue reads;
   private final LeaderLease lease;
-  private final Quiescence rest;
+  private final Quiescence quiescence;
   private final MembershipChangeDriver changes;
 
   private final long electedAt;
   private final long timeAtElection;
-  private final long firstOwnIndex;
+  private final long termStartIndex;
 
   private final long[] roundSentAt = new long[ROUNDS_KEPT];
   private long round;
-  private long nextBeatAt;
+  private long nextHeartbeatAt;
 
   /** When membership changes, watches and leadership transfers last had their periodic check. */
-  private long timePassedAt;
+  private long lastPeriodicCheckAt;
 
   /** Proposed batches that are not yet committed. */
   private final UnackedBatches uncommitted = new UnackedBatches();
@@ -50,14 +50,14 @@ final class Leader implements Role {
     this.replicator = new Replicator(state);
     this.reads = new ReadQueue(state);
     this.lease = new LeaderLease(state);
-    this.rest = new Quiescence(state, replicator);
+    this.quiescence = new Quiescence(state, replicator);
     this.transfers = new LeadershipTransferDriver(state, replicator, lease);
     this.watches = new AppliedIndexWatches(state, replicator);
     this.electedAt = state.now();
-    this.timePassedAt = state.now();
+    this.lastPeriodicCheckAt = state.now();
     this.timeAtElection = state.replicatedTime();
-    this.firstOwnIndex = state.log.lastIndex() + 1;
-    this.changes = new MembershipChangeDriver(state, replicator, firstOwnIndex);
+    this.termStartIndex = state.log.lastIndex() + 1;
+    this.changes = new MembershipChangeDriver(state, replicator, termStartIndex);
   }
 
   /**
@@ -67,7 +67,7 @@ final class Leader implements Role {
   @Override
   public Role begin() {
     state.appendNoOp(replicatedTime());
-    beat();
+    broadcastHeartbeat();
     replicator.sendToAll();
     return this;
   }
@@ -95,10 +95,10 @@ final class Leader implements Role {
   void propose(Input.Propose proposal) {
     long allowed = state.config.maxUncommittedBytes();
     long bytes = proposal.bytes() + (long) proposal.count() * Frame.HEADER_BYTES;
-    if (!state.members.selfVotes() || state.handOver.isUnderWay()) {
+    if (!state.members.selfIsVoter() || state.transfer.isInProgress()) {
       // A departing leader stops appending so that its successor can get the entire log.
       state.refuse(proposal.ticket(), new Refusal.NotLeader());
-    } else if (!state.disk.hasRoom()) {
+    } else if (!state.disk.hasSpace()) {
       state.refuse(
           proposal.ticket(), new Refusal.DiskFull("no disk space for another log segment"));
     } else if (uncommitted.bytes() > 0 && uncommitted.bytes() + bytes > allowed) {
@@ -114,9 +114,9 @@ final class Leader implements Role {
 
   // ---- membership
 
-  void change(Input.ChangeMembers change) {
-    changes.ask(change, round);
-    goOnChanging();
+  void changeMembership(Input.ChangeMembers change) {
+    changes.request(change, round);
+    advanceMembershipChange();
   }
 
   @Override
@@ -125,15 +125,15 @@ final class Leader implements Role {
   }
 
   @Override
-  public void met() {
-    goOnChanging();
-    transfers.goOn();
+  public void onReplicaChanged() {
+    advanceMembershipChange();
+    transfers.advance();
   }
 
-  private void goOnChanging() {
-    if (!state.handOver.isUnderWay() && changes.goOn(replicatedTime())) {
+  private void advanceMembershipChange() {
+    if (!state.transfer.isInProgress() && changes.advance(replicatedTime())) {
       replicator.sendToAll();
-      if (!state.members.selfVotes()) {
+      if (!state.members.selfIsVoter()) {
         lease.release(); // sent now, so that voters can elect a successor after the commit
       }
     }
@@ -143,13 +143,13 @@ final class Leader implements Role {
    * Steps down once a membership in which this node does not vote has committed. The most
    * up-to-date voter is asked to campaign at once, which saves an election timeout (protocol 26).
    */
-  private Role next() {
-    if (!changes.leavesTheLeader()) {
+  private Role stepDownIfNotVoter() {
+    if (!changes.leaderMustStepDown()) {
       return this;
     }
     Peer successor = replicator.successor();
     if (successor != null) {
-      state.sendWhenBallotDurable(successor, new Message.TimeoutNow(state.self(), state.term()));
+      state.sendAfterTermAndVote(successor, new Message.TimeoutNow(state.self(), state.term()));
     }
     return new Follower(state, null);
   }
@@ -163,68 +163,68 @@ final class Leader implements Role {
       return this;
     }
     if (message instanceof Message.AppendReply reply) {
-      replicator.answered(peer, reply);
+      replicator.onAppendReply(peer, reply);
       advanceCommit(); // first, so that the next batch carries the new commit index
       replicator.sendTo(peer);
-      transfers.goOn();
-      return next();
+      transfers.advance();
+      return stepDownIfNotVoter();
     } else if (message instanceof Message.HeartbeatReply reply) {
-      beatAnswered(peer, reply);
-    } else if (message instanceof Message.ReadIndex ask && answersReads()) {
-      answer(ask, sender);
+      onHeartbeatReply(peer, reply);
+    } else if (message instanceof Message.ReadIndex request && canServeReads()) {
+      onReadIndex(request, sender);
     } else if (message instanceof Message.RestReply reply) {
-      rest.agreed(sender, reply);
+      quiescence.onOfferAccepted(sender, reply);
     } else if (message instanceof Message.ReleaseReply) {
-      lease.released(sender);
-      transfers.goOn();
+      lease.onReleased(sender);
+      transfers.advance();
     } else if (message instanceof Message.SnapshotReply reply) {
-      replicator.stored(peer, reply);
+      replicator.onSnapshotReply(peer, reply);
       replicator.sendTo(peer);
     } else if (message instanceof Message.StateLostReply reply) {
-      replicator.lostState(peer, reply);
+      replicator.onStateLost(peer, reply);
       replicator.sendTo(peer);
     }
     return this;
   }
 
   @Override
-  public Role durable() {
+  public Role onDurable() {
     advanceCommit();
-    return next();
+    return stepDownIfNotVoter();
   }
 
   @Override
-  public void sent(Input.Sent sent) {
+  public void onSent(Input.Sent sent) {
     FollowerProgress peer = replicator.peer(sent.to());
     if (peer != null && peer.replication() == sent.replication()) {
-      replicator.sent(peer, sent);
+      replicator.onSent(peer, sent);
     }
   }
 
   @Override
-  public void partSent(Input.PartSent part) {
+  public void onChunkSent(Input.ChunkSent part) {
     FollowerProgress peer = replicator.peer(part.to());
     if (peer != null && peer.replication() == part.replication()) {
-      replicator.partSent(peer, part.sent());
+      replicator.onChunkSent(peer, part.sent());
     }
   }
 
   @Override
-  public void sendFailed(Input.SendFailed failed) {
+  public void onSendFailed(Input.SendFailed failed) {
     FollowerProgress peer = replicator.peer(failed.to());
     if (peer != null && peer.replication() == failed.replication()) {
-      peer.failed(state.now() + state.config.heartbeatNanos());
+      peer.onSendFailed(state.now() + state.config.heartbeatNanos());
     }
   }
 
   @Override
-  public void connected(Peer connected) {
+  public void onConnected(Peer connected) {
     FollowerProgress peer = replicator.peer(connected);
     if (peer != null) {
-      peer.open(state.replications.next(), state.log.lastIndex() + 1, state.now());
+      peer.startStream(state.replicationIds.next(), state.log.lastIndex() + 1, state.now());
       replicator.sendTo(peer);
-      if (state.config.beatsRarely()) {
-        beat();
+      if (state.config.hasLongHeartbeatInterval()) {
+        broadcastHeartbeat();
       }
     }
   }
@@ -238,13 +238,13 @@ final class Leader implements Role {
    * it.
    */
   private void advanceCommit() {
-    long agreed = replicator.agreedIndex();
-    if (agreed > state.commitIndex() && agreed >= firstOwnIndex) {
+    long quorumIndex = replicator.quorumMatchIndex();
+    if (quorumIndex > state.commitIndex() && quorumIndex >= termStartIndex) {
       boolean waited = changes.waitsForCommit();
-      state.commitCounted(agreed);
-      uncommitted.answered(agreed);
+      state.commitAsLeader(quorumIndex);
+      uncommitted.acknowledgeUpTo(quorumIndex);
       if (waited) {
-        goOnChanging();
+        advanceMembershipChange();
       }
     }
   }
@@ -255,42 +255,42 @@ final class Leader implements Role {
    * Starts a heartbeat round. Round numbers are never reused, so an old reply cannot confirm a new
    * read.
    */
-  private void beat() {
+  private void broadcastHeartbeat() {
     round++;
     roundSentAt[(int) (round % ROUNDS_KEPT)] = state.now();
-    nextBeatAt = rest.nextBeatAt();
-    reads.roundBegins(round);
-    replicator.resetSilent();
-    replicator.beat(round, lease.roundBegins(round));
-    reads.confirmed(replicator.agreedRound()); // a sole voter confirms immediately
+    nextHeartbeatAt = quiescence.nextHeartbeatAt();
+    reads.onRoundStarted(round);
+    replicator.resetSilentConnections();
+    replicator.sendHeartbeats(round, lease.onRoundStarted(round));
+    reads.onRoundConfirmed(replicator.quorumRound()); // a sole voter confirms immediately
   }
 
-  private void beatAnswered(FollowerProgress peer, Message.HeartbeatReply reply) {
+  private void onHeartbeatReply(FollowerProgress peer, Message.HeartbeatReply reply) {
     if (reply.round() <= round && reply.round() > Math.max(0, round - ROUNDS_KEPT)) {
       long sentAt = roundSentAt[(int) (reply.round() % ROUNDS_KEPT)];
-      peer.answeredRound(reply.round(), reply.replication(), sentAt, state.now());
-      peer.says(reply.applied(), reply.full());
-      peer.window().roundTrip(sentAt, state.now(), state.config);
-      lease.promised(peer.peer(), reply, sentAt);
-      watches.look();
-      reads.confirmed(replicator.agreedRound());
-      beatForReads();
+      peer.onHeartbeatReply(reply.round(), reply.replication(), sentAt, state.now());
+      peer.updateCondition(reply.applied(), reply.full());
+      peer.window().onRoundTrip(sentAt, state.now(), state.config);
+      lease.onGrant(peer.peer(), reply, sentAt);
+      watches.completeSatisfied();
+      reads.onRoundConfirmed(replicator.quorumRound());
+      confirmPendingReads();
     }
-    replicator.alive(peer);
-    goOnChanging();
+    replicator.onFollowerAlive(peer);
+    advanceMembershipChange();
     // Rounds started for reads postpone the heartbeat timer, so steady reads would starve these
     // checks.
-    if (state.now() - timePassedAt > state.config.heartbeatNanos()) {
-      timePassed();
+    if (state.now() - lastPeriodicCheckAt > state.config.heartbeatNanos()) {
+      runPeriodicChecks();
     }
   }
 
-  private void timePassed() {
-    timePassedAt = state.now();
-    changes.timePassed();
-    watches.timePassed();
-    transfers.goOn();
-    transfers.timePassed(changes.rests());
+  private void runPeriodicChecks() {
+    lastPeriodicCheckAt = state.now();
+    changes.checkDeadlines();
+    watches.checkDeadlines();
+    transfers.advance();
+    transfers.maybeStartTransfer(changes.isIdle());
   }
 
   /**
@@ -302,12 +302,12 @@ final class Leader implements Role {
    * the write.
    */
   void read(Input.Read read) {
-    if (!answersReads()) {
+    if (!canServeReads()) {
       state.refuse(read.ticket(), new Refusal.NotLeader());
       return;
     }
     reads.add(read);
-    beatForReads();
+    confirmPendingReads();
   }
 
   /**
@@ -315,18 +315,19 @@ final class Leader implements Role {
    * term after its reads arrived, just as a heartbeat reply would. If the two nodes form a quorum,
    * no later term had committed anything by then, and no heartbeat round is needed (protocol 33).
    */
-  private void answer(Message.ReadIndex ask, Peer sender) {
+  private void onReadIndex(Message.ReadIndex request, Peer sender) {
     Peer self = state.selfPeer();
-    if (Quorum.isReached(state.members.effective(), of -> of.equals(sender) || of.equals(self))) {
-      reads.answer(sender, ask.question(), state.commitIndex());
+    if (Quorum.isReached(
+        state.members.effective(), voter -> voter.equals(sender) || voter.equals(self))) {
+      reads.sendReadIndexReply(sender, request.question(), state.commitIndex());
     } else {
-      reads.add(sender, ask);
-      beatForReads();
+      reads.add(sender, request);
+      confirmPendingReads();
     }
   }
 
-  boolean answersReads() {
-    return state.commitIndex() >= firstOwnIndex;
+  boolean canServeReads() {
+    return state.commitIndex() >= termStartIndex;
   }
 
   /**
@@ -334,23 +335,23 @@ final class Leader implements Role {
    * also renews the lease (protocol 31).
    */
   void read(Input.LeaseRead read) {
-    if (answersReads() && lease.holds()) {
+    if (canServeReads() && lease.isValid()) {
       state.readsReady(read.ticket(), state.commitIndex());
     } else {
       read(new Input.Read(read.ticket(), read.count()));
     }
   }
 
-  private void beatForReads() {
-    if (state.members.selfDecidesAlone()) {
-      reads.needNoRound();
-    } else if (reads.wantsRound()) {
-      beat();
+  private void confirmPendingReads() {
+    if (state.members.selfIsOnlyVoter()) {
+      reads.releaseAll();
+    } else if (reads.needsRound()) {
+      broadcastHeartbeat();
     }
   }
 
   @Override
-  public boolean hearsLeader() {
+  public boolean hasLiveLeader() {
     return state.now() < quorumDeadline();
   }
 
@@ -366,40 +367,44 @@ final class Leader implements Role {
 
   @Override
   public long wakeAtNanos() {
-    if (rest.isAgreed()) {
+    if (quiescence.isQuiescent()) {
       return NEVER;
     }
-    return state.config.checkQuorum() ? Math.min(nextBeatAt, quorumDeadline()) : nextBeatAt;
+    return state.config.checkQuorum()
+        ? Math.min(nextHeartbeatAt, quorumDeadline())
+        : nextHeartbeatAt;
   }
 
   @Override
-  public Role wake() {
-    if (rest.isAgreed()) {
+  public Role onTimer() {
+    if (quiescence.isQuiescent()) {
       return this;
     } else if (mustStepDown()) {
       return new Follower(state, null);
     }
-    if (state.now() < nextBeatAt) {
+    if (state.now() < nextHeartbeatAt) {
       return this;
-    } else if (rest.offer(round, changes.rests() && reads.isEmpty() && watches.isEmpty())) {
-      nextBeatAt = state.now() + state.config.electionTimeoutNanos() / 2; // the offer's timeout
+    } else if (quiescence.tryOffer(
+        round, changes.isIdle() && reads.isEmpty() && watches.isEmpty())) {
+      nextHeartbeatAt =
+          state.now() + state.config.electionTimeoutNanos() / 2; // the offer's timeout
     } else {
-      beat();
+      broadcastHeartbeat();
       replicator.sendToAll();
-      goOnChanging();
-      timePassed();
+      advanceMembershipChange();
+      runPeriodicChecks();
     }
     return this;
   }
 
   @Override
-  public void stir(boolean isCall) {
-    nextBeatAt = rest.end(isCall) ? state.now() : nextBeatAt;
+  public void unquiesce(boolean isCall) {
+    nextHeartbeatAt = quiescence.end(isCall) ? state.now() : nextHeartbeatAt;
   }
 
   @Override
-  public void heard(Input.Heard heard) {
-    rest.heard(heard);
+  public void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
+    quiescence.onCoalescedHeartbeat(heard);
   }
 
   /**
@@ -408,12 +413,14 @@ final class Leader implements Role {
    */
   private boolean mustStepDown() {
     boolean quorumIsGone = state.config.checkQuorum() && state.now() >= quorumDeadline();
-    return quorumIsGone || state.disk.stalls(state.now()) || state.disk.staysFull(state.now());
+    return quorumIsGone
+        || state.disk.isStalled(state.now())
+        || state.disk.isFullTooLong(state.now());
   }
 
   @Override
   public void end() {
-    rest.end(false);
+    quiescence.end(false);
     reads.refuseAll();
     watches.refuseAll();
     changes.end();

@@ -19,7 +19,7 @@ final class LeaderLease {
    * One tenth of each grant is discounted, because the voter's clock may run faster than the
    * leader's.
    */
-  private static final int DRIFT_PARTS = 10;
+  private static final int CLOCK_DRIFT_DIVISOR = 10;
 
   private final CoreState state;
   private final Set<Peer> released = new LinkedHashSet<>();
@@ -30,10 +30,10 @@ final class LeaderLease {
   private long firstRound;
 
   /** The expiry of each member's grant, by position in the membership. */
-  private long[] promisedUntil = new long[0];
+  private long[] grantedUntil = new long[0];
 
-  private long until = Long.MIN_VALUE;
-  private boolean wasAsked;
+  private long expiresAt = Long.MIN_VALUE;
+  private boolean wasRequested;
   private boolean isStopped;
 
   LeaderLease(CoreState state) {
@@ -48,48 +48,49 @@ final class LeaderLease {
    * Returns the lease duration. It is capped at the election timeout so that it does not delay
    * failover.
    */
-  private long length() {
+  private long durationNanos() {
     return isStopped ? 0 : Math.min(bound(), state.config.electionTimeoutNanos());
   }
 
   /** Returns the lease duration to request in a new heartbeat round, or 0 for none. */
-  long roundBegins(long round) {
-    if (length() > 0 && membershipIndex != state.members.effectiveIndex()) {
+  long onRoundStarted(long round) {
+    if (durationNanos() > 0 && membershipIndex != state.members.effectiveIndex()) {
       membershipIndex = state.members.effectiveIndex();
       firstRound = round;
-      until = Long.MIN_VALUE;
-      promisedUntil = new long[state.members.effective().members().size()];
-      Arrays.fill(promisedUntil, Long.MIN_VALUE);
-      wasAsked = true;
+      expiresAt = Long.MIN_VALUE;
+      grantedUntil = new long[state.members.effective().members().size()];
+      Arrays.fill(grantedUntil, Long.MIN_VALUE);
+      wasRequested = true;
     }
-    return length();
+    return durationNanos();
   }
 
   /**
    * Records a voter's grant. The leader counts it from the heartbeat's send time, which precedes
    * the voter's own start time, so the grant always expires first on the leader.
    */
-  void promised(Peer voter, Message.HeartbeatReply reply, long sentAt) {
-    if (reply.promisedNanos() == 0 || !isCounted() || reply.round() < firstRound) {
+  void onGrant(Peer voter, Message.HeartbeatReply reply, long sentAt) {
+    if (reply.promisedNanos() == 0 || !grantsApply() || reply.round() < firstRound) {
       return;
     }
-    long promised = Math.min(reply.promisedNanos(), length());
+    long granted = Math.min(reply.promisedNanos(), durationNanos());
     int slot = state.members.slot(voter);
-    promisedUntil[slot] = Math.max(promisedUntil[slot], sentAt + promised - promised / DRIFT_PARTS);
+    grantedUntil[slot] =
+        Math.max(grantedUntil[slot], sentAt + granted - granted / CLOCK_DRIFT_DIVISOR);
     int own = state.members.slot(state.selfPeer());
-    if (own < promisedUntil.length) {
-      promisedUntil[own] = Long.MAX_VALUE; // the leader steps down before it votes
+    if (own < grantedUntil.length) {
+      grantedUntil[own] = Long.MAX_VALUE; // the leader steps down before it votes
     }
-    until = Quorum.agreedIndex(state.members.effective(), promisedUntil);
+    expiresAt = Quorum.quorumValue(state.members.effective(), grantedUntil);
   }
 
-  private boolean isCounted() {
+  private boolean grantsApply() {
     return !isStopped && membershipIndex == state.members.effectiveIndex();
   }
 
   /** Returns whether the lease is valid, in which case no other leader can have been elected. */
-  boolean holds() {
-    return isCounted() && state.now() < until;
+  boolean isValid() {
+    return grantsApply() && state.now() < expiresAt;
   }
 
   // ---- release
@@ -98,8 +99,8 @@ final class LeaderLease {
    * Returns whether any voter may have an active grant. A restarted voter assumes one even if this
    * leader never requested it.
    */
-  private boolean mayBind() {
-    return wasAsked || bound() > 0;
+  private boolean grantsMayExist() {
+    return wasRequested || bound() > 0;
   }
 
   /**
@@ -108,30 +109,31 @@ final class LeaderLease {
    */
   void release() {
     isStopped = true;
-    if (!mayBind()) {
+    if (!grantsMayExist()) {
       return;
     }
     for (Member member : state.members.effective().members()) {
       Peer voter = member.peer();
-      if (voter != null && member.role().votes() && !isFree(voter)) {
-        state.sendWhenBallotDurable(voter, new Message.Release(state.self(), state.term()));
+      if (voter != null && member.role().votes() && !hasReleased(voter)) {
+        state.sendAfterTermAndVote(voter, new Message.Release(state.self(), state.term()));
       }
     }
   }
 
-  void released(Peer voter) {
+  void onReleased(Peer voter) {
     released.add(voter);
   }
 
-  private boolean isFree(Peer voter) {
+  private boolean hasReleased(Peer voter) {
     return released.contains(voter) || voter.equals(state.selfPeer());
   }
 
   /**
    * Returns whether the successor and a quorum are free of grants, so that an election can succeed.
    */
-  boolean letsElect(Peer successor) {
-    return !mayBind()
-        || (isFree(successor) && Quorum.isReached(state.members.effective(), this::isFree));
+  boolean allowsElectionOf(Peer successor) {
+    return !grantsMayExist()
+        || (hasReleased(successor)
+            && Quorum.isReached(state.members.effective(), this::hasReleased));
   }
 }

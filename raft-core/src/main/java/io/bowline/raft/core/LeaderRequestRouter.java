@@ -53,25 +53,25 @@ final class LeaderRequestRouter {
 
   void change(Input.ChangeMembers change, Role role) {
     if (role instanceof Leader leader) {
-      leader.change(change);
+      leader.changeMembership(change);
     } else {
-      Refused refused = new Refused(Reason.NOT_LEADER, leadsNot(role), role.leader());
-      state.ask(new Effect.MembersAnswered(change.ticket(), refused));
+      Refused refused = new Refused(Reason.NOT_LEADER, notLeaderMessage(role), role.leader());
+      state.emit(new Effect.MembersAnswered(change.ticket(), refused));
     }
   }
 
   void transfer(Input.Transfer transfer, Role role) {
     if (role instanceof Leader leader) {
-      leader.transfers.ask(transfer);
+      leader.transfers.request(transfer);
     } else {
-      state.handOver.answer(
+      state.transfer.reportOutcome(
           transfer.ticket(),
           new TransferOutcome.Refused(
-              TransferOutcome.Reason.NOT_LEADER, leadsNot(role), role.leader()));
+              TransferOutcome.Reason.NOT_LEADER, notLeaderMessage(role), role.leader()));
     }
   }
 
-  private String leadsNot(Role role) {
+  private String notLeaderMessage(Role role) {
     NodeId other = role.leader();
     return state.self()
         + " is not the leader"

@@ -17,32 +17,32 @@ import org.jspecify.annotations.Nullable;
 final class LeadershipTransfer {
 
   /** The ticket of a transfer that has no waiting caller. */
-  static final long OWN = 0;
+  static final long NO_TICKET = 0;
 
   private final CoreState state;
   private long deadline = Role.NEVER;
   private long ticket;
   private long term;
-  private @Nullable NodeId named;
+  private @Nullable NodeId target;
 
   /** Whether TimeoutNow was sent. After that, a transfer that times out may still take effect. */
-  private boolean hasTold;
+  private boolean timeoutNowSent;
 
   LeadershipTransfer(CoreState state) {
     this.state = state;
   }
 
   /** Starts a transfer to the given member, or to the first ready voter if {@code to} is null. */
-  void begin(long ofTicket, @Nullable NodeId to, String why) {
-    ticket = ofTicket;
-    named = to;
+  void begin(long requestTicket, @Nullable NodeId to, String why) {
+    ticket = requestTicket;
+    target = to;
     term = state.term();
-    hasTold = false;
+    timeoutNowSent = false;
     deadline = state.now() + state.config.electionTimeoutNanos();
-    state.ask(new Effect.HandsOver(why));
+    state.emit(new Effect.TransferInProgress(why));
   }
 
-  boolean isUnderWay() {
+  boolean isInProgress() {
     return deadline != Role.NEVER;
   }
 
@@ -50,40 +50,41 @@ final class LeadershipTransfer {
     return deadline;
   }
 
-  @Nullable NodeId named() {
-    return named;
+  @Nullable NodeId target() {
+    return target;
   }
 
-  void tell(Peer successor) {
-    hasTold = true;
-    state.sendWhenBallotDurable(successor, new Message.TimeoutNow(state.self(), state.term()));
+  void sendTimeoutNow(Peer successor) {
+    timeoutNowSent = true;
+    state.sendAfterTermAndVote(successor, new Message.TimeoutNow(state.self(), state.term()));
   }
 
   /**
    * Ends the transfer if its outcome is known or its deadline has passed. Called after every step.
    */
-  void look(Role role) {
-    if (!isUnderWay()) {
+  void checkOutcome(Role role) {
+    if (!isInProgress()) {
       return;
     }
     NodeId leader = role.leader();
     if (state.term() > term && leader != null) {
-      boolean isMeant = named == null ? !leader.equals(state.self()) : named.equals(leader);
+      boolean isIntendedLeader =
+          target == null ? !leader.equals(state.self()) : target.equals(leader);
       end(
-          isMeant
+          isIntendedLeader
               ? new TransferOutcome.Done(leader, state.term())
               : new Refused(Reason.OVERTAKEN, "'" + leader + "' was elected instead", leader));
-    } else if (!hasTold && !(role instanceof Leader)) {
+    } else if (!timeoutNowSent && !(role instanceof Leader)) {
       end(new Refused(Reason.NOT_LEADER, state.self() + " is no longer the leader", leader));
     } else if (state.now() >= deadline) {
-      String who = named == null ? "no voter was" : "'" + named + "' was not";
-      giveUp(Reason.NOT_CAUGHT_UP, who + " ready within an election timeout: retry later");
+      String who = target == null ? "no voter was" : "'" + target + "' was not";
+      abort(Reason.NOT_CAUGHT_UP, who + " ready within an election timeout: retry later");
     }
   }
 
-  void giveUp(Reason reason, String why) {
+  void abort(Reason reason, String why) {
     end(
-        hasTold
+        timeoutNowSent
             ? new TransferOutcome.Unknown(
                 "a successor was asked to campaign, but the result is unknown: "
                     + "check which node is the leader")
@@ -92,13 +93,13 @@ final class LeadershipTransfer {
 
   private void end(TransferOutcome outcome) {
     deadline = Role.NEVER;
-    state.ask(new Effect.HandsOver(null));
-    answer(ticket, outcome);
+    state.emit(new Effect.TransferInProgress(null));
+    reportOutcome(ticket, outcome);
   }
 
-  void answer(long ofTicket, TransferOutcome outcome) {
-    if (ofTicket != OWN) {
-      state.ask(new Effect.Transferred(ofTicket, outcome));
+  void reportOutcome(long requestTicket, TransferOutcome outcome) {
+    if (requestTicket != NO_TICKET) {
+      state.emit(new Effect.Transferred(requestTicket, outcome));
     }
   }
 }

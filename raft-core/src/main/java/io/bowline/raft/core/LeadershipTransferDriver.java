@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class LeadershipTransferDriver {
 
   /** The number of election timeouts for which a higher-priority voter must stay healthy. */
-  private static final int PROBATION = 10;
+  private static final int PROBATION_TIMEOUTS = 10;
 
   /** A follower is unhealthy after this many heartbeat intervals without a reply. */
   private static final int MISSED_HEARTBEATS = 4;
@@ -28,41 +28,41 @@ final class LeadershipTransferDriver {
   private final CoreState state;
   private final Replicator replicator;
   private final LeaderLease lease;
-  private final LeadershipTransfer handOver;
+  private final LeadershipTransfer currentTransfer;
 
   /** Voters that were already sent TimeoutNow in this transfer. A retry prefers the others. */
-  private final Set<Peer> told = new LinkedHashSet<>();
+  private final Set<Peer> triedSuccessors = new LinkedHashSet<>();
 
-  private long tellAgainAt;
-  private long releaseAgainAt;
-  private long yieldsAfter;
+  private long retryTimeoutNowAt;
+  private long retryReleaseAt;
+  private long nextPriorityTransferAt;
 
   LeadershipTransferDriver(CoreState state, Replicator replicator, LeaderLease lease) {
     this.state = state;
     this.replicator = replicator;
     this.lease = lease;
-    this.handOver = state.handOver;
-    this.yieldsAfter = state.now() + probation();
+    this.currentTransfer = state.transfer;
+    this.nextPriorityTransferAt = state.now() + probation();
   }
 
   private long probation() {
-    return PROBATION * state.config.electionTimeoutNanos();
+    return PROBATION_TIMEOUTS * state.config.electionTimeoutNanos();
   }
 
   // ---- starting a transfer
 
-  void ask(Input.Transfer transfer) {
-    Refused refused = refusal(transfer.to());
+  void request(Input.Transfer transfer) {
+    Refused refused = validate(transfer.to());
     if (refused == null) {
       begin(transfer.ticket(), transfer.to(), "requested");
     } else {
-      handOver.answer(transfer.ticket(), refused);
+      currentTransfer.reportOutcome(transfer.ticket(), refused);
     }
   }
 
-  private @Nullable Refused refusal(@Nullable NodeId to) {
+  private @Nullable Refused validate(@Nullable NodeId to) {
     List<Member> members = state.members.effective().members();
-    if (handOver.isUnderWay() || !state.members.selfVotes()) {
+    if (currentTransfer.isInProgress() || !state.members.selfIsVoter()) {
       return refused(
           Reason.RUNNING,
           state.self() + " is already transferring leadership: wait for the transfer to finish");
@@ -74,19 +74,19 @@ final class LeadershipTransferDriver {
       String what = to == null ? "there is no other voter" : "'" + to + "' is not a voter";
       return refused(Reason.NOT_A_VOTER, what + ": promote a learner first");
     }
-    return hindrance(to);
+    return checkElectable(to);
   }
 
   /** Returns why the target (any voter, if null) cannot be elected now, or null if it can. */
-  private @Nullable Refused hindrance(@Nullable NodeId to) {
+  private @Nullable Refused checkElectable(@Nullable NodeId to) {
     String who = to == null ? "every other voter" : "'" + to + "'";
-    List<FollowerProgress> there =
-        voters(to).stream().filter(peer -> isThere(peer.peer())).toList();
-    if (there.isEmpty()) {
+    List<FollowerProgress> reachable =
+        voters(to).stream().filter(peer -> isReachable(peer.peer())).toList();
+    if (reachable.isEmpty()) {
       return refused(Reason.NOT_REACHED, who + " is unresponsive: check that it is running");
-    } else if (there.stream().noneMatch(peer -> peer.canLead(state.now()))) {
+    } else if (reachable.stream().noneMatch(peer -> peer.canLead(state.now()))) {
       return refused(Reason.NOT_CAUGHT_UP, who + " has a full disk or is waiting for a snapshot");
-    } else if (!Quorum.isReached(state.members.effective(), this::isThere)) {
+    } else if (!Quorum.isReached(state.members.effective(), this::isReachable)) {
       return refused(
           Reason.NOT_REACHED, "no majority has responded recently, so an election would fail");
     }
@@ -97,51 +97,55 @@ final class LeadershipTransferDriver {
     return new Refused(reason, message, state.self());
   }
 
-  private boolean isThere(Peer directory) {
-    return replicator.isAlive(directory) && !state.streams.isLost(directory.id());
+  private boolean isReachable(Peer replica) {
+    return replicator.isAlive(replica) && !state.connections.isLost(replica.id());
   }
 
   /**
    * Returns the other voters of the incoming configuration in membership order, filtered by ID if
    * one is given.
    */
-  private List<FollowerProgress> voters(@Nullable NodeId of) {
+  private List<FollowerProgress> voters(@Nullable NodeId onlyId) {
     List<FollowerProgress> voters = new ArrayList<>();
     for (Member member : state.members.effective().members()) {
-      Peer directory = member.peer();
-      FollowerProgress peer = directory == null ? null : replicator.peer(directory);
-      if (peer != null && member.role().votesIncoming() && (of == null || of.equals(member.id()))) {
+      Peer replica = member.peer();
+      FollowerProgress peer = replica == null ? null : replicator.peer(replica);
+      if (peer != null
+          && member.role().votesIncoming()
+          && (onlyId == null || onlyId.equals(member.id()))) {
         voters.add(peer);
       }
     }
     return voters;
   }
 
-  private int priority(Peer directory) {
-    Member member = state.members.effective().member(directory);
+  private int priority(Peer replica) {
+    Member member = state.members.effective().member(replica);
     return member == null ? 0 : member.priority();
   }
 
   private void begin(long ticket, @Nullable NodeId to, String why) {
-    handOver.begin(ticket, to, why);
-    told.clear();
-    tellAgainAt = state.now();
-    releaseAgainAt = state.now();
-    yieldsAfter = state.now() + probation();
-    goOn();
+    currentTransfer.begin(ticket, to, why);
+    triedSuccessors.clear();
+    retryTimeoutNowAt = state.now();
+    retryReleaseAt = state.now();
+    nextPriorityTransferAt = state.now() + probation();
+    advance();
   }
 
   /**
    * Starts a transfer if the disk is failing or a stable voter has a higher priority. Called once
    * per heartbeat interval; {@code mayYield} is false during a membership change.
    */
-  void timePassed(boolean mayYield) {
-    Peer preferred = preferred();
-    if (state.disk.isFailing(state.now()) && refusal(null) == null) {
-      begin(LeadershipTransfer.OWN, null, "the leader's disk is stalled or full");
-    } else if (preferred != null && mayYield && refusal(preferred.id()) == null) {
+  void maybeStartTransfer(boolean mayYield) {
+    Peer preferred = preferredLeader();
+    if (state.disk.isFailing(state.now()) && validate(null) == null) {
+      begin(LeadershipTransfer.NO_TICKET, null, "the leader's disk is stalled or full");
+    } else if (preferred != null && mayYield && validate(preferred.id()) == null) {
       begin(
-          LeadershipTransfer.OWN, preferred.id(), "'" + preferred.id() + "' has a higher priority");
+          LeadershipTransfer.NO_TICKET,
+          preferred.id(),
+          "'" + preferred.id() + "' has a higher priority");
     }
   }
 
@@ -150,20 +154,20 @@ final class LeadershipTransferDriver {
    * the probation period, or null. The probation stops a node in a crash loop from disrupting the
    * group (protocol 29).
    */
-  private @Nullable Peer preferred() {
+  private @Nullable Peer preferredLeader() {
     Peer preferred = null;
     int highest = priority(state.selfPeer());
     for (FollowerProgress peer : voters(null)) {
-      long wellFor = peer.wellFor(isWell(peer), state.now());
-      if (wellFor >= probation() && priority(peer.peer()) > highest) {
+      long healthyNanos = peer.trackHealthyNanos(isHealthy(peer), state.now());
+      if (healthyNanos >= probation() && priority(peer.peer()) > highest) {
         preferred = peer.peer();
         highest = priority(preferred);
       }
     }
-    return state.now() >= yieldsAfter ? preferred : null;
+    return state.now() >= nextPriorityTransferAt ? preferred : null;
   }
 
-  private boolean isWell(FollowerProgress peer) {
+  private boolean isHealthy(FollowerProgress peer) {
     return peer.isAlive(state.now(), MISSED_HEARTBEATS * state.config.heartbeatNanos())
         && peer.canLead(state.now())
         && replicator.isCaughtUp(peer.peer());
@@ -172,37 +176,37 @@ final class LeadershipTransferDriver {
   // ---- performing a transfer
 
   /** Takes the next possible step of the current transfer, if there is one. */
-  void goOn() {
-    if (!handOver.isUnderWay()) {
+  void advance() {
+    if (!currentTransfer.isInProgress()) {
       return;
     }
-    Refused hindrance = hindrance(handOver.named());
-    if (hindrance != null && told.isEmpty()) {
-      handOver.giveUp(hindrance.reason(), hindrance.message());
+    Refused obstacle = checkElectable(currentTransfer.target());
+    if (obstacle != null && triedSuccessors.isEmpty()) {
+      currentTransfer.abort(obstacle.reason(), obstacle.message());
       return;
     }
-    List<FollowerProgress> ready = ready();
-    if (!ready.isEmpty() && state.now() >= releaseAgainAt) {
-      releaseAgainAt = state.now() + state.config.heartbeatNanos() / 2;
+    List<FollowerProgress> ready = readySuccessors();
+    if (!ready.isEmpty() && state.now() >= retryReleaseAt) {
+      retryReleaseAt = state.now() + state.config.heartbeatNanos() / 2;
       lease.release();
     }
-    ready.removeIf(peer -> !lease.letsElect(peer.peer()));
-    if (!ready.isEmpty() && state.now() >= tellAgainAt) {
-      tell(ready.get(0).peer());
+    ready.removeIf(peer -> !lease.allowsElectionOf(peer.peer()));
+    if (!ready.isEmpty() && state.now() >= retryTimeoutNowAt) {
+      sendTimeoutNow(ready.get(0).peer());
     }
   }
 
   /** Returns the eligible successors that have the entire log, best first. */
-  private List<FollowerProgress> ready() {
-    List<FollowerProgress> ready = voters(handOver.named());
+  private List<FollowerProgress> readySuccessors() {
+    List<FollowerProgress> ready = voters(currentTransfer.target());
     ready.removeIf(
         peer ->
             peer.matchIndex() < state.log.lastIndex()
-                || !isThere(peer.peer())
+                || !isReachable(peer.peer())
                 || !peer.canLead(state.now()));
     ready.sort(
-        Comparator.comparing((FollowerProgress peer) -> told.contains(peer.peer()))
-            .thenComparing(peer -> !isWell(peer))
+        Comparator.comparing((FollowerProgress peer) -> triedSuccessors.contains(peer.peer()))
+            .thenComparing(peer -> !isHealthy(peer))
             .thenComparing(peer -> priority(peer.peer()), Comparator.reverseOrder()));
     return ready;
   }
@@ -211,11 +215,11 @@ final class LeadershipTransferDriver {
    * Sends TimeoutNow and schedules a retry, in case the message is lost or the successor crashes.
    * Retries are spaced out because two simultaneous candidates would split the vote.
    */
-  private void tell(Peer successor) {
-    told.add(successor);
+  private void sendTimeoutNow(Peer successor) {
+    triedSuccessors.add(successor);
     CoreConfig config = state.config;
-    tellAgainAt =
+    retryTimeoutNowAt =
         state.now() + Math.max(config.heartbeatNanos(), config.electionTimeoutNanos() / 4);
-    handOver.tell(successor);
+    currentTransfer.sendTimeoutNow(successor);
   }
 }

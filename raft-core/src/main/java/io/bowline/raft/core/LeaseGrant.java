@@ -12,10 +12,10 @@ final class LeaseGrant {
   static final long MAX_LEASE_NANOS = 60_000_000_000L;
 
   private final CoreState state;
-  private long until = Long.MIN_VALUE;
+  private long expiresAt = Long.MIN_VALUE;
 
   /** The term whose leader released its lease. No further grants are made in that term. */
-  private long releasedIn;
+  private long releasedInTerm;
 
   private long startedAt;
 
@@ -33,14 +33,14 @@ final class LeaseGrant {
    */
   void afterStart() {
     startedAt = state.now();
-    boundIsUnknown = state.members.isGuessed();
+    boundIsUnknown = state.members.isCommittedMembershipLost();
     assumeLongestGrant();
   }
 
   private void assumeLongestGrant() {
     long longest = state.members.longestLease();
     if (longest > 0 && state.term() > 0) {
-      until = Math.max(until, startedAt + longest);
+      expiresAt = Math.max(expiresAt, startedAt + longest);
     }
   }
 
@@ -48,13 +48,13 @@ final class LeaseGrant {
    * Grants a lease and returns its duration in nanoseconds. The duration is capped at the bound in
    * the newest durable membership, because a restart would honour no more than that.
    */
-  long give(long askedNanos) {
-    if (askedNanos == 0 || releasedIn == state.term()) {
+  long grant(long requestedNanos) {
+    if (requestedNanos == 0 || releasedInTerm == state.term()) {
       return 0;
     }
-    long promised = Math.min(askedNanos, state.members.leaseBoundAt(state.disk.durableIndex()));
-    until = Math.max(until, state.now() + promised);
-    return promised;
+    long granted = Math.min(requestedNanos, state.members.leaseBoundAt(state.disk.durableIndex()));
+    expiresAt = Math.max(expiresAt, state.now() + granted);
+    return granted;
   }
 
   /**
@@ -62,22 +62,22 @@ final class LeaseGrant {
    * leases expired before its election (protocol 32).
    */
   void release() {
-    releasedIn = state.term();
+    releasedInTerm = state.term();
     boundIsUnknown = false;
-    until = Long.MIN_VALUE;
+    expiresAt = Long.MIN_VALUE;
   }
 
-  boolean binds() {
-    return state.now() < until();
+  boolean isActive() {
+    return state.now() < expiresAt();
   }
 
-  long until() {
-    if (boundIsUnknown && !state.members.isGuessed()) {
+  long expiresAt() {
+    if (boundIsUnknown && !state.members.isCommittedMembershipLost()) {
       // The learned membership may be newer than the lost one. Its bound is still safe, because
       // every membership entry ends the leases that were granted before it.
       boundIsUnknown = false;
       assumeLongestGrant();
     }
-    return boundIsUnknown ? Math.max(until, startedAt + MAX_LEASE_NANOS) : until;
+    return boundIsUnknown ? Math.max(expiresAt, startedAt + MAX_LEASE_NANOS) : expiresAt;
   }
 }

@@ -6,41 +6,42 @@ package io.bowline.raft.core;
  * changes.
  */
 final class LocalWriteState {
-  private final long patience;
-  private final DurableIndexTracker claims;
+  private final long timeoutNanos;
+  private final DurableIndexTracker indexTracker;
   private long lastWrite;
-  private long lastBallotWrite;
+  private long lastTermAndVoteWrite;
   private long durableWrite;
-  private long waitsSince;
+  private long lastProgressAt;
   private boolean failed;
-  private boolean hasRoom = true;
+  private boolean hasSpace = true;
   private long fullSince;
 
   /**
    * Creates the state of a disk with no pending writes.
    *
-   * @param patience how long the disk may stay full, in nanoseconds; writes may stall twice as long
+   * @param timeoutNanos how long the disk may stay full, in nanoseconds; writes may stall twice as
+   *     long
    * @param durableIndex the last log index, which recovery has made durable (durability D-h)
    */
-  LocalWriteState(long patience, long durableIndex) {
-    this.patience = patience;
-    this.claims = new DurableIndexTracker(durableIndex);
+  LocalWriteState(long timeoutNanos, long durableIndex) {
+    this.timeoutNanos = timeoutNanos;
+    this.indexTracker = new DurableIndexTracker(durableIndex);
   }
 
   // ---- writes
 
   private long nextWrite(long now) {
-    requireWhole();
+    requireNotFailed();
     if (durableWrite == lastWrite) {
-      waitsSince = now;
+      lastProgressAt = now;
     }
     return ++lastWrite;
   }
 
   /** Allocates the write number for a change of term or vote. */
-  long writeBallot(long now) {
-    lastBallotWrite = nextWrite(now);
-    return lastBallotWrite;
+  long writeTermAndVote(long now) {
+    lastTermAndVoteWrite = nextWrite(now);
+    return lastTermAndVoteWrite;
   }
 
   /**
@@ -48,17 +49,17 @@ final class LocalWriteState {
    */
   long writeEntries(long first, long last, long now) {
     long write = nextWrite(now);
-    claims.claim(write, first, last);
+    indexTracker.onWriteIssued(write, first, last);
     return write;
   }
 
   /** Records that all writes up to the given number are durable. */
-  void durable(long write, long now) {
+  void onDurable(long write, long now) {
     Invariant.WRITES_IN_ORDER.require(write <= lastWrite, write, lastWrite);
     if (write > durableWrite) {
       durableWrite = write;
-      waitsSince = now;
-      claims.durable(write);
+      lastProgressAt = now;
+      indexTracker.onDurable(write);
     }
   }
 
@@ -66,23 +67,23 @@ final class LocalWriteState {
     return lastWrite;
   }
 
-  long lastBallotWrite() {
-    return lastBallotWrite;
+  long lastTermAndVoteWrite() {
+    return lastTermAndVoteWrite;
   }
 
   /** Returns whether the latest write of the term and vote is durable. */
-  boolean ballotIsDurable() {
-    return durableWrite >= lastBallotWrite;
+  boolean isTermAndVoteDurable() {
+    return durableWrite >= lastTermAndVoteWrite;
   }
 
   /** Returns the index up to which the current contents of the log are durable (durability O3). */
   long durableIndex() {
-    return claims.durableIndex();
+    return indexTracker.durableIndex();
   }
 
   /** Returns whether pending writes have made no progress for two election timeouts. */
-  boolean stalls(long now) {
-    return durableWrite < lastWrite && now - waitsSince >= 2 * patience;
+  boolean isStalled(long now) {
+    return durableWrite < lastWrite && now - lastProgressAt >= 2 * timeoutNanos;
   }
 
   // ---- failures
@@ -97,19 +98,19 @@ final class LocalWriteState {
   }
 
   /** Asserts that no write has failed. Called before each send and write. */
-  void requireWhole() {
+  void requireNotFailed() {
     Invariant.POISONED_IS_SILENT.require(!failed, lastWrite, durableWrite);
   }
 
-  void room(boolean available, long now) {
-    if (available != hasRoom) {
-      hasRoom = available;
+  void setSpaceAvailable(boolean available, long now) {
+    if (available != hasSpace) {
+      hasSpace = available;
       fullSince = now;
     }
   }
 
-  boolean hasRoom() {
-    return hasRoom;
+  boolean hasSpace() {
+    return hasSpace;
   }
 
   /**
@@ -117,11 +118,11 @@ final class LocalWriteState {
    * That margin leaves time for a leadership transfer.
    */
   boolean isFailing(long now) {
-    return stalls(now + patience / 2) || staysFull(now + patience / 2);
+    return isStalled(now + timeoutNanos / 2) || isFullTooLong(now + timeoutNanos / 2);
   }
 
   /** Returns whether the disk has been full for an election timeout. */
-  boolean staysFull(long now) {
-    return !hasRoom && now - fullSince >= patience;
+  boolean isFullTooLong(long now) {
+    return !hasSpace && now - fullSince >= timeoutNanos;
   }
 }

@@ -73,11 +73,11 @@ final class LogMetadata {
   }
 
   /** Appends the batch's entries from {@code first}, which must be the next index of the log. */
-  void append(EntryBatch entries, List<TermRun> runsOfThem, long first, long committed) {
+  void append(EntryBatch entries, List<TermRun> termRuns, long first, long committed) {
     long time = entries.timeAt(first);
     Invariant.TIME_ALONG_LOG.require(time >= lastTime, time, lastTime);
-    for (int i = 0; i < runsOfThem.size(); i++) {
-      TermRun run = runsOfThem.get(i);
+    for (int i = 0; i < termRuns.size(); i++) {
+      TermRun run = termRuns.get(i);
       if (run.last() >= first) {
         append(run.term(), Math.max(first, run.first()), run.last());
       }
@@ -87,7 +87,7 @@ final class LogMetadata {
   }
 
   /** Discards all entries and restarts the log after a snapshot's last entry. */
-  void beginBehind(EntryId last, long time) {
+  void resetAfter(EntryId last, long time) {
     terms = new TermRuns(last);
     times = new EntryTimestamps();
     times.append(last.index(), time, last.index());

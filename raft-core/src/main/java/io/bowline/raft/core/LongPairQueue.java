@@ -20,24 +20,24 @@ final class LongPairQueue {
     if (2 * (size + 1) > pairs.length) {
       grow();
     }
-    int at = place(size++);
+    int at = offsetOf(size++);
     pairs[at] = first;
     pairs[at + 1] = second;
   }
 
   /** Returns the first value of the oldest pair. The queue must not be empty. */
   long first() {
-    return pairs[place(0)];
+    return pairs[offsetOf(0)];
   }
 
   /** Returns the second value of the oldest pair. The queue must not be empty. */
   long second() {
-    return pairs[place(0) + 1];
+    return pairs[offsetOf(0) + 1];
   }
 
   /** Removes the oldest pair. The queue must not be empty. */
   void remove() {
-    head = place(1) / 2;
+    head = offsetOf(1) / 2;
     size--;
   }
 
@@ -48,20 +48,20 @@ final class LongPairQueue {
 
   /** Caps each pair's second value at {@code limit}. Those values must be in ascending order. */
   void capSecond(long limit) {
-    for (int i = size - 1; i >= 0 && pairs[place(i) + 1] > limit; i--) {
-      pairs[place(i) + 1] = limit;
+    for (int i = size - 1; i >= 0 && pairs[offsetOf(i) + 1] > limit; i--) {
+      pairs[offsetOf(i) + 1] = limit;
     }
   }
 
-  private int place(int i) {
+  private int offsetOf(int i) {
     return (2 * (head + i)) & (pairs.length - 1);
   }
 
   private void grow() {
     long[] larger = Arrays.copyOf(pairs, pairs.length * 2);
     for (int i = 0; i < size; i++) {
-      larger[2 * i] = pairs[place(i)];
-      larger[2 * i + 1] = pairs[place(i) + 1];
+      larger[2 * i] = pairs[offsetOf(i)];
+      larger[2 * i + 1] = pairs[offsetOf(i) + 1];
     }
     pairs = larger;
     head = 0;

@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
 final class MembershipChangeDriver {
   private final CoreState state;
   private final Replicator replicator;
-  private final long firstOwnIndex;
+  private final long termStartIndex;
 
   /** The change for which callers are waiting, or null. */
-  private @Nullable PendingMembershipChange wish;
+  private @Nullable PendingMembershipChange pendingChange;
 
-  MembershipChangeDriver(CoreState state, Replicator replicator, long firstOwnIndex) {
+  MembershipChangeDriver(CoreState state, Replicator replicator, long termStartIndex) {
     this.state = state;
     this.replicator = replicator;
-    this.firstOwnIndex = firstOwnIndex;
+    this.termStartIndex = termStartIndex;
   }
 
   // ---- requests
@@ -41,37 +41,37 @@ final class MembershipChangeDriver {
    * Accepts a change unless a different one is pending. {@code round} is the latest heartbeat
    * round.
    */
-  void ask(Input.ChangeMembers change, long round) {
-    PendingMembershipChange running = wish;
+  void request(Input.ChangeMembers change, long round) {
+    PendingMembershipChange running = pendingChange;
     if (running == null) {
-      wish = new PendingMembershipChange(state, change, round);
-    } else if (!running.joins(change, round)) {
+      pendingChange = new PendingMembershipChange(state, change, round);
+    } else if (!running.tryAddCaller(change, round)) {
       String message =
-          running.asked().changes() + " is in progress: wait for it to finish, or cancel it";
-      state.ask(new Effect.MembersAnswered(change.ticket(), new Refused(Reason.RUNNING, message)));
+          running.request().changes() + " is in progress: wait for it to finish, or cancel it";
+      state.emit(new Effect.MembersAnswered(change.ticket(), new Refused(Reason.RUNNING, message)));
     }
   }
 
   /** Cancels the pending change, unless its joint or final entry is already in the log. */
   void cancel() {
-    PendingMembershipChange open = wish;
-    if (open != null && !isDecided(open)) {
-      end(open, refusal(open, new Refused(Reason.CANCELLED, "the change was cancelled")));
+    PendingMembershipChange pending = pendingChange;
+    if (pending != null && !isDecided(pending)) {
+      end(pending, refusal(pending, new Refused(Reason.CANCELLED, "the change was cancelled")));
     }
   }
 
   /** Reports progress or a timeout to each waiting caller. Called once per heartbeat interval. */
-  void timePassed() {
-    PendingMembershipChange open = wish;
-    if (open == null) {
+  void checkDeadlines() {
+    PendingMembershipChange pending = pendingChange;
+    if (pending == null) {
       return;
     }
-    MembershipOutcome ifLate =
-        open.isUnderWay() && (waitsForCommit() || isDecided(open))
-            ? unknown(open, "the change is in the log but was not committed in time")
-            : refusal(open, open.waitsFor());
-    if (!open.isStillWanted(ifLate)) {
-      end(open, ifLate);
+    MembershipOutcome timeoutOutcome =
+        pending.isInLog() && (waitsForCommit() || isDecided(pending))
+            ? unknown(pending, "the change is in the log but was not committed in time")
+            : refusal(pending, pending.blockedBy());
+    if (!pending.updateCallers(timeoutOutcome)) {
+      end(pending, timeoutOutcome);
     }
   }
 
@@ -80,29 +80,29 @@ final class MembershipChangeDriver {
    * outcome.
    */
   void end() {
-    PendingMembershipChange open = wish;
-    if (open != null) {
+    PendingMembershipChange pending = pendingChange;
+    if (pending != null) {
       end(
-          open,
-          open.isUnderWay()
-              ? unknown(open, "the leader changed")
+          pending,
+          pending.isInLog()
+              ? unknown(pending, "the leader changed")
               : new Refused(Reason.NOT_LEADER, state.self() + " is no longer the leader"));
     }
   }
 
-  private void end(PendingMembershipChange open, MembershipOutcome outcome) {
-    wish = null;
-    open.end(outcome);
+  private void end(PendingMembershipChange pending, MembershipOutcome outcome) {
+    pendingChange = null;
+    pending.end(outcome);
   }
 
-  private static Unknown unknown(PendingMembershipChange open, String why) {
-    long readIndex = open.asked().readIndex();
+  private static Unknown unknown(PendingMembershipChange pending, String why) {
+    long readIndex = pending.request().readIndex();
     return new Unknown(readIndex, why + ": retry on the current leader with index " + readIndex);
   }
 
   /** Extends a refusal with a warning if the change has already added learners. */
-  private Refused refusal(PendingMembershipChange open, Refused why) {
-    return open.isUnderWay()
+  private Refused refusal(PendingMembershipChange pending, Refused why) {
+    return pending.isInLog()
         ? new Refused(
             why.reason(),
             why.message()
@@ -113,21 +113,23 @@ final class MembershipChangeDriver {
   /**
    * Returns whether the change's joint or final entry is in the log, so that only commits remain.
    */
-  private boolean isDecided(PendingMembershipChange open) {
-    return open.isUnderWay()
+  private boolean isDecided(PendingMembershipChange pending) {
+    return pending.isInLog()
         && (state.members.isJoint() || state.members.effective().origin().done());
   }
 
   // ---- steps
 
   /** Returns whether no change is requested or in progress. */
-  boolean rests() {
-    return wish == null && !waitsForCommit();
+  boolean isIdle() {
+    return pendingChange == null && !waitsForCommit();
   }
 
   /** Returns whether a commit could allow the next step of a change. */
   boolean waitsForCommit() {
-    return !state.members.isSettled() || state.members.isJoint() || !isReady();
+    return !state.members.isEffectiveCommitted()
+        || state.members.isJoint()
+        || !hasCommittedInTerm();
   }
 
   /**
@@ -135,30 +137,32 @@ final class MembershipChangeDriver {
    * change. Otherwise its change could compete with an uncommitted one from an earlier leader, and
    * disjoint majorities could commit both (raft-dev, "bug in single-server membership changes").
    */
-  private boolean isReady() {
-    return state.commitIndex() >= firstOwnIndex;
+  private boolean hasCommittedInTerm() {
+    return state.commitIndex() >= termStartIndex;
   }
 
   /** Takes the next possible step of a change, and returns whether it appended an entry. */
-  boolean goOn(long time) {
-    if (!isReady()) {
+  boolean advance(long time) {
+    if (!hasCommittedInTerm()) {
       return false;
     }
-    PendingMembershipChange open = wish;
-    if (state.members.isSettled() && !state.members.isJoint()) {
-      return open != null && step(open, time);
+    PendingMembershipChange pending = pendingChange;
+    if (state.members.isEffectiveCommitted() && !state.members.isJoint()) {
+      return pending != null && step(pending, time);
     }
-    if (open != null && !open.isUnderWay()) {
-      end(open, new Refused(Reason.RUNNING, running() + " is in progress: retry later"));
+    if (pending != null && !pending.isInLog()) {
+      end(
+          pending,
+          new Refused(Reason.RUNNING, describeRunningChange() + " is in progress: retry later"));
     }
-    if (!state.members.isSettled() || !state.disk.hasRoom()) {
+    if (!state.members.isEffectiveCommitted() || !state.disk.hasSpace()) {
       return false; // retried on later commits and heartbeats
     }
-    append(ReconfigurationPlanner.finished(state.members.effective(), nextIndex()), time);
+    append(ReconfigurationPlanner.leaveJoint(state.members.effective(), nextIndex()), time);
     return true;
   }
 
-  private String running() {
+  private String describeRunningChange() {
     List<String> changing =
         state.members.effective().members().stream()
             .filter(member -> member.role().isJoint())
@@ -172,36 +176,38 @@ final class MembershipChangeDriver {
   /**
    * Advances a change from a committed, non-joint membership. Returns whether it appended an entry.
    */
-  private boolean step(PendingMembershipChange open, long time) {
+  private boolean step(PendingMembershipChange pending, long time) {
     long index = state.members.effectiveIndex();
     Membership current = state.members.effective();
     ReconfigurationPlanner next =
-        ReconfigurationPlanner.of(current, open.asked().changes(), this::met);
-    boolean goesOn = open.isUnderWay();
-    if (goesOn && current.origin().done()) {
-      done(open);
-    } else if (!goesOn && open.asked().readIndex() != index) {
-      if (next.isTrue()) {
-        done(open);
+        ReconfigurationPlanner.of(current, pending.request().changes(), this::connectedReplica);
+    boolean isResuming = pending.isInLog();
+    if (isResuming && current.origin().done()) {
+      completeIfConfirmed(pending);
+    } else if (!isResuming && pending.request().readIndex() != index) {
+      if (next.isSatisfied()) {
+        completeIfConfirmed(pending);
       } else {
-        end(open, new Conflict(index, current));
+        end(pending, new Conflict(index, current));
       }
-    } else if (mayBegin(open, next, goesOn)) {
-      if (next.isTrue()) {
-        done(open);
-      } else if (next.beginsWithLearners() || open.asked().force() || isSafe(open, next)) {
-        append(next.next(nextIndex(), open.nextStep(next.isOneStep())), time);
+    } else if (mayBegin(pending, next, isResuming)) {
+      if (next.isSatisfied()) {
+        completeIfConfirmed(pending);
+      } else if (next.beginsWithLearners()
+          || pending.request().force()
+          || keepsGroupAvailable(pending, next)) {
+        append(next.next(nextIndex(), pending.nextStep(next.isOneStep())), time);
         return true;
       }
     }
     return false;
   }
 
-  private void done(PendingMembershipChange open) {
-    if (open.isConfirmed(replicator.agreedRound())) {
-      end(open, new Done(state.members.effectiveIndex(), state.members.effective()));
+  private void completeIfConfirmed(PendingMembershipChange pending) {
+    if (pending.isConfirmed(replicator.quorumRound())) {
+      end(pending, new Done(state.members.effectiveIndex(), state.members.effective()));
     } else {
-      open.waits(
+      pending.markBlocked(
           new Refused(
               Reason.NO_QUORUM,
               "no majority has confirmed that " + state.self() + " is still the leader"));
@@ -212,13 +218,13 @@ final class MembershipChangeDriver {
    * Returns the replica connected under an ID, or null. An unresponsive member counts as absent,
    * because another replica may have replaced it since its handshake.
    */
-  private @Nullable ReplicaInfo met(NodeId id) {
-    ReplicaInfo directory = state.streams.met(id);
-    if (directory == null) {
+  private @Nullable ReplicaInfo connectedReplica(NodeId id) {
+    ReplicaInfo replica = state.connections.connectedReplica(id);
+    if (replica == null) {
       return null;
     }
-    Peer peer = new Peer(id, directory.incarnation());
-    return state.members.counts(peer) && !replicator.isAlive(peer) ? null : directory;
+    Peer peer = new Peer(id, replica.incarnation());
+    return state.members.isMember(peer) && !replicator.isAlive(peer) ? null : replica;
   }
 
   /**
@@ -226,23 +232,23 @@ final class MembershipChangeDriver {
    * refused or left waiting.
    */
   private boolean mayBegin(
-      PendingMembershipChange open, ReconfigurationPlanner next, boolean goesOn) {
+      PendingMembershipChange pending, ReconfigurationPlanner next, boolean isResuming) {
     Refused refused = next.refused();
-    if (refused == null && !goesOn) {
-      refused = next.mistake();
+    if (refused == null && !isResuming) {
+      refused = next.redundancyRefusal();
     }
-    if (refused == null && !next.isTrue() && !state.disk.hasRoom()) {
+    if (refused == null && !next.isSatisfied() && !state.disk.hasSpace()) {
       refused = new Refused(Reason.DISK_FULL, "no disk space for another log segment");
     }
     if (refused != null) {
-      end(open, refusal(open, refused));
+      end(pending, refusal(pending, refused));
       return false;
     }
-    List<ProspectiveMember> sought = next.sought(goesOn);
-    if (!sought.isEmpty()) {
-      open.lookFor(sought);
-      ProspectiveMember first = sought.get(0);
-      open.waits(
+    List<ProspectiveMember> unconnected = next.nodesToConnect(isResuming);
+    if (!unconnected.isEmpty()) {
+      pending.connectTo(unconnected);
+      ProspectiveMember first = unconnected.get(0);
+      pending.markBlocked(
           new Refused(
               Reason.NOT_REACHED,
               "cannot add '"
@@ -254,35 +260,38 @@ final class MembershipChangeDriver {
                   + "this group"));
       return false;
     }
-    return isBeyondDoubt(open, next.doubt());
+    return passesTentativeCheck(pending, next.tentativeRefusal());
   }
 
   /**
    * Returns true if there is no tentative refusal. Such a refusal becomes final only after an
    * election timeout, because an unresponsive member may be about to reply.
    */
-  private boolean isBeyondDoubt(PendingMembershipChange open, @Nullable Refused doubt) {
-    if (doubt != null && open.waits(doubt) >= state.config.electionTimeoutNanos()) {
-      end(open, refusal(open, doubt));
+  private boolean passesTentativeCheck(
+      PendingMembershipChange pending, @Nullable Refused tentativeRefusal) {
+    if (tentativeRefusal != null
+        && pending.markBlocked(tentativeRefusal) >= state.config.electionTimeoutNanos()) {
+      end(pending, refusal(pending, tentativeRefusal));
     }
-    return doubt == null;
+    return tentativeRefusal == null;
   }
 
   /**
    * Returns whether the group would stay available: the promoted learners must have caught up, and
    * a majority of the new voters must be responsive (thesis §4.2.1).
    */
-  private boolean isSafe(PendingMembershipChange open, ReconfigurationPlanner next) {
-    List<FollowerProgress> behind = new ArrayList<>();
+  private boolean keepsGroupAvailable(
+      PendingMembershipChange pending, ReconfigurationPlanner next) {
+    List<FollowerProgress> lagging = new ArrayList<>();
     for (Peer promoted : next.promoted()) {
       FollowerProgress learner = replicator.peer(promoted);
       if (learner != null && !replicator.isCaughtUp(promoted)) {
-        behind.add(learner);
+        lagging.add(learner);
       }
     }
-    for (CatchUp learner : open.watch(behind)) {
+    for (CatchUp learner : pending.trackCatchUp(lagging)) {
       boolean answers =
-          behind.stream()
+          lagging.stream()
               .map(FollowerProgress::peer)
               .anyMatch(peer -> peer.id().equals(learner.id()) && replicator.isAlive(peer));
       String lags =
@@ -293,27 +302,27 @@ final class MembershipChangeDriver {
               + " entries after receiving "
               + learner.bytes()
               + " bytes";
-      if (learner.bytes() > open.asked().withinBytes()) {
+      if (learner.bytes() > pending.request().withinBytes()) {
         end(
-            open,
+            pending,
             refusal(
-                open,
+                pending,
                 new Refused(
                     Reason.NOT_CAUGHT_UP,
-                    lags + ", but only " + open.asked().withinBytes() + " were allowed")));
+                    lags + ", but only " + pending.request().withinBytes() + " were allowed")));
         return false;
       }
-      open.waits(
+      pending.markBlocked(
           new Refused(Reason.NOT_CAUGHT_UP, lags + ": allow more time, or force the change"));
     }
-    return behind.isEmpty() && isBeyondDoubt(open, noQuorum(next.voters()));
+    return lagging.isEmpty() && passesTentativeCheck(pending, checkNewQuorum(next.voters()));
   }
 
   /**
    * Returns a refusal if the responsive new voters are not a majority, otherwise null (thesis
    * §4.2.2).
    */
-  private @Nullable Refused noQuorum(List<Peer> voters) {
+  private @Nullable Refused checkNewQuorum(List<Peer> voters) {
     List<NodeId> silent =
         voters.stream().filter(peer -> !replicator.isAlive(peer)).map(Peer::id).toList();
     return voters.size() - silent.size() > voters.size() / 2
@@ -338,7 +347,9 @@ final class MembershipChangeDriver {
   /**
    * Returns whether a membership in which this leader does not vote has committed (thesis §4.2.2).
    */
-  boolean leavesTheLeader() {
-    return !state.members.selfVotes() && state.members.isSettled() && isReady();
+  boolean leaderMustStepDown() {
+    return !state.members.selfIsVoter()
+        && state.members.isEffectiveCommitted()
+        && hasCommittedInTerm();
   }
 }

@@ -20,40 +20,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class MembershipLog {
   /** Memberships, oldest first. The first is committed; initially it is the bootstrap record. */
-  private final List<MembershipAt> known = new ArrayList<>();
+  private final List<MembershipAt> memberships = new ArrayList<>();
 
   private final Peer self;
 
   /**
    * Whether the first membership is a placeholder for one lost with the snapshots (protocol 27).
    */
-  private boolean isGuessed;
+  private boolean isCommittedMembershipLost;
 
   private boolean selfIsRemoved;
   private boolean isJoint;
-  private boolean selfVotes;
-  private boolean selfCampaigns;
-  private boolean selfDecidesAlone;
+  private boolean selfIsVoter;
+  private boolean selfMayCampaign;
+  private boolean selfIsOnlyVoter;
 
-  MembershipLog(Peer self, Membership founding, List<MembershipAt> later) {
+  MembershipLog(Peer self, Membership bootstrapRecord, List<MembershipAt> later) {
     this.self = self;
-    known.add(new MembershipAt(EntryId.ZERO, founding));
-    known.addAll(later);
-    changed();
+    memberships.add(new MembershipAt(EntryId.ZERO, bootstrapRecord));
+    memberships.addAll(later);
+    updateDerivedState();
   }
 
   /** Returns the snapshot's membership, if any, followed by the later ones in the log. */
-  static List<MembershipAt> known(@Nullable SnapshotMeta snapshot, LogShape log) {
+  static List<MembershipAt> fromStorage(@Nullable SnapshotMeta snapshot, LogShape log) {
     if (snapshot == null || snapshot.membership().id().index() == 0) {
       return log.memberships();
     }
-    List<MembershipAt> known = new ArrayList<>(List.of(snapshot.membership()));
+    List<MembershipAt> memberships = new ArrayList<>(List.of(snapshot.membership()));
     for (MembershipAt later : log.memberships()) {
       if (later.id().index() > snapshot.membership().id().index()) {
-        known.add(later);
+        memberships.add(later);
       }
     }
-    return known;
+    return memberships;
   }
 
   /** Returns the newest membership, whether or not it is committed. */
@@ -66,8 +66,8 @@ final class MembershipLog {
   }
 
   void append(MembershipAt entry) {
-    known.add(entry);
-    changed();
+    memberships.add(entry);
+    updateDerivedState();
   }
 
   /**
@@ -78,7 +78,7 @@ final class MembershipLog {
   boolean install(MembershipAt entry, long commitIndex) {
     Membership before = effective();
     truncate(commitIndex + 1);
-    learn(entry);
+    recoverLost(entry);
     if (entry.id().index() > effectiveIndex()) {
       append(entry);
     }
@@ -86,9 +86,9 @@ final class MembershipLog {
   }
 
   /** Records that the membership at the start of the log is unknown. The node must not campaign. */
-  void guessed() {
-    isGuessed = true;
-    changed();
+  void markCommittedMembershipLost() {
+    isCommittedMembershipLost = true;
+    updateDerivedState();
   }
 
   /**
@@ -97,59 +97,59 @@ final class MembershipLog {
    * <p>Restoring only the state machine would be unsafe. If a group has grown from three voters to
    * five, a node that fell back to the bootstrap record would treat two votes as a majority.
    */
-  void learn(MembershipAt entry) {
-    if (isGuessed) {
-      known.remove(0);
-      known.removeIf(older -> older.id().index() <= entry.id().index());
-      known.add(0, entry);
-      isGuessed = false;
-      changed();
+  void recoverLost(MembershipAt entry) {
+    if (isCommittedMembershipLost) {
+      memberships.remove(0);
+      memberships.removeIf(older -> older.id().index() <= entry.id().index());
+      memberships.add(0, entry);
+      isCommittedMembershipLost = false;
+      updateDerivedState();
     }
   }
 
   /** Discards memberships at or above {@code first}, making the previous one effective again. */
   void truncate(long first) {
     while (effectiveIndex() >= first) {
-      Invariant.COMMITTED_MEMBERSHIP_STAYS.require(known.size() > 1, first, effectiveIndex());
-      known.remove(known.size() - 1);
+      Invariant.COMMITTED_MEMBERSHIP_STAYS.require(memberships.size() > 1, first, effectiveIndex());
+      memberships.remove(memberships.size() - 1);
     }
-    changed();
+    updateDerivedState();
   }
 
   /** Discards the memberships that are superseded at the given commit index. */
   void committed(long index) {
-    while (known.size() > 1 && known.get(1).id().index() <= index) {
-      known.remove(0);
-      isGuessed = false;
-      changed();
+    while (memberships.size() > 1 && memberships.get(1).id().index() <= index) {
+      memberships.remove(0);
+      isCommittedMembershipLost = false;
+      updateDerivedState();
     }
   }
 
   /** Returns the newest membership known to be committed. */
   MembershipAt committed() {
-    return known.get(0);
+    return memberships.get(0);
   }
 
   /** Returns the lease bound, in nanoseconds, of the newest membership at or below the index. */
   long leaseBoundAt(long index) {
-    int at = known.size() - 1;
-    while (at >= 0 && known.get(at).id().index() > index) {
+    int at = memberships.size() - 1;
+    while (at >= 0 && memberships.get(at).id().index() > index) {
       at--;
     }
-    return at < 0 ? 0 : known.get(at).membership().settings().leaseBoundNanos();
+    return at < 0 ? 0 : memberships.get(at).membership().settings().leaseBoundNanos();
   }
 
   /**
    * Whether the committed membership, and with it the group's settings, was lost with the
    * snapshots.
    */
-  boolean isGuessed() {
-    return isGuessed;
+  boolean isCommittedMembershipLost() {
+    return isCommittedMembershipLost;
   }
 
   /** The largest lease bound of any known membership, in nanoseconds. */
   long longestLease() {
-    return known.stream()
+    return memberships.stream()
         .mapToLong(at -> at.membership().settings().leaseBoundNanos())
         .max()
         .orElse(0);
@@ -158,7 +158,7 @@ final class MembershipLog {
   /**
    * Counts the voters, except the leader, that outrank this node by priority and then by position.
    */
-  int rankBeside(NodeId leader) {
+  int failoverRank(NodeId leader) {
     List<Member> members = effective().members();
     int own = slot(self);
     int priority = own < members.size() ? members.get(own).priority() : Integer.MIN_VALUE;
@@ -175,11 +175,12 @@ final class MembershipLog {
    * Returns whether the hash selects this node from the voters with the highest priority (protocol
    * 39).
    */
-  boolean fallsOnSelf(int lot) {
+  boolean isStartupCandidate(int groupHash) {
     List<Member> voters = effective().members().stream().filter(one -> one.role().votes()).toList();
     int highest = voters.stream().mapToInt(Member::priority).max().orElse(0);
     List<Member> first = voters.stream().filter(one -> one.priority() == highest).toList();
-    return !first.isEmpty() && self.equals(first.get(Math.floorMod(lot, first.size())).peer());
+    return !first.isEmpty()
+        && self.equals(first.get(Math.floorMod(groupHash, first.size())).peer());
   }
 
   /**
@@ -190,8 +191,8 @@ final class MembershipLog {
   }
 
   /** Returns whether the effective membership is committed. */
-  boolean isSettled() {
-    return known.size() == 1;
+  boolean isEffectiveCommitted() {
+    return memberships.size() == 1;
   }
 
   /** Returns whether the committed membership lists the replica as removed (identity 14). */
@@ -200,9 +201,9 @@ final class MembershipLog {
   }
 
   /** Records a peer's report that this replica's removal has committed. */
-  void selfIsRemoved() {
+  void markSelfRemoved() {
     selfIsRemoved = true;
-    changed();
+    updateDerivedState();
   }
 
   /**
@@ -218,13 +219,13 @@ final class MembershipLog {
   }
 
   /** Returns whether the effective membership includes this exact incarnation (identity 13). */
-  boolean counts(Peer peer) {
+  boolean isMember(Peer peer) {
     return effective().names(peer);
   }
 
   /** Returns whether this replica is a voter in the effective membership. */
-  boolean selfVotes() {
-    return selfVotes;
+  boolean selfIsVoter() {
+    return selfIsVoter;
   }
 
   /**
@@ -235,13 +236,13 @@ final class MembershipLog {
    * voter, and restarts before sending it. Then n2 still needs the vote of n1, which refuses
    * because its log is longer, and n1 never campaigns.
    */
-  boolean selfCampaigns() {
-    return selfCampaigns;
+  boolean selfMayCampaign() {
+    return selfMayCampaign;
   }
 
   /** Returns whether this replica is the only voter. */
-  boolean selfDecidesAlone() {
-    return selfDecidesAlone;
+  boolean selfIsOnlyVoter() {
+    return selfIsOnlyVoter;
   }
 
   private boolean selfVotesIn(MembershipAt entry) {
@@ -249,16 +250,17 @@ final class MembershipLog {
     return member != null && member.role().votes();
   }
 
-  private void changed() {
+  private void updateDerivedState() {
     isJoint = effective().isJoint();
-    selfVotes = selfVotesIn(newest());
-    boolean voted = !isSettled() && selfVotesIn(known.get(known.size() - 2));
-    selfCampaigns = (selfVotes || voted) && !isGuessed && !selfIsRemoved;
-    selfDecidesAlone =
-        selfVotes && effective().members().stream().filter(m -> m.role().votes()).count() == 1;
+    selfIsVoter = selfVotesIn(newest());
+    boolean wasVoter =
+        !isEffectiveCommitted() && selfVotesIn(memberships.get(memberships.size() - 2));
+    selfMayCampaign = (selfIsVoter || wasVoter) && !isCommittedMembershipLost && !selfIsRemoved;
+    selfIsOnlyVoter =
+        selfIsVoter && effective().members().stream().filter(m -> m.role().votes()).count() == 1;
   }
 
   private MembershipAt newest() {
-    return known.get(known.size() - 1);
+    return memberships.get(memberships.size() - 1);
   }
 }

@@ -26,26 +26,26 @@ final class MessageGuard {
   }
 
   /** Returns whether the message is invalid, and closes the sender's streams if so. */
-  boolean refuses(Message message, Peer sender) {
-    String problem = problem(message, sender);
+  boolean rejectIfInvalid(Message message, Peer sender) {
+    String problem = findProblem(message, sender);
     if (problem == null) {
       return false;
     }
-    state.reset(sender, problem, false);
+    state.resetStreams(sender, problem, false);
     return true;
   }
 
-  private @Nullable String problem(Message message, Peer sender) {
+  private @Nullable String findProblem(Message message, Peer sender) {
     if (sender.equals(state.selfPeer())) {
       return "the sender uses this replica's own identity, " + sender;
     }
     if (message.term() < 0 || message.term() - state.term() > MAX_TERM_STEP) {
       return "implausible message term " + message.term() + "; the local term is " + state.term();
     }
-    if (message.term() < state.term() || !speaksAsLeader(message)) {
+    if (message.term() < state.term() || !isLeaderMessage(message)) {
       return null;
     }
-    Peer leader = state.current().leader();
+    Peer leader = state.termState().leader();
     if (message.term() == state.term() && leader != null && !leader.equals(sender)) {
       return sender + " and " + leader + " both claim to lead term " + state.term();
     }
@@ -94,10 +94,10 @@ final class MessageGuard {
     if (!state.log.terms().holds(prev)) {
       return null; // an ordinary log mismatch, which the follower rejects
     }
-    long behindLast = state.log.lastIndex() + 1;
+    long nextIndex = state.log.lastIndex() + 1;
     long first =
-        entries.firstIndex() == behindLast
-            ? behindLast
+        entries.firstIndex() == nextIndex
+            ? nextIndex
             : state.log.terms().firstNew(entries.termRuns());
     if (first > entries.lastIndex()) {
       return null; // all entries are duplicates
@@ -129,7 +129,7 @@ final class MessageGuard {
   }
 
   /** Returns whether only a leader sends this type of message. */
-  static boolean speaksAsLeader(Message message) {
+  static boolean isLeaderMessage(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
         || message instanceof Message.Rest

@@ -16,25 +16,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerConnectionTracker {
   private final Set<Peer> connected = new LinkedHashSet<>();
-  private final Map<NodeId, ReplicaInfo> met = new LinkedHashMap<>();
+  private final Map<NodeId, ReplicaInfo> replicas = new LinkedHashMap<>();
   private final Set<NodeId> lost = new LinkedHashSet<>();
-  private @Nullable Peer resetLast;
+  private @Nullable Peer lastResetPeer;
   private long resetAt;
 
-  void met(NodeId id, @Nullable ReplicaInfo directory) {
-    if (directory == null) {
-      met.remove(id);
+  void connectedReplica(NodeId id, @Nullable ReplicaInfo replica) {
+    if (replica == null) {
+      replicas.remove(id);
       lost.add(id);
 
     } else {
-      met.put(id, directory);
+      replicas.put(id, replica);
       lost.remove(id);
     }
   }
 
   /** Returns the replica that completed a handshake under this node ID, or null. */
-  @Nullable ReplicaInfo met(NodeId id) {
-    return met.get(id);
+  @Nullable ReplicaInfo connectedReplica(NodeId id) {
+    return replicas.get(id);
   }
 
   /** Returns whether the connection to the node has closed and not been replaced. */
@@ -43,8 +43,8 @@ final class PeerConnectionTracker {
   }
 
   /** Discards the connection state of former members. */
-  void keepOnly(Predicate<Peer> members, Membership inForce) {
-    lost.removeIf(id -> inForce.members().stream().noneMatch(member -> member.id().equals(id)));
+  void keepOnly(Predicate<Peer> members, Membership effective) {
+    lost.removeIf(id -> effective.members().stream().noneMatch(member -> member.id().equals(id)));
     connected.removeIf(members.negate());
   }
 
@@ -62,9 +62,9 @@ final class PeerConnectionTracker {
    */
   boolean reset(Peer peer, long now, long pause) {
     connected.remove(peer);
-    boolean again = peer.equals(resetLast) && now - resetAt < pause;
+    boolean again = peer.equals(lastResetPeer) && now - resetAt < pause;
     if (!again) {
-      resetLast = peer;
+      lastResetPeer = peer;
       resetAt = now;
     }
     return !again;

@@ -19,12 +19,12 @@ import java.util.Map;
  */
 final class PendingMembershipChange {
   /** Limits how many retries of the same request can wait at once. */
-  private static final int MOST_CALLERS = 16;
+  private static final int MAX_CALLERS = 16;
 
   private record Caller(long ticket, long deadlineNanos) {}
 
   private final CoreState state;
-  private final Input.ChangeMembers asked;
+  private final Input.ChangeMembers request;
   private final long hash;
   private final long beganAt;
   private final List<Caller> callers = new ArrayList<>();
@@ -32,7 +32,7 @@ final class PendingMembershipChange {
   /** Bytes already sent to each learner when this change started waiting for it. */
   private final Map<Peer, Long> sentBefore = new LinkedHashMap<>();
 
-  private final List<ProspectiveMember> sought = new ArrayList<>();
+  private final List<ProspectiveMember> prospectiveMembers = new ArrayList<>();
 
   /** The latest heartbeat round at the time the last caller arrived. */
   private long round;
@@ -41,18 +41,18 @@ final class PendingMembershipChange {
   private List<CatchUp> progress = List.of();
 
   /** Why the change is currently blocked. A caller that times out receives this refusal. */
-  private Refused waitsFor =
+  private Refused blockedBy =
       new Refused(Reason.NOT_READY, "the leader has just been elected: retry shortly");
 
-  private long waitsSince;
+  private long blockedSince;
 
-  PendingMembershipChange(CoreState state, Input.ChangeMembers asked, long round) {
+  PendingMembershipChange(CoreState state, Input.ChangeMembers request, long round) {
     this.state = state;
-    this.asked = asked;
-    this.hash = hash(asked.changes());
+    this.request = request;
+    this.hash = hash(request.changes());
     this.beganAt = state.now();
-    this.waitsSince = state.now();
-    add(asked, round);
+    this.blockedSince = state.now();
+    add(request, round);
   }
 
   /**
@@ -68,8 +68,8 @@ final class PendingMembershipChange {
     return hash;
   }
 
-  Input.ChangeMembers asked() {
-    return asked;
+  Input.ChangeMembers request() {
+    return request;
   }
 
   // ---- callers
@@ -78,18 +78,18 @@ final class PendingMembershipChange {
    * Adds a caller that repeats this request. Returns false if the request differs or too many are
    * waiting.
    */
-  boolean joins(Input.ChangeMembers again, long newestRound) {
+  boolean tryAddCaller(Input.ChangeMembers retry, long newestRound) {
     boolean isSame =
-        again.changes().equals(asked.changes())
-            && again.force() == asked.force()
-            && (again.readIndex() == asked.readIndex()
-                || (isStepOf(asked.readIndex())
-                    && again.readIndex() >= origin().readIndex()
-                    && again.readIndex() <= state.members.effectiveIndex()));
-    if (!isSame || callers.size() == MOST_CALLERS) {
+        retry.changes().equals(request.changes())
+            && retry.force() == request.force()
+            && (retry.readIndex() == request.readIndex()
+                || (isStepOf(request.readIndex())
+                    && retry.readIndex() >= origin().readIndex()
+                    && retry.readIndex() <= state.members.effectiveIndex()));
+    if (!isSame || callers.size() == MAX_CALLERS) {
       return false;
     }
-    add(again, newestRound);
+    add(retry, newestRound);
     return true;
   }
 
@@ -101,30 +101,30 @@ final class PendingMembershipChange {
   /**
    * Answers callers that have timed out and sends progress to the rest. Returns whether any remain.
    */
-  boolean isStillWanted(MembershipOutcome ifLate) {
+  boolean updateCallers(MembershipOutcome timeoutOutcome) {
     for (Caller caller : List.copyOf(callers)) {
       if (state.now() >= caller.deadlineNanos()) {
         callers.remove(caller);
-        state.ask(new Effect.MembersAnswered(caller.ticket(), ifLate));
+        state.emit(new Effect.MembersAnswered(caller.ticket(), timeoutOutcome));
       } else {
-        progress.forEach(learner -> state.ask(new Effect.CatchingUp(caller.ticket(), learner)));
+        progress.forEach(learner -> state.emit(new Effect.CatchingUp(caller.ticket(), learner)));
       }
     }
     return !callers.isEmpty();
   }
 
   void end(MembershipOutcome outcome) {
-    callers.forEach(caller -> state.ask(new Effect.MembersAnswered(caller.ticket(), outcome)));
-    if (!sought.isEmpty()) {
-      state.ask(new Effect.LookFor(List.of()));
+    callers.forEach(caller -> state.emit(new Effect.MembersAnswered(caller.ticket(), outcome)));
+    if (!prospectiveMembers.isEmpty()) {
+      state.emit(new Effect.ConnectTo(List.of()));
     }
   }
 
   // ---- the change's log entries (protocol 23)
 
   /** Returns whether the effective membership is a step of this change, appended by any leader. */
-  boolean isUnderWay() {
-    return isStepOf(asked.readIndex());
+  boolean isInLog() {
+    return isStepOf(request.readIndex());
   }
 
   /**
@@ -148,15 +148,15 @@ final class PendingMembershipChange {
   Origin nextStep(boolean isLast) {
     hasAppended = true;
     progress = List.of();
-    return new Origin(isUnderWay() ? origin().readIndex() : asked.readIndex(), hash, isLast);
+    return new Origin(isInLog() ? origin().readIndex() : request.readIndex(), hash, isLast);
   }
 
   /**
    * Returns whether leadership was confirmed after the request arrived, by an entry or a heartbeat
    * round. A deposed leader could otherwise report success from a stale membership (thesis §6.4).
    */
-  boolean isConfirmed(long agreedRound) {
-    return hasAppended || agreedRound > round;
+  boolean isConfirmed(long quorumRound) {
+    return hasAppended || quorumRound > round;
   }
 
   // ---- waiting
@@ -165,29 +165,30 @@ final class PendingMembershipChange {
    * Records why the change is blocked, and returns for how many nanoseconds that reason has
    * applied.
    */
-  long waits(Refused why) {
-    if (why.reason() != waitsFor.reason()) {
-      waitsSince = state.now();
+  long markBlocked(Refused why) {
+    if (why.reason() != blockedBy.reason()) {
+      blockedSince = state.now();
     }
-    waitsFor = why;
-    return state.now() - waitsSince;
+    blockedBy = why;
+    return state.now() - blockedSince;
   }
 
-  Refused waitsFor() {
-    return waitsFor;
+  Refused blockedBy() {
+    return blockedBy;
   }
 
   /** Asks the runtime to connect to these nodes until the change ends. */
-  void lookFor(List<ProspectiveMember> nodes) {
-    List<ProspectiveMember> more = nodes.stream().filter(node -> !sought.contains(node)).toList();
+  void connectTo(List<ProspectiveMember> nodes) {
+    List<ProspectiveMember> more =
+        nodes.stream().filter(node -> !prospectiveMembers.contains(node)).toList();
     if (!more.isEmpty()) {
-      sought.addAll(more);
-      state.ask(new Effect.LookFor(List.copyOf(sought)));
+      prospectiveMembers.addAll(more);
+      state.emit(new Effect.ConnectTo(List.copyOf(prospectiveMembers)));
     }
   }
 
   /** Records and returns the progress of the learners for which the change is waiting. */
-  List<CatchUp> watch(List<FollowerProgress> learners) {
+  List<CatchUp> trackCatchUp(List<FollowerProgress> learners) {
     progress = learners.stream().map(this::catchUp).toList();
     return progress;
   }
@@ -197,7 +198,7 @@ final class PendingMembershipChange {
         learner.sentBytes()
             - sentBefore.computeIfAbsent(learner.peer(), peer -> learner.sentBytes());
     long rate = (long) (bytes * 1e9 / Math.max(1, state.now() - beganAt));
-    long lag = state.log.lastIndex() - learner.reached();
+    long lag = state.log.lastIndex() - learner.caughtUpIndex();
     return new CatchUp(learner.peer().id(), bytes, learner.matchIndex(), lag, rate);
   }
 }

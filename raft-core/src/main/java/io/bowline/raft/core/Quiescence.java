@@ -22,7 +22,7 @@ final class Quiescence {
   private final Replicator replicator;
 
   /** Followers that have not yet accepted the offer to quiesce. */
-  private final Set<Peer> asked = new LinkedHashSet<>();
+  private final Set<Peer> awaitingReply = new LinkedHashSet<>();
 
   /** The heartbeat round that identifies the current offer, or 0 if there is none. */
   private long round;
@@ -31,7 +31,7 @@ final class Quiescence {
    * The round of the previous offer. Followers must acknowledge a later round before the next
    * offer.
    */
-  private long offeredLast;
+  private long lastOfferRound;
 
   /**
    * The earliest time for an offer. Client requests and failed offers postpone it; elections do
@@ -55,12 +55,12 @@ final class Quiescence {
     }
     return !(input instanceof Input.Wake
         || input instanceof Input.Applied
-        || input instanceof Input.Heard
+        || input instanceof Input.CoalescedHeartbeat
         || input instanceof Input.Compacted);
   }
 
   /** Returns whether an input comes from a client, which suggests that more will follow. */
-  static boolean isCall(Input input) {
+  static boolean isClientRequest(Input input) {
     return input instanceof Input.Propose
         || input instanceof Input.Read
         || input instanceof Input.LeaseRead
@@ -72,71 +72,71 @@ final class Quiescence {
    * Accepts an offer to quiesce if this follower is healthy and has the entire log. Returns whether
    * it did.
    */
-  static boolean agrees(CoreState state, Message.Rest offer, Peer leader) {
-    boolean agrees =
-        state.config.mayRest()
-            && isAllHere(state, offer.commit())
-            && offer.replication() == state.current().followedReplication();
-    if (agrees) {
-      state.ask(new Effect.Rests(leader, state.term(), offer.round(), List.of(leader)));
-      state.sendWhenBallotDurable(
+  static boolean tryAcceptOffer(CoreState state, Message.Rest offer, Peer leader) {
+    boolean accepts =
+        state.config.mayQuiesce()
+            && isHealthyAndCommittedTo(state, offer.commit())
+            && offer.replication() == state.termState().verifiedStreamId();
+    if (accepts) {
+      state.emit(new Effect.Quiesced(leader, state.term(), offer.round(), List.of(leader)));
+      state.sendAfterTermAndVote(
           leader, new Message.RestReply(state.self(), state.term(), offer.round()));
     }
-    return agrees;
+    return accepts;
   }
 
   /**
    * Returns whether this replica is healthy and its log ends at {@code last}, committed and
    * durable.
    */
-  private static boolean isAllHere(CoreState state, long last) {
+  private static boolean isHealthyAndCommittedTo(CoreState state, long last) {
     return state.log.lastIndex() == last
         && state.commitIndex() == last
         && state.disk.durableIndex() == last
-        && state.ballotIsDurable()
-        && state.disk.hasRoom()
+        && state.isTermAndVoteDurable()
+        && state.disk.hasSpace()
         && !state.hasLostState();
   }
 
-  boolean isAgreed() {
-    return round != 0 && asked.isEmpty();
+  boolean isQuiescent() {
+    return round != 0 && awaitingReply.isEmpty();
   }
 
   /**
    * Offers to quiesce instead of sending a heartbeat, if the group is idle and all reachable
    * members are up to date. Abandons an earlier offer that is still open.
    *
-   * @param next the latest heartbeat round
+   * @param latestRound the latest heartbeat round
    * @return whether an offer was made
    */
-  boolean offer(long next, boolean nothingWaits) {
+  boolean tryOffer(long latestRound, boolean isIdle) {
     long last = state.log.lastIndex();
     if (round != 0) {
       end(true);
       return false;
-    } else if (!state.config.mayRest()
-        || !nothingWaits
-        || state.handOver.isUnderWay()
+    } else if (!state.config.mayQuiesce()
+        || !isIdle
+        || state.transfer.isInProgress()
         || state.now() < notBefore
-        || !isAllHere(state, last)
+        || !isHealthyAndCommittedTo(state, last)
         || state.applied() < last) {
       return false;
     }
-    List<FollowerProgress> there =
-        replicator.bySlot().stream().filter(Objects::nonNull).filter(this::isThere).toList();
-    List<Peer> with = there.stream().map(FollowerProgress::peer).toList();
-    if (!there.stream().allMatch(this::needsNothing)
+    List<FollowerProgress> reachable =
+        replicator.bySlot().stream().filter(Objects::nonNull).filter(this::isReachable).toList();
+    List<Peer> participants = reachable.stream().map(FollowerProgress::peer).toList();
+    if (!reachable.stream().allMatch(this::isReadyToQuiesce)
         || !Quorum.isReached(
             state.members.effective(),
-            voter -> with.contains(voter) || voter.equals(state.selfPeer()))) {
+            voter -> participants.contains(voter) || voter.equals(state.selfPeer()))) {
       return false;
     }
-    round = next;
-    offeredLast = next;
-    asked.addAll(with);
-    state.ask(new Effect.Rests(state.selfPeer(), state.term(), round, with));
-    for (FollowerProgress peer : there) {
-      state.sendWhenBallotDurable(
+    round = latestRound;
+    lastOfferRound = latestRound;
+    awaitingReply.addAll(participants);
+    state.emit(new Effect.Quiesced(state.selfPeer(), state.term(), round, participants));
+    for (FollowerProgress peer : reachable) {
+      state.sendAfterTermAndVote(
           peer.peer(),
           new Message.Rest(state.self(), state.term(), peer.replication(), round, last));
     }
@@ -147,31 +147,32 @@ final class Quiescence {
    * Returns whether a follower is reachable. Others can be ignored, because reconnecting wakes the
    * group.
    */
-  private boolean isThere(FollowerProgress peer) {
+  private boolean isReachable(FollowerProgress peer) {
     return replicator.isAlive(peer.peer())
-        || (state.streams.isConnected(peer.peer()) && !state.streams.isLost(peer.peer().id()));
+        || (state.connections.isConnected(peer.peer())
+            && !state.connections.isLost(peer.peer().id()));
   }
 
   /**
    * Returns whether a follower is healthy, up to date, and not due to take over by priority
    * (protocol 29).
    */
-  private boolean needsNothing(FollowerProgress peer) {
+  private boolean isReadyToQuiesce(FollowerProgress peer) {
     Membership members = state.members.effective();
     Member other = members.member(peer.peer());
     Member self = members.member(state.selfPeer());
     boolean isPreferred =
         other != null && self != null && other.role().votes() && other.priority() > self.priority();
     return !isPreferred
-        && peer.round() > offeredLast
+        && peer.round() > lastOfferRound
         && replicator.isAlive(peer.peer())
         && peer.canLead(state.now())
-        && peer.reached() >= state.log.lastIndex();
+        && peer.caughtUpIndex() >= state.log.lastIndex();
   }
 
-  void agreed(Peer member, Message.RestReply reply) {
+  void onOfferAccepted(Peer member, Message.RestReply reply) {
     if (reply.round() == round) {
-      asked.remove(member);
+      awaitingReply.remove(member);
     }
   }
 
@@ -179,23 +180,23 @@ final class Quiescence {
    * Counts a coalesced heartbeat as contact for check-quorum. It confirms no read and grants no
    * lease.
    */
-  void heard(Input.Heard heard) {
+  void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
       if (round != 0 && peer != null && peer.peer().id().equals(heard.member())) {
-        peer.answeredRound(0, peer.replication(), heard.atNanos(), heard.atNanos());
+        peer.onHeartbeatReply(0, peer.replication(), heard.atNanos(), heard.atNanos());
       }
     }
   }
 
   /** Wakes the group or withdraws an open offer. Returns whether there was either to do. */
-  boolean end(boolean putsOff) {
+  boolean end(boolean postponeNextOffer) {
     boolean wasOffered = round != 0;
     if (wasOffered) {
       round = 0;
-      asked.clear();
-      state.ask(new Effect.Stirs());
+      awaitingReply.clear();
+      state.emit(new Effect.Unquiesced());
     }
-    notBefore = putsOff ? state.now() + state.config.restAfterNanos() : notBefore;
+    notBefore = postponeNextOffer ? state.now() + state.config.restAfterNanos() : notBefore;
     return wasOffered;
   }
 
@@ -203,10 +204,10 @@ final class Quiescence {
    * Returns the next heartbeat time. Groups that can quiesce align it to a multiple of the
    * interval, so that a host can send their heartbeats in one message.
    */
-  long nextBeatAt() {
+  long nextHeartbeatAt() {
     long interval = state.config.heartbeatNanos();
     return state.now()
         + interval
-        - (state.config.mayRest() ? Math.floorMod(state.now(), interval) : 0);
+        - (state.config.mayQuiesce() ? Math.floorMod(state.now(), interval) : 0);
   }
 }

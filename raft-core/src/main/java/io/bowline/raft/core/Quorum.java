@@ -29,27 +29,27 @@ final class Quorum {
    * Returns the highest value that a quorum has reached. Used for match indexes (§5.3), heartbeat
    * rounds, contact times and lease expiries.
    */
-  static long agreedIndex(Membership membership, long[] values) {
-    return agreedIndex(membership.members(), values);
+  static long quorumValue(Membership membership, long[] values) {
+    return quorumValue(membership.members(), values);
   }
 
-  static long agreedIndex(List<Member> members, long[] values) {
-    long incoming = majorityIndex(members, false, values);
-    return isJoint(members) ? Math.min(incoming, majorityIndex(members, true, values)) : incoming;
+  static long quorumValue(List<Member> members, long[] values) {
+    long incoming = majorityValue(members, false, values);
+    return isJoint(members) ? Math.min(incoming, majorityValue(members, true, values)) : incoming;
   }
 
   /**
    * Returns the highest value reached by a majority of one voter set, or {@code Long.MAX_VALUE} if
    * the set is empty.
    */
-  private static long majorityIndex(List<Member> members, boolean outgoing, long[] values) {
+  private static long majorityValue(List<Member> members, boolean outgoing, long[] values) {
     int majority = majority(members, outgoing);
     long best = Long.MIN_VALUE;
     for (int i = 0; i < members.size(); i++) {
-      if (votes(members.get(i), outgoing) && values[i] > best) {
+      if (isVoter(members.get(i), outgoing) && values[i] > best) {
         int reached = 0;
         for (int j = 0; j < members.size(); j++) {
-          if (votes(members.get(j), outgoing) && values[j] >= values[i]) {
+          if (isVoter(members.get(j), outgoing) && values[j] >= values[i]) {
             reached++;
           }
         }
@@ -97,24 +97,24 @@ final class Quorum {
   /** Tallies the votes of one voter set. An empty set counts as won. */
   private static Verdict majorityVote(List<Member> members, boolean outgoing, byte[] votes) {
     int yes = 0;
-    int open = 0;
+    int undecided = 0;
     for (int i = 0; i < members.size(); i++) {
-      if (votes(members.get(i), outgoing)) {
+      if (isVoter(members.get(i), outgoing)) {
         yes += votes[i] == YES ? 1 : 0;
-        open += votes[i] == UNKNOWN ? 1 : 0;
+        undecided += votes[i] == UNKNOWN ? 1 : 0;
       }
     }
     int majority = majority(members, outgoing);
     if (yes >= majority) {
       return Verdict.WON;
     }
-    return yes + open >= majority ? Verdict.PENDING : Verdict.LOST;
+    return yes + undecided >= majority ? Verdict.PENDING : Verdict.LOST;
   }
 
   private static int majority(List<Member> members, boolean outgoing) {
     int voters = 0;
     for (int i = 0; i < members.size(); i++) {
-      voters += votes(members.get(i), outgoing) ? 1 : 0;
+      voters += isVoter(members.get(i), outgoing) ? 1 : 0;
     }
     return voters == 0 ? 0 : voters / 2 + 1;
   }
@@ -128,7 +128,7 @@ final class Quorum {
     return false;
   }
 
-  private static boolean votes(Member member, boolean outgoing) {
+  private static boolean isVoter(Member member, boolean outgoing) {
     return outgoing ? member.role().votesOutgoing() : member.role().votesIncoming();
   }
 }

@@ -25,7 +25,7 @@ public final class RaftCore {
   private final CoreState state;
   private final MessageGuard guard;
   private final LeaderRequestRouter requests;
-  private final ReadIndexRequests questions;
+  private final ReadIndexRequests readIndexRequests;
   private Role role;
   private boolean started;
 
@@ -33,11 +33,16 @@ public final class RaftCore {
    * Creates a core from recovered state without a snapshot. The entire log must be durable
    * (durability D-h).
    *
-   * @param founding the membership at index 0, with all incarnations; later ones are in the log
+   * @param bootstrapRecord the membership at index 0, with all incarnations; later ones are in the
+   *     log
    */
   public RaftCore(
-      CoreConfig config, Ballot ballot, LogShape log, Membership founding, RandomGenerator random) {
-    this(config, ballot, log, founding, null, random);
+      CoreConfig config,
+      Ballot ballot,
+      LogShape log,
+      Membership bootstrapRecord,
+      RandomGenerator random) {
+    this(config, ballot, log, bootstrapRecord, null, random);
   }
 
   /**
@@ -50,13 +55,13 @@ public final class RaftCore {
       CoreConfig config,
       Ballot ballot,
       LogShape log,
-      Membership founding,
+      Membership bootstrapRecord,
       @Nullable SnapshotMeta snapshot,
       RandomGenerator random) {
-    this.state = new CoreState(config, ballot, log, founding, snapshot, random);
+    this.state = new CoreState(config, ballot, log, bootstrapRecord, snapshot, random);
     this.guard = new MessageGuard(state);
     this.requests = new LeaderRequestRouter(state);
-    this.questions = new ReadIndexRequests(state);
+    this.readIndexRequests = new ReadIndexRequests(state);
     this.role = new Follower(state, null);
   }
 
@@ -67,25 +72,25 @@ public final class RaftCore {
    * @return the index up to which the current contents of the local log are durable (durability O3)
    */
   public long step(Input input, long nowNanos, List<Effect> effects) {
-    state.begin(nowNanos, effects);
+    state.beginStep(nowNanos, effects);
     if (!started) {
       started = true;
-      state.promise.afterStart();
+      state.leaseGrant.afterStart();
       role = new Follower(state, null); // start the election timer now
     }
-    if (state.config.mayRest() && Quiescence.isEndedBy(input)) {
-      role.stir(Quiescence.isCall(input));
+    if (state.config.mayQuiesce() && Quiescence.isEndedBy(input)) {
+      role.unquiesce(Quiescence.isClientRequest(input));
     }
     if (input instanceof Input.Receive in) {
       if (!state.disk.hasFailed()) {
         receive(in.message(), new Peer(in.message().from(), in.sender()));
       }
     } else if (input instanceof Input.Sent in) {
-      role.sent(in);
+      role.onSent(in);
     } else if (input instanceof Input.Durable in) {
       if (!state.disk.hasFailed()) {
-        state.durable(in.write());
-        become(role.durable());
+        state.onDurable(in.write());
+        become(role.onDurable());
       }
     } else if (input instanceof Input.Propose in) {
       requests.propose(in, role);
@@ -94,53 +99,53 @@ public final class RaftCore {
     } else if (input instanceof Input.LeaseRead in) {
       requests.read(in, role);
     } else if (input instanceof Input.MemberRead in) {
-      questions.add(in);
+      readIndexRequests.add(in);
     } else if (input instanceof Input.Applied in) {
       state.applied(in.index());
     } else if (input instanceof Input.Wake) {
-      state.woken();
+      state.onTimerFired();
       if (!state.disk.hasFailed()) {
-        become(role.wake());
+        become(role.onTimer());
       }
     } else {
-      seldom(input);
+      handleRareInput(input);
     }
-    state.handOver.look(role);
-    state.saveBallot();
+    state.transfer.checkOutcome(role);
+    state.persistTermAndVote();
     if (!state.disk.hasFailed()) {
-      questions.goOn(role);
-      long others = Math.min(state.handOver.wakeAtNanos(), questions.wakeAtNanos(role));
+      readIndexRequests.advance(role);
+      long others = Math.min(state.transfer.wakeAtNanos(), readIndexRequests.wakeAtNanos(role));
       state.wakeAt(Math.min(role.wakeAtNanos(), others));
     }
     return state.disk.durableIndex();
   }
 
   /** Handles the less frequent inputs: snapshots, connections, disk problems and administration. */
-  private void seldom(Input input) {
+  private void handleRareInput(Input input) {
     if (input instanceof Input.Compacted in) {
       state.log.terms().forgetTo(in.index());
-    } else if (input instanceof Input.PartSent in) {
-      role.partSent(in);
+    } else if (input instanceof Input.ChunkSent in) {
+      role.onChunkSent(in);
     } else if (input instanceof Input.SnapshotStored in) {
-      stored(in);
+      onChunkStored(in);
     } else if (input instanceof Input.SnapshotReceived in) {
       // only followers install snapshots
       if (role instanceof Follower follower && !state.disk.hasFailed()) {
-        follower.received(in);
+        follower.onSnapshotReceived(in);
       }
     } else if (input instanceof Input.StateLost in) {
-      state.lostState(in.lost());
+      state.setStateLost(in.lost());
       if (in.lost() && !(role instanceof Follower)) {
         become(new Follower(state, null)); // a node without state cannot lead
       }
     } else if (input instanceof Input.Connected in) {
-      state.streams.connected(in.peer());
-      role.connected(in.peer());
+      state.connections.connected(in.peer());
+      role.onConnected(in.peer());
     } else if (input instanceof Input.SendFailed in) {
-      role.sendFailed(in);
+      role.onSendFailed(in);
     } else if (input instanceof Input.DiskSpace in) {
-      state.disk.room(in.available(), state.now());
-      become(role.diskSpace(in.available()));
+      state.disk.setSpaceAvailable(in.available(), state.now());
+      become(role.onDiskSpace(in.available()));
     } else if (input instanceof Input.WriteFailed) {
       state.disk.fail(); // no more acknowledgements, votes or commits (durability D-e)
       become(new Follower(state, null));
@@ -151,20 +156,20 @@ public final class RaftCore {
     } else if (input instanceof Input.Watch in) {
       requests.watch(in, role);
     } else if (input instanceof Input.LeaderGone in) {
-      role.leaderGone(in);
-    } else if (input instanceof Input.Heard in) {
-      role.heard(in);
-    } else if (input instanceof Input.Stir) {
-      role.stir(false);
-    } else if (input instanceof Input.Lot in) {
-      drawn(in.lot());
+      role.onLeaderExitHint(in);
+    } else if (input instanceof Input.CoalescedHeartbeat in) {
+      role.onCoalescedHeartbeat(in);
+    } else if (input instanceof Input.Unquiesce) {
+      role.unquiesce(false);
+    } else if (input instanceof Input.StartupElection in) {
+      maybeCampaignAtStartup(in.lot());
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
-    } else if (input instanceof Input.Met in) {
-      state.streams.met(in.id(), in.directory());
-      role.met();
+    } else if (input instanceof Input.ReplicaIdentified in) {
+      state.connections.connectedReplica(in.id(), in.directory());
+      role.onReplicaChanged();
     } else if (input instanceof Input.Removed) {
-      state.members.selfIsRemoved();
+      state.members.markSelfRemoved();
       become(new Follower(state, null));
     } else {
       throw new AssertionError("unhandled input " + input);
@@ -175,13 +180,13 @@ public final class RaftCore {
    * Campaigns immediately if this node is the voter selected for startup. Requires pre-vote and
    * check-quorum, because each restart could otherwise depose a healthy leader (protocol 39).
    */
-  private void drawn(int lot) {
+  private void maybeCampaignAtStartup(int groupHash) {
     if (state.config.preVote()
         && state.config.checkQuorum()
         && role instanceof Follower follower
         && follower.leader() == null
-        && state.members.fallsOnSelf(lot)) {
-      follower.waitsNoLonger();
+        && state.members.isStartupCandidate(groupHash)) {
+      follower.expireElectionTimer();
     }
   }
 
@@ -191,7 +196,7 @@ public final class RaftCore {
         state.self(),
         role.name(),
         state.term(),
-        state.current().votedFor(),
+        state.termState().votedFor(),
         role.leader(),
         state.log.last(),
         state.disk.durableIndex(),
@@ -209,15 +214,17 @@ public final class RaftCore {
    * Validates a message, applies the term rules, and dispatches it (Figure 2, "Rules for Servers").
    */
   private void receive(Message message, Peer sender) {
-    if (isOfRemoved(message, sender) || guard.refuses(message, sender)) {
+    if (isFromRemovedReplica(message, sender) || guard.rejectIfInvalid(message, sender)) {
       return;
     }
-    boolean asks = message instanceof Message.PreVote || message instanceof Message.RequestVote;
-    if (asks && state.promise.binds()) { // a lease grant blocks even transfers (protocol 31)
+    boolean isVoteRequest =
+        message instanceof Message.PreVote || message instanceof Message.RequestVote;
+    if (isVoteRequest
+        && state.leaseGrant.isActive()) { // a lease grant blocks even transfers (protocol 31)
       return;
     }
-    if (message instanceof Message.PreVote ask) { // a pre-vote never changes the term
-      answerPreVote(ask, sender);
+    if (message instanceof Message.PreVote request) { // a pre-vote never changes the term
+      onPreVote(request, sender);
       return;
     }
     // its term has not started yet
@@ -225,37 +232,37 @@ public final class RaftCore {
       become(role.receive(reply, sender));
       return;
     }
-    if (message instanceof Message.RequestVote ask && isDisruptive(ask.transfer())) {
+    if (message instanceof Message.RequestVote request && isDisruptive(request.transfer())) {
       return;
     }
     if (message.term() > state.term()) { // adopt the higher term (§5.1)
-      if (message instanceof Message.RequestVote ask && !ask.transfer()) {
-        state.backoff.election();
+      if (message instanceof Message.RequestVote request && !request.transfer()) {
+        state.backoff.onElection();
       }
-      enterTerm(message.term(), MessageGuard.speaksAsLeader(message) ? sender : null);
+      enterTerm(message.term(), MessageGuard.isLeaderMessage(message) ? sender : null);
     }
     if (message.term() < state.term()) { // reject a stale term (§5.1)
-      answerStale(message, sender);
+      rejectStaleTerm(message, sender);
       return;
     }
     // From here on, the message belongs to the current term.
     if (message instanceof Message.AppendEntries append) {
-      follow(sender).append(append, sender);
+      follow(sender).onAppendEntries(append, sender);
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      follow(sender).chunk(chunk, sender);
-    } else if (message instanceof Message.Heartbeat beat) {
-      follow(sender).heartbeat(beat, sender);
-    } else if (message instanceof Message.RequestVote ask) {
-      answerVote(ask, sender);
-    } else if (message instanceof Message.Rest rest) {
-      follow(sender).rest(rest, sender);
+      follow(sender).onSnapshotChunk(chunk, sender);
+    } else if (message instanceof Message.Heartbeat heartbeat) {
+      follow(sender).onHeartbeat(heartbeat, sender);
+    } else if (message instanceof Message.RequestVote request) {
+      onRequestVote(request, sender);
+    } else if (message instanceof Message.Rest offer) {
+      follow(sender).onQuiesceOffer(offer, sender);
     } else if (message instanceof Message.TimeoutNow) {
-      become(follow(sender).timeoutNow());
+      become(follow(sender).onTimeoutNow());
     } else if (message instanceof Message.Release) {
-      follow(sender).release(sender);
+      follow(sender).onLeaseRelease(sender);
     } else if (message instanceof Message.ReadIndexReply reply) {
-      follow(sender).confirmed(reply.index());
-      questions.answered(reply);
+      follow(sender).onReadIndexConfirmed(reply.index());
+      readIndexRequests.onReply(reply);
     } else {
       become(role.receive(message, sender));
     }
@@ -266,21 +273,21 @@ public final class RaftCore {
    * removed itself is exempt for TimeoutNow and Release, which may arrive after the removal
    * commits.
    */
-  private boolean isOfRemoved(Message message, Peer sender) {
+  private boolean isFromRemovedReplica(Message message, Peer sender) {
     return state.members.isRemoved(sender)
         && !((message instanceof Message.TimeoutNow || message instanceof Message.Release)
             && message.term() == state.term()
-            && sender.equals(state.current().leader()));
+            && sender.equals(state.termState().leader()));
   }
 
   /** Accepts the sender as this term's leader, becoming a follower if necessary (§5.2). */
   private Follower follow(Peer leader) {
-    state.current().leads(leader);
+    state.termState().setLeader(leader);
     if (!(role instanceof Follower)) {
       become(new Follower(state, leader));
     }
     Follower follower = (Follower) role;
-    follower.hear(leader);
+    follower.onLeaderContact(leader);
     return follower;
   }
 
@@ -290,22 +297,23 @@ public final class RaftCore {
    * nodes' terms and depose a healthy leader. Leadership transfers are exempt.
    */
   private boolean isDisruptive(boolean transfer) {
-    return !transfer && state.config.checkQuorum() && role.hearsLeader();
+    return !transfer && state.config.checkQuorum() && role.hasLiveLeader();
   }
 
   /**
    * Grants a pre-vote if this node would grant the real vote. Changes neither term nor vote (thesis
    * §9.6).
    */
-  private void answerPreVote(Message.PreVote ask, Peer sender) {
+  private void onPreVote(Message.PreVote request, Peer sender) {
     if (isDisruptive(false)) {
       return;
     }
-    boolean granted = ask.term() > state.term() && ask.last().atLeastAsUpToDateAs(state.log.last());
-    long term = granted ? ask.term() : state.term();
-    state.sendWhenBallotDurable(sender, new Message.PreVoteReply(state.self(), term, granted));
+    boolean granted =
+        request.term() > state.term() && request.last().atLeastAsUpToDateAs(state.log.last());
+    long term = granted ? request.term() : state.term();
+    state.sendAfterTermAndVote(sender, new Message.PreVoteReply(state.self(), term, granted));
     if (granted) {
-      role.preVoted(sender);
+      role.onPreVoteGranted(sender);
     }
   }
 
@@ -317,23 +325,24 @@ public final class RaftCore {
    * A newly added fourth voter may not have received its own membership entry yet. If it refused to
    * vote while one other node was down, no leader could be elected.
    */
-  private void answerVote(Message.RequestVote ask, Peer sender) {
-    TermState term = state.current();
-    boolean granted = term.mayVoteFor(sender) && ask.last().atLeastAsUpToDateAs(state.log.last());
+  private void onRequestVote(Message.RequestVote request, Peer sender) {
+    TermState term = state.termState();
+    boolean granted =
+        term.mayVoteFor(sender) && request.last().atLeastAsUpToDateAs(state.log.last());
     if (granted) {
       term.voteFor(sender);
       if (role instanceof Follower follower) {
-        follower.voted();
+        follower.onVoteGranted();
       } else {
         become(new Follower(state, null));
       }
     }
-    state.sendWhenBallotDurable(sender, new Message.VoteReply(state.self(), state.term(), granted));
+    state.sendAfterTermAndVote(sender, new Message.VoteReply(state.self(), state.term(), granted));
   }
 
-  private void stored(Input.SnapshotStored part) {
+  private void onChunkStored(Input.SnapshotStored part) {
     if (part.term() == state.term() && !state.disk.hasFailed()) {
-      state.sendWhenBallotDurable(
+      state.sendAfterTermAndVote(
           part.from(),
           new Message.SnapshotReply(
               state.self(), part.term(), part.replication(), part.id(), part.offset()));
@@ -344,25 +353,26 @@ public final class RaftCore {
    * Replies to a request from an older term with the current term, so that the sender steps down.
    * The sender need not be a known member (identity 14).
    */
-  private void answerStale(Message message, Peer sender) {
+  private void rejectStaleTerm(Message message, Peer sender) {
     NodeId self = state.self();
     long term = state.term();
     if (message instanceof Message.AppendEntries append) {
       long prev = append.prev().index();
       long last = state.log.lastIndex();
-      state.sendWhenBallotDurable(
+      state.sendAfterTermAndVote(
           sender,
           new Message.AppendReply(self, term, append.replication(), false, prev, last, List.of()));
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      state.sendWhenBallotDurable(
+      state.sendAfterTermAndVote(
           sender, new Message.SnapshotReply(self, term, chunk.replication(), chunk.id(), 0));
-    } else if (message instanceof Message.Heartbeat beat) {
-      state.sendWhenBallotDurable(
-          sender, new Message.HeartbeatReply(self, term, beat.replication(), beat.round()));
-    } else if (message instanceof Message.Rest rest) {
-      state.sendWhenBallotDurable(sender, new Message.RestReply(self, term, rest.round()));
+    } else if (message instanceof Message.Heartbeat heartbeat) {
+      state.sendAfterTermAndVote(
+          sender,
+          new Message.HeartbeatReply(self, term, heartbeat.replication(), heartbeat.round()));
+    } else if (message instanceof Message.Rest offer) {
+      state.sendAfterTermAndVote(sender, new Message.RestReply(self, term, offer.round()));
     } else if (message instanceof Message.RequestVote) {
-      state.sendWhenBallotDurable(sender, new Message.VoteReply(self, term, false));
+      state.sendAfterTermAndVote(sender, new Message.VoteReply(self, term, false));
     }
   }
 
@@ -372,10 +382,10 @@ public final class RaftCore {
   private void enterTerm(long term, @Nullable Peer leader) {
     state.enterTerm(term);
     if (leader != null) {
-      state.current().leads(leader);
+      state.termState().setLeader(leader);
     }
-    boolean waitsOn = leader == null && !state.config.preVote();
-    become(waitsOn ? Follower.waitingOn(state, role) : new Follower(state, leader));
+    boolean keepsDeadline = leader == null && !state.config.preVote();
+    become(keepsDeadline ? Follower.keepingDeadline(state, role) : new Follower(state, leader));
   }
 
   /**
@@ -387,7 +397,7 @@ public final class RaftCore {
     while (following != role) {
       role.end();
       role = following;
-      state.tell(role.name(), role.leader());
+      state.notifyRole(role.name(), role.leader());
       following = role.begin();
     }
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadIndexRequests {
 
   /** A batch of reads, with the ID of the first request whose reply may serve it. */
-  private record Waiting(long ticket, int count, long question, long since) {}
+  private record Waiting(long ticket, int count, long minRequestId, long since) {}
 
   private final CoreState state;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
@@ -28,10 +28,10 @@ final class ReadIndexRequests {
    * ID of the latest request. It starts at a random value so that IDs from before a restart do not
    * recur.
    */
-  private long asked = -1;
+  private long lastRequestId = -1;
 
-  private long askedIn;
-  private long askAgainAt = Long.MIN_VALUE;
+  private long lastRequestTerm;
+  private long retryAt = Long.MIN_VALUE;
 
   ReadIndexRequests(CoreState state) {
     this.state = state;
@@ -43,23 +43,23 @@ final class ReadIndexRequests {
       state.refuse(read.ticket(), new Refusal.Overloaded("maxWaitingReads", allowed, count));
       return;
     }
-    if (asked < 0) {
-      asked = state.draw(1L << 60);
+    if (lastRequestId < 0) {
+      lastRequestId = state.randomBelow(1L << 60);
     }
     count += read.count();
-    waiting.add(new Waiting(read.ticket(), read.count(), asked + 1, state.now()));
+    waiting.add(new Waiting(read.ticket(), read.count(), lastRequestId + 1, state.now()));
   }
 
   /** Handles a reply from the current term's leader. */
-  void answered(Message.ReadIndexReply reply) {
-    if (reply.question() > asked) {
+  void onReply(Message.ReadIndexReply reply) {
+    if (reply.question() > lastRequestId) {
       return; // the request was sent before a restart
     }
-    while (!waiting.isEmpty() && waiting.element().question() <= reply.question()) {
-      state.ask(new Effect.ReadsReady(remove().ticket(), reply.index()));
+    while (!waiting.isEmpty() && waiting.element().minRequestId() <= reply.question()) {
+      state.emit(new Effect.ReadsReady(remove().ticket(), reply.index()));
     }
-    if (reply.question() == asked) {
-      askAgainAt = Long.MIN_VALUE;
+    if (reply.question() == lastRequestId) {
+      retryAt = Long.MIN_VALUE;
     }
   }
 
@@ -73,28 +73,29 @@ final class ReadIndexRequests {
    * Passes reads to the local leader, expires them, or sends a request as needed. Called after
    * every step.
    */
-  void goOn(Role role) {
-    while (!waiting.isEmpty() && role instanceof Leader leader && leader.answersReads()) {
+  void advance(Role role) {
+    while (!waiting.isEmpty() && role instanceof Leader leader && leader.canServeReads()) {
       Waiting first = remove();
       leader.read(new Input.Read(first.ticket(), first.count()));
     }
-    while (!waiting.isEmpty() && state.now() >= givesUpAt()) {
+    while (!waiting.isEmpty() && state.now() >= oldestDeadline()) {
       state.refuse(remove().ticket(), unconfirmed(role.leader()));
     }
-    Peer leader = whomToAsk(role);
-    if (leader != null && (state.now() >= askAgainAt || askedIn != state.term())) {
-      asked++;
-      askedIn = state.term();
-      askAgainAt = state.now() + state.config.heartbeatNanos();
-      state.sendWhenBallotDurable(leader, new Message.ReadIndex(state.self(), askedIn, asked));
+    Peer leader = requestTarget(role);
+    if (leader != null && (state.now() >= retryAt || lastRequestTerm != state.term())) {
+      lastRequestId++;
+      lastRequestTerm = state.term();
+      retryAt = state.now() + state.config.heartbeatNanos();
+      state.sendAfterTermAndVote(
+          leader, new Message.ReadIndex(state.self(), lastRequestTerm, lastRequestId));
     }
   }
 
-  private @Nullable Peer whomToAsk(Role role) {
-    return waiting.isEmpty() || role instanceof Leader ? null : state.current().leader();
+  private @Nullable Peer requestTarget(Role role) {
+    return waiting.isEmpty() || role instanceof Leader ? null : state.termState().leader();
   }
 
-  private long givesUpAt() {
+  private long oldestDeadline() {
     return waiting.element().since() + state.config.electionTimeoutNanos();
   }
 
@@ -110,6 +111,6 @@ final class ReadIndexRequests {
     if (waiting.isEmpty()) {
       return Role.NEVER;
     }
-    return whomToAsk(role) == null ? givesUpAt() : Math.min(givesUpAt(), askAgainAt);
+    return requestTarget(role) == null ? oldestDeadline() : Math.min(oldestDeadline(), retryAt);
   }
 }

@@ -18,19 +18,19 @@ final class ReadQueue {
   private record Waiting(long ticket, int count, long round, long index) {}
 
   /** A ReadIndex request from a follower that serves the reads itself (protocol 33). */
-  private record Asker(Peer member, long question) {}
+  private record FollowerRequest(Peer member, long requestId) {}
 
   /** ReadIndex requests beyond this limit are dropped, and their senders retry. */
-  private static final int MOST_ASKERS = 1024;
+  private static final int MAX_FOLLOWER_REQUESTS = 1024;
 
   private final CoreState state;
-  private final ArrayDeque<Waiting> asked = new ArrayDeque<>();
-  private final ArrayDeque<Input.Read> unasked = new ArrayDeque<>();
+  private final ArrayDeque<Waiting> awaitingQuorum = new ArrayDeque<>();
+  private final ArrayDeque<Input.Read> awaitingRound = new ArrayDeque<>();
 
   /** Follower requests by ticket. These tickets are negative, to avoid those of the runtime. */
-  private final Map<Long, Asker> askers = new LinkedHashMap<>();
+  private final Map<Long, FollowerRequest> followerRequests = new LinkedHashMap<>();
 
-  private long lastAsker;
+  private long lastFollowerTicket;
   private int count;
   private long newestRound;
 
@@ -45,58 +45,60 @@ final class ReadQueue {
       return;
     }
     count += read.count();
-    unasked.add(read);
+    awaitingRound.add(read);
   }
 
-  void add(Peer member, Message.ReadIndex ask) {
-    if (askers.size() < MOST_ASKERS) {
-      askers.put(--lastAsker, new Asker(member, ask.question()));
-      unasked.add(new Input.Read(lastAsker, 0));
+  void add(Peer member, Message.ReadIndex request) {
+    if (followerRequests.size() < MAX_FOLLOWER_REQUESTS) {
+      followerRequests.put(--lastFollowerTicket, new FollowerRequest(member, request.question()));
+      awaitingRound.add(new Input.Read(lastFollowerTicket, 0));
     }
   }
 
-  private void ready(long ticket, long index) {
-    Asker asker = ticket < 0 ? askers.remove(ticket) : null;
-    if (asker == null) {
+  private void release(long ticket, long index) {
+    FollowerRequest followerRequest = ticket < 0 ? followerRequests.remove(ticket) : null;
+    if (followerRequest == null) {
       state.readsReady(ticket, index);
     } else {
-      answer(asker.member(), asker.question(), index);
+      sendReadIndexReply(followerRequest.member(), followerRequest.requestId(), index);
     }
   }
 
-  void answer(Peer member, long question, long index) {
-    state.sendWhenBallotDurable(
-        member, new Message.ReadIndexReply(state.self(), state.term(), question, index));
+  void sendReadIndexReply(Peer member, long requestId, long index) {
+    state.sendAfterTermAndVote(
+        member, new Message.ReadIndexReply(state.self(), state.term(), requestId, index));
   }
 
   boolean isEmpty() {
-    return asked.isEmpty() && unasked.isEmpty();
+    return awaitingQuorum.isEmpty() && awaitingRound.isEmpty();
   }
 
   /**
    * Returns whether reads need a new round. While earlier reads await theirs, new ones accumulate.
    */
-  boolean wantsRound() {
-    return asked.isEmpty() && !unasked.isEmpty();
+  boolean needsRound() {
+    return awaitingQuorum.isEmpty() && !awaitingRound.isEmpty();
   }
 
   /**
    * Assigns the new round to all reads that have none, with the commit index as their read index.
    */
-  void roundBegins(long round) {
+  void onRoundStarted(long round) {
     Invariant.ROUNDS_GROW.require(round > newestRound, round, newestRound);
     newestRound = round;
-    for (Input.Read read = unasked.poll(); read != null; read = unasked.poll()) {
-      asked.add(new Waiting(read.ticket(), read.count(), round, state.commitIndex()));
+    for (Input.Read read = awaitingRound.poll(); read != null; read = awaitingRound.poll()) {
+      awaitingQuorum.add(new Waiting(read.ticket(), read.count(), round, state.commitIndex()));
     }
   }
 
   /** Releases the reads of all rounds up to the given one, which a quorum has acknowledged. */
-  void confirmed(long round) {
-    for (Waiting next = asked.peek(); next != null && next.round() <= round; next = asked.peek()) {
-      asked.remove();
+  void onRoundConfirmed(long round) {
+    for (Waiting next = awaitingQuorum.peek();
+        next != null && next.round() <= round;
+        next = awaitingQuorum.peek()) {
+      awaitingQuorum.remove();
       count -= next.count();
-      ready(next.ticket(), next.index());
+      release(next.ticket(), next.index());
     }
   }
 
@@ -104,11 +106,11 @@ final class ReadQueue {
    * Releases all reads on a sole voter. It is its own quorum, so a round would only burden its
    * learners.
    */
-  void needNoRound() {
-    confirmed(newestRound);
-    for (Input.Read read = unasked.poll(); read != null; read = unasked.poll()) {
+  void releaseAll() {
+    onRoundConfirmed(newestRound);
+    for (Input.Read read = awaitingRound.poll(); read != null; read = awaitingRound.poll()) {
       count -= read.count();
-      ready(read.ticket(), state.commitIndex());
+      release(read.ticket(), state.commitIndex());
     }
   }
 
@@ -117,11 +119,11 @@ final class ReadQueue {
    * leader.
    */
   void refuseAll() {
-    asked.removeIf(read -> askers.containsKey(read.ticket()));
-    unasked.removeIf(read -> askers.containsKey(read.ticket()));
-    asked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
-    unasked.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
-    asked.clear();
-    unasked.clear();
+    awaitingQuorum.removeIf(read -> followerRequests.containsKey(read.ticket()));
+    awaitingRound.removeIf(read -> followerRequests.containsKey(read.ticket()));
+    awaitingQuorum.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
+    awaitingRound.forEach(read -> state.refuse(read.ticket(), new Refusal.NotLeader()));
+    awaitingQuorum.clear();
+    awaitingRound.clear();
   }
 }

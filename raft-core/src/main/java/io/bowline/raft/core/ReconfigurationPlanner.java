@@ -24,72 +24,76 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReconfigurationPlanner {
   private final Membership current;
-  private final TargetMembership wished;
+  private final TargetMembership target;
 
-  private ReconfigurationPlanner(Membership current, TargetMembership wished) {
+  private ReconfigurationPlanner(Membership current, TargetMembership target) {
     this.current = current;
-    this.wished = wished;
+    this.target = target;
   }
 
   /**
    * Plans the given changes, applied in order, as one reconfiguration.
    *
-   * @param met returns the replica connected under a node ID, or null
+   * @param connectedReplicas returns the replica connected under a node ID, or null
    */
   static ReconfigurationPlanner of(
-      Membership current, List<MemberChange> changes, Function<NodeId, @Nullable ReplicaInfo> met) {
-    return new ReconfigurationPlanner(current, new TargetMembership(current, changes, met));
+      Membership current,
+      List<MemberChange> changes,
+      Function<NodeId, @Nullable ReplicaInfo> connectedReplicas) {
+    return new ReconfigurationPlanner(
+        current, new TargetMembership(current, changes, connectedReplicas));
   }
 
   // ---- validation
 
   /** Returns why the change is invalid, or null if it is valid. */
   @Nullable Refused refused() {
-    return wished.refused();
+    return target.refused();
   }
 
   /**
    * Returns a refusal if part of the change is already in effect, otherwise null. It applies only
    * to a caller that has seen the current membership, and so is not retrying.
    */
-  @Nullable Refused mistake() {
-    return wished.mistake();
+  @Nullable Refused redundancyRefusal() {
+    return target.redundancyRefusal();
   }
 
   /** Returns a refusal caused by an unresponsive member, which may still reply, or null. */
-  @Nullable Refused doubt() {
-    return wished.doubt();
+  @Nullable Refused tentativeRefusal() {
+    return target.tentativeRefusal();
   }
 
   /**
    * Returns the nodes that must complete a handshake before the change can proceed.
    *
-   * @param goesOn whether this change has already added its learners; if not, an existing member
-   *     must respond too, because the caller may mean another incarnation
+   * @param isResuming whether this change has already added its learners; if not, an existing
+   *     member must respond too, because the caller may mean another incarnation
    */
-  List<ProspectiveMember> sought(boolean goesOn) {
-    return goesOn
-        ? wished.unmet()
-        : Stream.concat(wished.unmet().stream(), wished.silent().stream()).toList();
+  List<ProspectiveMember> nodesToConnect(boolean isResuming) {
+    return isResuming
+        ? target.unconnectedNodes()
+        : Stream.concat(target.unconnectedNodes().stream(), target.unresponsiveMembers().stream())
+            .toList();
   }
 
   /** Returns whether the current membership already equals the target. */
-  boolean isTrue() {
+  boolean isSatisfied() {
     return refused() == null
-        && doubt() == null
-        && wished.unmet().isEmpty()
-        && wished.settings().equals(current.settings())
-        && wished.members().size() == current.members().size()
-        && wished.members().containsAll(current.members());
+        && tentativeRefusal() == null
+        && target.unconnectedNodes().isEmpty()
+        && target.settings().equals(current.settings())
+        && target.members().size() == current.members().size()
+        && target.members().containsAll(current.members());
   }
 
   // ---- planning
 
   /** Returns the voters of the target membership. */
   List<Peer> voters() {
-    return wished.members().stream()
+    return target.members().stream()
         .filter(m -> m.role() == Role.VOTER)
-        .map(ReconfigurationPlanner::named)
+        .map(ReconfigurationPlanner::peerOf)
         .toList();
   }
 
@@ -123,8 +127,8 @@ final class ReconfigurationPlanner {
    */
   Membership next(long index, Origin origin) {
     boolean learnersFirst = beginsWithLearners();
-    List<Member> members = learnersFirst ? withLearners() : towardsWished();
-    GroupSettings settings = learnersFirst ? current.settings() : wished.settings();
+    List<Member> members = learnersFirst ? withLearners() : membersTowardTarget();
+    GroupSettings settings = learnersFirst ? current.settings() : target.settings();
     return new Membership(members, settings, removed(current, members, index), origin);
   }
 
@@ -134,8 +138,8 @@ final class ReconfigurationPlanner {
    */
   private List<Member> withLearners() {
     List<Member> members = new ArrayList<>(current.members());
-    for (Member after : wished.members()) {
-      if (after.role() == Role.VOTER && !current.names(named(after))) {
+    for (Member after : target.members()) {
+      if (after.role() == Role.VOTER && !current.names(peerOf(after))) {
         members.removeIf(other -> other.id().equals(after.id()) && other.role() == Role.LEARNER);
         members.add(after.as(Role.LEARNER));
       }
@@ -143,15 +147,15 @@ final class ReconfigurationPlanner {
     return members;
   }
 
-  private List<Member> towardsWished() {
+  private List<Member> membersTowardTarget() {
     List<Member> members = new ArrayList<>();
     for (Member before : current.members()) {
-      if (before.role() == Role.VOTER && !names(wished.members(), before)) {
+      if (before.role() == Role.VOTER && !containsReplica(target.members(), before)) {
         members.add(before.as(Role.LEAVING));
       }
     }
-    for (Member after : wished.members()) {
-      boolean isVoter = votesNow(named(after));
+    for (Member after : target.members()) {
+      boolean isVoter = votesNow(peerOf(after));
       if (isVoter && after.role() == Role.LEARNER) {
         members.add(after.as(Role.DEMOTING));
       } else if (!isVoter && after.role() == Role.VOTER) {
@@ -166,7 +170,7 @@ final class ReconfigurationPlanner {
   /**
    * Returns the membership that ends a joint configuration, keeping only its incoming voters (§6).
    */
-  static Membership finished(Membership joint, long index) {
+  static Membership leaveJoint(Membership joint, long index) {
     List<Member> members = new ArrayList<>();
     for (Member member : joint.members()) {
       switch (member.role()) {
@@ -184,18 +188,18 @@ final class ReconfigurationPlanner {
   private static List<Removal> removed(Membership before, List<Member> after, long index) {
     List<Removal> removed = new ArrayList<>(before.removed());
     for (Member member : before.members()) {
-      if (!names(after, member)) {
-        removed.add(new Removal(named(member).incarnation(), index));
+      if (!containsReplica(after, member)) {
+        removed.add(new Removal(peerOf(member).incarnation(), index));
       }
     }
     return removed;
   }
 
-  private static boolean names(List<Member> members, Member wanted) {
-    return members.stream().anyMatch(member -> member.is(named(wanted)));
+  private static boolean containsReplica(List<Member> members, Member wanted) {
+    return members.stream().anyMatch(member -> member.is(peerOf(wanted)));
   }
 
-  private static Peer named(Member member) {
+  private static Peer peerOf(Member member) {
     Peer peer = member.peer();
     if (peer == null) {
       throw new IllegalArgumentException(

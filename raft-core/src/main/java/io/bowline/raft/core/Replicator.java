@@ -26,7 +26,7 @@ final class Replicator {
    * The initial retransmission timeout for a follower that answers heartbeats but acknowledges no
    * data.
    */
-  private static final int PATIENCE_IN_HEARTBEATS = 3;
+  private static final int RETRANSMIT_AFTER_HEARTBEATS = 3;
 
   private static final int SILENCE_IN_ELECTION_TIMEOUTS = 3;
 
@@ -48,7 +48,7 @@ final class Replicator {
    */
   void membersChanged() {
     List<Member> members = state.members.effective().members();
-    int replication = state.replications.next();
+    int replication = state.replicationIds.next();
     ownSlot = state.members.slot(state.selfPeer());
     @Nullable FollowerProgress[] next = new FollowerProgress[members.size()];
     for (int i = 0; i < next.length; i++) {
@@ -66,9 +66,9 @@ final class Replicator {
   }
 
   /** Returns a replica's progress, or null if it is not a follower in the effective membership. */
-  @Nullable FollowerProgress peer(Peer directory) {
+  @Nullable FollowerProgress peer(Peer replica) {
     for (FollowerProgress peer : slots) {
-      if (peer != null && peer.peer().equals(directory)) {
+      if (peer != null && peer.peer().equals(replica)) {
         return peer;
       }
     }
@@ -88,16 +88,16 @@ final class Replicator {
    * Resets connections on which heartbeats go unanswered, because they may be half-open. Each
    * connection is reset only once, so a peer that is down causes no repeated resets (protocol 17).
    */
-  void resetSilent() {
-    long patience = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
+  void resetSilentConnections() {
+    long timeout = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
     for (FollowerProgress peer : slots) {
       if (peer != null
-          && state.streams.isConnected(peer.peer())
-          && state.now() - peer.answeredOrOpenedAt() >= patience) {
-        state.reset(
+          && state.connections.isConnected(peer.peer())
+          && state.now() - peer.silentSince() >= timeout) {
+        state.resetStreams(
             peer.peer(),
             "the peer is connected but has answered no heartbeat for "
-                + patience / 1_000_000
+                + timeout / 1_000_000
                 + " ms",
             true);
       }
@@ -110,15 +110,15 @@ final class Replicator {
    * from followers that have stored the effective membership, because a restarted follower honours
    * only its stored lease bound.
    */
-  void beat(long round, long leaseNanos) {
+  void sendHeartbeats(long round, long leaseNanos) {
     for (FollowerProgress peer : slots) {
       if (peer != null) {
         long commit = Math.min(state.commitIndex(), peer.matchIndex());
-        long asked = peer.matchIndex() >= state.members.effectiveIndex() ? leaseNanos : 0;
-        state.sendWhenBallotDurable(
+        long requestedLease = peer.matchIndex() >= state.members.effectiveIndex() ? leaseNanos : 0;
+        state.sendAfterTermAndVote(
             peer.peer(),
             new Message.Heartbeat(
-                state.self(), state.term(), peer.replication(), round, commit, asked));
+                state.self(), state.term(), peer.replication(), round, commit, requestedLease));
       }
     }
   }
@@ -133,10 +133,10 @@ final class Replicator {
 
   void sendTo(FollowerProgress peer) {
     if (peer.nextIndex() <= state.log.terms().before().index()) {
-      peer.lacksEntries();
+      peer.becomeSnapshot();
     }
     if (peer.needsSnapshot(state.now())) {
-      sendPart(peer);
+      sendSnapshotChunk(peer);
     }
     if (peer.maySend(state.log.lastIndex(), state.config, state.now())) {
       sendEntries(peer);
@@ -147,19 +147,21 @@ final class Replicator {
    * Sends the next snapshot chunk (§7). The snapshot must reach the start of the leader's log and,
    * if the follower has lost its state, the start of the follower's log too.
    */
-  private void sendPart(FollowerProgress peer) {
-    SnapshotSendState part = peer.snapshot();
-    if (part.maySend(state.now())) {
-      part.ask();
-      long behind = state.log.terms().before().index();
-      state.ask(
+  private void sendSnapshotChunk(FollowerProgress peer) {
+    SnapshotSendState snapshot = peer.snapshot();
+    if (snapshot.maySend(state.now())) {
+      snapshot.onSendRequested();
+      long compactedIndex = state.log.terms().before().index();
+      state.emit(
           new Effect.SendSnapshot(
               peer.peer(),
               state.term(),
               peer.replication(),
-              part.id(),
-              part.offset(),
-              part.isWanted(state.now()) ? Math.max(part.wanted(), behind) : behind));
+              snapshot.id(),
+              snapshot.offset(),
+              snapshot.isRequestedByFollower(state.now())
+                  ? Math.max(snapshot.requiredIndex(), compactedIndex)
+                  : compactedIndex));
     }
   }
 
@@ -168,18 +170,18 @@ final class Replicator {
     EntryId prev = state.log.idAt(first - 1);
     if (peer.state() == FollowerProgress.State.PROBE_WITHOUT_ENTRIES
         || first > state.log.lastIndex()) {
-      peer.sentProbe(state.now());
+      peer.onProbeSent(state.now());
       sendEmpty(peer, prev);
     } else {
-      peer.ask();
-      state.ask(
+      peer.onSendRequested();
+      state.emit(
           new Effect.SendEntries(
               peer.peer(),
               state.term(),
               peer.replication(),
               prev,
               first,
-              peer.room(state.config),
+              peer.nextBatchLimit(state.config),
               state.commitIndex()));
     }
   }
@@ -193,29 +195,29 @@ final class Replicator {
             prev,
             EntryBatch.EMPTY,
             state.commitIndex());
-    state.sendWhenBallotDurable(peer.peer(), probe);
+    state.sendAfterTermAndVote(peer.peer(), probe);
   }
 
-  void sent(FollowerProgress peer, Input.Sent sent) {
+  void onSent(FollowerProgress peer, Input.Sent sent) {
     long last = state.log.lastIndex();
     Invariant.SENT_WITHIN_LOG.require(sent.lastIndex() <= last, sent.lastIndex(), last);
-    peer.sent(sent.lastIndex(), sent.bytes(), state.now());
+    peer.onSent(sent.lastIndex(), sent.bytes(), state.now());
     sendTo(peer);
   }
 
   // ---- replies
 
-  void partSent(FollowerProgress peer, @Nullable SnapshotId sent) {
+  void onChunkSent(FollowerProgress peer, @Nullable SnapshotId sent) {
     if (sent != null) {
-      peer.snapshot().sent(sent, state.now());
+      peer.snapshot().onSent(sent, state.now());
     } else {
-      peer.snapshot().failed(state.now() + state.config.heartbeatNanos());
+      peer.snapshot().onSendFailed(state.now() + state.config.heartbeatNanos());
     }
   }
 
-  void stored(FollowerProgress peer, Message.SnapshotReply reply) {
+  void onSnapshotReply(FollowerProgress peer, Message.SnapshotReply reply) {
     if (reply.replication() == peer.replication()) {
-      peer.snapshot().has(reply.id(), reply.offset());
+      peer.snapshot().onReply(reply.id(), reply.offset());
     }
   }
 
@@ -223,24 +225,25 @@ final class Replicator {
    * Schedules a snapshot for a follower that has lost its state, even if its log matches
    * (durability P6).
    */
-  void lostState(FollowerProgress peer, Message.StateLostReply reply) {
-    peer.snapshot().wanted(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
+  void onStateLost(FollowerProgress peer, Message.StateLostReply reply) {
+    peer.snapshot()
+        .requiredIndex(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
   }
 
-  void answered(FollowerProgress peer, Message.AppendReply reply) {
+  void onAppendReply(FollowerProgress peer, Message.AppendReply reply) {
     if (reply.replication() != peer.replication() || reply.matchIndex() > state.log.lastIndex()) {
       return;
     }
     if (reply.matched()) {
       long inflight = peer.inflightBytes();
-      peer.matched(reply.matchIndex(), state.now());
+      peer.onMatched(reply.matchIndex(), state.now());
       peer.window()
-          .answered(
+          .onAcknowledged(
               inflight,
               inflight - peer.inflightBytes(),
-              state.now() - peer.contact(),
+              state.now() - peer.lastContact(),
               state.config);
-    } else if (peer.isRefused(reply.matchIndex())) {
+    } else if (peer.acceptRejection(reply.matchIndex())) {
       probeBelow(peer, reply.runs());
     }
   }
@@ -265,13 +268,13 @@ final class Replicator {
   /**
    * Resumes pending or stalled sends after a heartbeat reply has shown that the follower is alive.
    */
-  void alive(FollowerProgress peer) {
-    long patience = PATIENCE_IN_HEARTBEATS * state.config.heartbeatNanos();
-    if (peer.isStalled(state.now(), patience)) {
-      stalled(peer);
+  void onFollowerAlive(FollowerProgress peer) {
+    long timeout = RETRANSMIT_AFTER_HEARTBEATS * state.config.heartbeatNanos();
+    if (peer.isStalled(state.now(), timeout)) {
+      onWindowStalled(peer);
     }
-    peer.snapshot().alive(state.now(), patience);
-    peer.aims(state.log.lastIndex(), state.now());
+    peer.snapshot().onFollowerAlive(state.now(), timeout);
+    peer.advanceCatchUpRound(state.log.lastIndex(), state.now());
     sendTo(peer);
   }
 
@@ -279,34 +282,34 @@ final class Replicator {
    * Tests a stalled window with an empty append, which the follower rejects if earlier batches were
    * lost. Resending the batches would further delay a follower that is merely slow (protocol 7).
    */
-  private void stalled(FollowerProgress peer) {
+  private void onWindowStalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;
     if (peer.state() == FollowerProgress.State.REPLICATE
         && last >= state.log.terms().before().index()) {
-      peer.windowDoubted(state.now());
+      peer.onStallProbeSent(state.now());
       sendEmpty(peer, state.log.idAt(last));
     } else {
-      peer.windowLost();
+      peer.onWindowLost();
     }
   }
 
   // ---- queries for membership changes and transfers
 
   /** Returns whether the replica is this node or has replied within the last election timeout. */
-  boolean isAlive(Peer directory) {
-    FollowerProgress peer = peer(directory);
+  boolean isAlive(Peer replica) {
+    FollowerProgress peer = peer(replica);
     return peer == null
-        ? directory.equals(state.selfPeer())
+        ? replica.equals(state.selfPeer())
         : peer.isAlive(state.now(), state.config.electionTimeoutNanos());
   }
 
   /**
    * Returns whether a follower is current enough to vote without delaying commits (thesis §4.2.1).
    */
-  boolean isCaughtUp(Peer directory) {
-    FollowerProgress peer = peer(directory);
+  boolean isCaughtUp(Peer replica) {
+    FollowerProgress peer = peer(replica);
     return peer != null
-        && isAlive(directory)
+        && isAlive(replica)
         && peer.isCaughtUp(state.log.lastIndex(), state.now(), state.config.electionTimeoutNanos());
   }
 
@@ -335,12 +338,12 @@ final class Replicator {
 
   // ---- quorum progress; the leader counts only its own durable entries
 
-  long agreedIndex() {
-    return agreed(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
+  long quorumMatchIndex() {
+    return quorumValue(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
   }
 
-  long agreedRound() {
-    return agreed(FollowerProgress::round, Long.MAX_VALUE, 0);
+  long quorumRound() {
+    return quorumValue(FollowerProgress::round, Long.MAX_VALUE, 0);
   }
 
   /**
@@ -349,26 +352,26 @@ final class Replicator {
    * counted.
    */
   long quorumContact() {
-    return agreed(FollowerProgress::contact, Long.MAX_VALUE, Long.MIN_VALUE);
+    return quorumValue(FollowerProgress::lastContact, Long.MAX_VALUE, Long.MIN_VALUE);
   }
 
-  private interface Reached {
-    long by(FollowerProgress peer);
+  private interface ProgressValue {
+    long of(FollowerProgress peer);
   }
 
-  private long agreed(Reached reached, long own, long ifNotCounted) {
+  private long quorumValue(ProgressValue value, long own, long ifNotCounted) {
     for (int i = 0; i < slots.length; i++) {
       FollowerProgress peer = slots[i];
-      values[i] = peer != null ? reached.by(peer) : i == ownSlot ? own : ifNotCounted;
+      values[i] = peer != null ? value.of(peer) : i == ownSlot ? own : ifNotCounted;
     }
-    return Quorum.agreedIndex(state.members.effective(), values);
+    return Quorum.quorumValue(state.members.effective(), values);
   }
 
-  private @Nullable Incarnation stranger(Peer peer) {
-    ReplicaInfo there = state.streams.met(peer.id());
-    return there == null || there.incarnation().equals(peer.incarnation())
+  private @Nullable Incarnation unexpectedIncarnation(Peer peer) {
+    ReplicaInfo connected = state.connections.connectedReplica(peer.id());
+    return connected == null || connected.incarnation().equals(peer.incarnation())
         ? null
-        : there.incarnation();
+        : connected.incarnation();
   }
 
   List<CoreStatus.Replication> status() {
@@ -384,7 +387,7 @@ final class Replicator {
                 peer.matchIndex(),
                 peer.inflightBytes(),
                 peer.condition(state.now()),
-                stranger(peer.peer())));
+                unexpectedIncarnation(peer.peer())));
       }
     }
     return peers;

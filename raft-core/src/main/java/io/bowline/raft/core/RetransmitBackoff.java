@@ -5,21 +5,21 @@ package io.bowline.raft.core;
  * heartbeats but accepts no data, for example because its disk is full or stalled.
  */
 final class RetransmitBackoff {
-  private static final int MOST_DOUBLINGS = 3;
+  private static final int MAX_DOUBLINGS = 3;
 
   /** The number of consecutive timeouts. */
-  private int losses;
+  private int timeouts;
 
-  boolean isOver(long waited, long first) {
-    return waited >= first << Math.min(losses, MOST_DOUBLINGS);
+  boolean hasExpired(long waited, long baseTimeout) {
+    return waited >= baseTimeout << Math.min(timeouts, MAX_DOUBLINGS);
   }
 
-  void lost() {
-    losses++;
+  void onTimeout() {
+    timeouts++;
   }
 
   /** Resets the backoff after the follower accepts data or reconnects. */
-  void begin() {
-    losses = 0;
+  void reset() {
+    timeouts = 0;
   }
 }

@@ -26,18 +26,18 @@ sealed interface Role permits Follower, Candidate, Leader {
    * Returns whether a leader is known to be live, in which case candidates are ignored (thesis
    * §4.2.3).
    */
-  boolean hearsLeader();
+  boolean hasLiveLeader();
 
   /** Called once, after this role has become current and the change has been reported. */
   default Role begin() {
     return this;
   }
 
-  /** Returns when {@link #wake} is next due, or {@link #NEVER}. */
+  /** Returns when {@link #onTimer} is next due, or {@link #NEVER}. */
   long wakeAtNanos();
 
   /** Handles the timer, which may fire before any deadline is due. */
-  Role wake();
+  Role onTimer();
 
   /** Handles a message of the current term, or a granted pre-vote of any term. */
   default Role receive(Message message, Peer sender) {
@@ -45,45 +45,45 @@ sealed interface Role permits Follower, Candidate, Leader {
   }
 
   /** Called after writes have become durable. */
-  default Role durable() {
+  default Role onDurable() {
     return this;
   }
 
   /** Called when the disk fills up or has space again. A role must not append while it is full. */
-  default Role diskSpace(boolean available) {
+  default Role onDiskSpace(boolean available) {
     return this;
   }
 
-  default void connected(Peer peer) {}
+  default void onConnected(Peer peer) {}
 
   /** Called when the replica connected under some node ID changes or disconnects. */
-  default void met() {}
+  default void onReplicaChanged() {}
 
   default void cancelChange() {}
 
   /**
    * Wakes the role from quiescence. A client request also restarts the idle period (protocol 36).
    */
-  default void stir(boolean isCall) {}
+  default void unquiesce(boolean isClientRequest) {}
 
-  default void heard(Input.Heard heard) {}
+  default void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {}
 
-  default void leaderGone(Input.LeaderGone hint) {}
+  default void onLeaderExitHint(Input.LeaderGone hint) {}
 
   /** Called after this node has granted a pre-vote to another candidate. */
-  default void preVoted(Peer candidate) {}
+  default void onPreVoteGranted(Peer candidate) {}
 
-  default void sent(Input.Sent sent) {}
+  default void onSent(Input.Sent sent) {}
 
-  default void partSent(Input.PartSent part) {}
+  default void onChunkSent(Input.ChunkSent part) {}
 
-  default void sendFailed(Input.SendFailed failed) {}
+  default void onSendFailed(Input.SendFailed failed) {}
 
   /** Called once when the role ends, to answer the requests that still wait on it. */
   default void end() {}
 
   /** Returns when this node will start its next election if no message arrives. */
-  default long campaignsAt() {
+  default long electionDeadline() {
     return NEVER;
   }
 }

@@ -9,15 +9,15 @@ package io.bowline.raft.core;
  * follower that was catching up would start an election.
  */
 final class SendWindow {
-  private static final long LEAST_BYTES = 64 << 10;
+  private static final long MIN_BYTES = 64 << 10;
 
-  private long bytes = LEAST_BYTES;
+  private long bytes = MIN_BYTES;
 
   /** The shortest round trip observed, in nanoseconds, taken as that of an idle link. */
-  private long fastest = Long.MAX_VALUE;
+  private long minRoundTripNanos = Long.MAX_VALUE;
 
   /** How much longer than the shortest round trip the latest one took. */
-  private long queued;
+  private long queueDelayNanos;
 
   private long halvedAt = Long.MIN_VALUE;
 
@@ -29,11 +29,11 @@ final class SendWindow {
    * Returns the byte limit for the next message. It is at most half the window, so that the link
    * stays busy while an acknowledgement returns.
    */
-  long room(long inflight) {
+  long nextBatchLimit(long inflight) {
     return Math.min(bytes / 2, bytes - inflight);
   }
 
-  private static long tolerated(CoreConfig config) {
+  private static long maxQueueDelay(CoreConfig config) {
     return Math.min(config.heartbeatNanos(), config.electionTimeoutNanos() / 10);
   }
 
@@ -41,11 +41,11 @@ final class SendWindow {
    * Records a heartbeat's round trip, and halves the window if the delay is too high. A heartbeat
    * sent before the last halving cannot cause another.
    */
-  void roundTrip(long sentAt, long now, CoreConfig config) {
-    fastest = Math.min(fastest, now - sentAt);
-    queued = now - sentAt - fastest;
-    if (queued > tolerated(config) && sentAt > halvedAt) {
-      bytes = Math.max(LEAST_BYTES, bytes / 2);
+  void onRoundTrip(long sentAt, long now, CoreConfig config) {
+    minRoundTripNanos = Math.min(minRoundTripNanos, now - sentAt);
+    queueDelayNanos = now - sentAt - minRoundTripNanos;
+    if (queueDelayNanos > maxQueueDelay(config) && sentAt > halvedAt) {
+      bytes = Math.max(MIN_BYTES, bytes / 2);
       halvedAt = now;
     }
   }
@@ -56,10 +56,11 @@ final class SendWindow {
    *
    * @param silentFor nanoseconds since the latest acknowledged heartbeat was sent
    */
-  void answered(long inflight, long answered, long silentFor, CoreConfig config) {
-    boolean isOverdue = silentFor - config.heartbeatNanos() - tolerated(config) > fastest;
-    if (2 * inflight >= bytes && queued <= tolerated(config) / 2 && !isOverdue) {
-      bytes += Math.min(answered, bytes);
+  void onAcknowledged(long inflight, long ackedBytes, long silentFor, CoreConfig config) {
+    boolean isOverdue =
+        silentFor - config.heartbeatNanos() - maxQueueDelay(config) > minRoundTripNanos;
+    if (2 * inflight >= bytes && queueDelayNanos <= maxQueueDelay(config) / 2 && !isOverdue) {
+      bytes += Math.min(ackedBytes, bytes);
     }
   }
 }

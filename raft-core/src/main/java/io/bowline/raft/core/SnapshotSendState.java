@@ -16,26 +16,26 @@ final class SnapshotSendState {
   private long storedBytes;
 
   /** The snapshot to which the last sent chunk belongs. */
-  private @Nullable SnapshotId sent;
+  private @Nullable SnapshotId lastSentId;
 
   /** Whether the runtime is still reading the requested chunk. */
-  private boolean asked;
+  private boolean sendRequested;
 
-  private boolean waits;
-  private long waitsSince;
-  private final RetransmitBackoff patience = new RetransmitBackoff();
+  private boolean awaitingReply;
+  private long sentAt;
+  private final RetransmitBackoff backoff = new RetransmitBackoff();
 
   /**
    * Whether the last send failed. No more chunks are read until the follower replies or reconnects.
    */
-  private boolean unreached;
+  private boolean isUnreachable;
 
   private long retryAt = Long.MIN_VALUE;
 
   /** The index that the snapshot must cover, for a follower that has lost its state. */
-  private long wanted;
+  private long requiredIndex;
 
-  private long wantedUntil = Long.MIN_VALUE;
+  private long requestExpiresAt = Long.MIN_VALUE;
 
   /** Returns the snapshot that the follower is receiving, or null. */
   @Nullable SnapshotId id() {
@@ -54,39 +54,39 @@ final class SnapshotSendState {
   // ---- snapshots requested by the follower
 
   /** Records a request for a snapshot. It expires unless the follower keeps repeating it. */
-  void wanted(long atLeast, long untilNanos) {
-    wanted = atLeast;
-    wantedUntil = untilNanos;
+  void requiredIndex(long atLeast, long untilNanos) {
+    requiredIndex = atLeast;
+    requestExpiresAt = untilNanos;
   }
 
-  boolean isWanted(long now) {
-    return now < wantedUntil;
+  boolean isRequestedByFollower(long now) {
+    return now < requestExpiresAt;
   }
 
-  long wanted() {
-    return wanted;
+  long requiredIndex() {
+    return requiredIndex;
   }
 
   // ---- chunks
 
   boolean maySend(long now) {
-    return !asked && !waits && !unreached && now >= retryAt;
+    return !sendRequested && !awaitingReply && !isUnreachable && now >= retryAt;
   }
 
-  void ask() {
-    asked = true;
+  void onSendRequested() {
+    sendRequested = true;
   }
 
-  void sent(SnapshotId of, long now) {
-    sent = of;
-    asked = false;
-    waits = true;
-    waitsSince = now;
+  void onSent(SnapshotId snapshotId, long now) {
+    lastSentId = snapshotId;
+    sendRequested = false;
+    awaitingReply = true;
+    sentAt = now;
   }
 
-  void failed(long retryAtNanos) {
-    asked = false;
-    unreached = true;
+  void onSendFailed(long retryAtNanos) {
+    sendRequested = false;
+    isUnreachable = true;
     retryAt = retryAtNanos;
   }
 
@@ -96,13 +96,13 @@ final class SnapshotSendState {
    * ignored. Otherwise chunks of two snapshots could alternate, and the follower would start over
    * with each.
    */
-  void has(SnapshotId of, long upTo) {
-    if (of.equals(sent) && (!of.equals(id) || upTo != offset)) {
-      storedBytes += of.equals(id) ? Math.max(0, upTo - offset) : upTo;
-      id = of;
+  void onReply(SnapshotId snapshotId, long upTo) {
+    if (snapshotId.equals(lastSentId) && (!snapshotId.equals(id) || upTo != offset)) {
+      storedBytes += snapshotId.equals(id) ? Math.max(0, upTo - offset) : upTo;
+      id = snapshotId;
       offset = upTo;
-      waits = false;
-      patience.begin();
+      awaitingReply = false;
+      backoff.reset();
     }
   }
 
@@ -110,20 +110,20 @@ final class SnapshotSendState {
    * Handles a heartbeat reply. A chunk that is still unacknowledged after the timeout counts as
    * lost.
    */
-  void alive(long now, long firstPatience) {
-    unreached = false;
-    if (waits && patience.isOver(now - waitsSince, firstPatience)) {
-      waits = false;
-      patience.lost();
+  void onFollowerAlive(long now, long baseTimeout) {
+    isUnreachable = false;
+    if (awaitingReply && backoff.hasExpired(now - sentAt, baseTimeout)) {
+      awaitingReply = false;
+      backoff.onTimeout();
     }
   }
 
   /** Forgets the in-flight chunk and all retry delays after a reconnection. */
-  void interrupted() {
-    asked = false;
-    waits = false;
-    unreached = false;
+  void onReconnected() {
+    sendRequested = false;
+    awaitingReply = false;
+    isUnreachable = false;
     retryAt = Long.MIN_VALUE;
-    patience.begin();
+    backoff.reset();
   }
 }

@@ -25,30 +25,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class TargetMembership {
   private final Membership current;
-  private final Function<NodeId, @Nullable ReplicaInfo> met;
+  private final Function<NodeId, @Nullable ReplicaInfo> connectedReplicas;
   private final List<Member> members;
-  private final List<ProspectiveMember> unmet = new ArrayList<>();
-  private final List<ProspectiveMember> silent = new ArrayList<>();
+  private final List<ProspectiveMember> unconnectedNodes = new ArrayList<>();
+  private final List<ProspectiveMember> unresponsiveMembers = new ArrayList<>();
   private GroupSettings settings;
   private @Nullable Refused refused;
-  private @Nullable Refused mistake;
-  private @Nullable Refused doubt;
+  private @Nullable Refused redundancyRefusal;
+  private @Nullable Refused tentativeRefusal;
 
   /** The number of new members. They count toward the size limit before any old member leaves. */
   private int added;
 
   TargetMembership(
-      Membership current, List<MemberChange> changes, Function<NodeId, @Nullable ReplicaInfo> met) {
+      Membership current,
+      List<MemberChange> changes,
+      Function<NodeId, @Nullable ReplicaInfo> connectedReplicas) {
     this.current = current;
-    this.met = met;
+    this.connectedReplicas = connectedReplicas;
     this.members = new ArrayList<>(current.members());
     this.settings = current.settings();
     for (MemberChange change : changes) {
-      if (refused == null && unmet.isEmpty()) {
+      if (refused == null && unconnectedNodes.isEmpty()) {
         apply(change);
       }
     }
-    if (unmet.isEmpty() && members.stream().noneMatch(m -> m.role() == Role.VOTER)) {
+    if (unconnectedNodes.isEmpty() && members.stream().noneMatch(m -> m.role() == Role.VOTER)) {
       refuse(Reason.LAST_VOTER, "no voter would be left: add or promote another one first");
     }
   }
@@ -62,25 +64,25 @@ final class TargetMembership {
   }
 
   /** Returns the first new node that is not connected, if any. Later changes were not evaluated. */
-  List<ProspectiveMember> unmet() {
-    return unmet;
+  List<ProspectiveMember> unconnectedNodes() {
+    return unconnectedNodes;
   }
 
   /** Returns the existing members that the request adds again and that do not respond. */
-  List<ProspectiveMember> silent() {
-    return silent;
+  List<ProspectiveMember> unresponsiveMembers() {
+    return unresponsiveMembers;
   }
 
   @Nullable Refused refused() {
     return refused;
   }
 
-  @Nullable Refused mistake() {
-    return mistake;
+  @Nullable Refused redundancyRefusal() {
+    return redundancyRefusal;
   }
 
-  @Nullable Refused doubt() {
-    return doubt;
+  @Nullable Refused tentativeRefusal() {
+    return tentativeRefusal;
   }
 
   private void apply(MemberChange change) {
@@ -103,11 +105,11 @@ final class TargetMembership {
     } else if (change instanceof MemberChange.Describe as) {
       change(as.id(), member -> described(member, as));
     } else if (change instanceof MemberChange.Settings to) {
-      set(to.settings().withLevels(settings.featureLevel(), settings.applicationLevel()));
+      applySettings(to.settings().withLevels(settings.featureLevel(), settings.applicationLevel()));
     } else if (change instanceof MemberChange.RaiseFeatureLevel to) {
-      raise(settings.withLevels(to.level(), settings.applicationLevel()));
+      raiseLevels(settings.withLevels(to.level(), settings.applicationLevel()));
     } else if (change instanceof MemberChange.RaiseApplicationLevel to) {
-      raise(settings.withLevels(settings.featureLevel(), to.level()));
+      raiseLevels(settings.withLevels(settings.featureLevel(), to.level()));
     } else {
       throw new AssertionError("unhandled membership change " + change);
     }
@@ -115,7 +117,7 @@ final class TargetMembership {
 
   // ---- existing members
 
-  private List<Member> named(NodeId id) {
+  private List<Member> membersWithId(NodeId id) {
     return members.stream().filter(member -> member.id().equals(id)).toList();
   }
 
@@ -123,11 +125,11 @@ final class TargetMembership {
    * Returns the member with this ID. Records a refusal and returns null unless there is exactly
    * one.
    */
-  private @Nullable Member only(NodeId id) {
-    List<Member> named = named(id);
-    if (named.isEmpty()) {
-      refuse(Reason.UNKNOWN_MEMBER, unknown(id));
-    } else if (named.size() > 1) {
+  private @Nullable Member uniqueMember(NodeId id) {
+    List<Member> matching = membersWithId(id);
+    if (matching.isEmpty()) {
+      refuse(Reason.UNKNOWN_MEMBER, unknownMemberMessage(id));
+    } else if (matching.size() > 1) {
       refuse(
           Reason.ID_TAKEN,
           "'"
@@ -135,15 +137,15 @@ final class TargetMembership {
               + "' has an unfinished replacement: finish it with replace, or undo it with"
               + " removeLearner");
     }
-    return named.size() == 1 ? named.get(0) : null;
+    return matching.size() == 1 ? matching.get(0) : null;
   }
 
-  private String unknown(NodeId id) {
+  private String unknownMemberMessage(NodeId id) {
     return "'" + id + "' is not a member of " + current.members().stream().map(Member::id).toList();
   }
 
   private void change(NodeId id, UnaryOperator<Member> edit) {
-    Member member = only(id);
+    Member member = uniqueMember(id);
     if (member != null) {
       members.set(members.indexOf(member), edit.apply(member));
     }
@@ -151,16 +153,16 @@ final class TargetMembership {
 
   private Member demoted(Member member) {
     if (member.role() == Role.LEARNER) {
-      isSoAlready(Reason.WRONG_ROLE, "'" + member.id() + "' is already a learner");
+      markRedundant(Reason.WRONG_ROLE, "'" + member.id() + "' is already a learner");
     }
     return member.as(Role.LEARNER);
   }
 
   private Member moved(Member member, String address) {
     if (member.address().equals(address)) {
-      isSoAlready(Reason.UNCHANGED, "'" + member.id() + "' is already at " + address);
+      markRedundant(Reason.UNCHANGED, "'" + member.id() + "' is already at " + address);
     }
-    requireFree(address, member.id());
+    requireFreeAddress(address, member.id());
     return member.at(address);
   }
 
@@ -174,8 +176,8 @@ final class TargetMembership {
   }
 
   private void remove(NodeId id, Role role, String otherwise) {
-    if (named(id).isEmpty()) {
-      isSoAlready(Reason.UNKNOWN_MEMBER, unknown(id));
+    if (membersWithId(id).isEmpty()) {
+      markRedundant(Reason.UNKNOWN_MEMBER, unknownMemberMessage(id));
     } else if (!members.removeIf(member -> member.id().equals(id) && member.role() == role)) {
       refuse(Reason.WRONG_ROLE, "'" + id + "' is " + otherwise);
     }
@@ -184,10 +186,10 @@ final class TargetMembership {
   // ---- new replicas
 
   private void add(NodeId id, String address, Role role) {
-    if (named(id).isEmpty() && current.member(id) != null) {
+    if (membersWithId(id).isEmpty() && current.member(id) != null) {
       refuse(Reason.ID_TAKEN, "cannot remove and add '" + id + "' in one change: use replace");
-    } else if (named(id).isEmpty()) {
-      bringIn(id, address, fresh -> fresh.as(role));
+    } else if (membersWithId(id).isEmpty()) {
+      addNewReplica(id, address, fresh -> fresh.as(role));
     } else {
       change(id, member -> addedAgain(member, address, role));
     }
@@ -195,7 +197,7 @@ final class TargetMembership {
 
   private Member addedAgain(Member member, String address, Role role) {
     NodeId id = member.id();
-    ReplicaInfo there = met.apply(id);
+    ReplicaInfo connected = connectedReplicas.apply(id);
     if (!member.address().equals(address)) {
       refuse(
           Reason.ID_TAKEN,
@@ -206,9 +208,9 @@ final class TargetMembership {
               + ", not at "
               + address
               + ": move it, or replace it");
-    } else if (there == null) {
-      silent.add(new ProspectiveMember(id, address));
-    } else if (!there.incarnation().equals(member.incarnation())) {
+    } else if (connected == null) {
+      unresponsiveMembers.add(new ProspectiveMember(id, address));
+    } else if (!connected.incarnation().equals(member.incarnation())) {
       refuse(
           Reason.ID_TAKEN,
           "'"
@@ -216,7 +218,7 @@ final class TargetMembership {
               + "' is a member with incarnation "
               + member.incarnation()
               + ", but incarnation "
-              + there.incarnation()
+              + connected.incarnation()
               + " answers at "
               + address
               + ": replace it");
@@ -228,8 +230,8 @@ final class TargetMembership {
   }
 
   /** Adds the replica that is connected under this ID, if it is eligible. */
-  private void bringIn(NodeId id, String address, UnaryOperator<Member> shape) {
-    requireFree(address, id);
+  private void addNewReplica(NodeId id, String address, UnaryOperator<Member> configure) {
+    requireFreeAddress(address, id);
     if (current.members().size() + ++added > Membership.MAX_MEMBERS) {
       refuse(
           Reason.TOO_MANY,
@@ -237,16 +239,16 @@ final class TargetMembership {
               + Membership.MAX_MEMBERS
               + " members, even during a change: remove one first");
     }
-    ReplicaInfo there = met.apply(id);
-    if (there == null) {
-      unmet.add(new ProspectiveMember(id, address));
+    ReplicaInfo connected = connectedReplicas.apply(id);
+    if (connected == null) {
+      unconnectedNodes.add(new ProspectiveMember(id, address));
       return;
     }
     Member fresh =
         Member.voter(id, address)
-            .named(there.incarnation())
-            .able(there.featureLevel(), there.applicationLevel());
-    OptionalLong removedAt = current.removedAt(there.incarnation());
+            .named(connected.incarnation())
+            .able(connected.featureLevel(), connected.applicationLevel());
+    OptionalLong removedAt = current.removedAt(connected.incarnation());
     if (removedAt.isPresent()) {
       refuse(
           Reason.REMOVED,
@@ -256,15 +258,15 @@ final class TargetMembership {
               + ": stop it and run 'tools renew DIR', which gives it a new incarnation "
               + "and keeps its log");
     }
-    requireAble(fresh, settings);
-    members.add(shape.apply(fresh));
+    requireSupportedLevels(fresh, settings);
+    members.add(configure.apply(fresh));
   }
 
   /**
    * Refuses an address that another node ID uses, even temporarily. Incarnations of one ID may
    * share it.
    */
-  private void requireFree(String address, NodeId id) {
+  private void requireFreeAddress(String address, NodeId id) {
     Stream.concat(current.members().stream(), members.stream())
         .filter(member -> member.address().equals(address) && !member.id().equals(id))
         .findFirst()
@@ -283,16 +285,17 @@ final class TargetMembership {
 
   private void replace(MemberChange.Replace replace) {
     if (replace.old().equals(replace.id())) {
-      renew(replace.id(), replace.address());
+      replaceIncarnation(replace.id(), replace.address());
       return;
     }
-    boolean votes = named(replace.id()).stream().anyMatch(member -> member.role() == Role.VOTER);
-    if (votes && named(replace.old()).isEmpty()) {
-      isSoAlready(Reason.UNKNOWN_MEMBER, unknown(replace.old()));
+    boolean votes =
+        membersWithId(replace.id()).stream().anyMatch(member -> member.role() == Role.VOTER);
+    if (votes && membersWithId(replace.old()).isEmpty()) {
+      markRedundant(Reason.UNKNOWN_MEMBER, unknownMemberMessage(replace.old()));
       add(replace.id(), replace.address(), Role.VOTER);
       return;
     }
-    Member old = only(replace.old());
+    Member old = uniqueMember(replace.old());
     if (votes) {
       refuse(
           Reason.ID_TAKEN,
@@ -311,37 +314,39 @@ final class TargetMembership {
    * Replaces a member with a new incarnation, which inherits its role, priority and attributes
    * (identity 18).
    */
-  private void renew(NodeId id, String address) {
-    List<Member> named = named(id);
-    if (named.isEmpty()) {
-      refuse(Reason.UNKNOWN_MEMBER, unknown(id));
+  private void replaceIncarnation(NodeId id, String address) {
+    List<Member> matching = membersWithId(id);
+    if (matching.isEmpty()) {
+      refuse(Reason.UNKNOWN_MEMBER, unknownMemberMessage(id));
       return;
     }
     Member old =
-        named.stream().filter(m -> m.role() == Role.VOTER).findFirst().orElse(named.get(0));
-    Member begun = named.stream().filter(m -> !m.equals(old)).findFirst().orElse(null);
-    ReplicaInfo there = met.apply(id);
-    members.removeAll(named);
-    if (there != null && there.incarnation().equals(old.incarnation())) {
+        matching.stream().filter(m -> m.role() == Role.VOTER).findFirst().orElse(matching.get(0));
+    Member pendingReplacement =
+        matching.stream().filter(m -> !m.equals(old)).findFirst().orElse(null);
+    ReplicaInfo connected = connectedReplicas.apply(id);
+    members.removeAll(matching);
+    if (connected != null && connected.incarnation().equals(old.incarnation())) {
       refuse(
           Reason.SAME_DIRECTORY,
           old.peer()
               + " still answers and cannot replace itself: restart it with an empty "
               + "directory, or give the new node another ID");
-    } else if (begun != null
-        && (there == null || there.incarnation().equals(begun.incarnation()))) {
-      requireFree(address, id);
-      members.add(begun.at(address).as(old.role()));
+    } else if (pendingReplacement != null
+        && (connected == null
+            || connected.incarnation().equals(pendingReplacement.incarnation()))) {
+      requireFreeAddress(address, id);
+      members.add(pendingReplacement.at(address).as(old.role()));
     } else {
-      added -= named.size() - 1;
-      bringIn(
+      added -= matching.size() - 1;
+      addNewReplica(
           id, address, fresh -> fresh.as(old.role()).described(old.priority(), old.attributes()));
     }
   }
 
   // ---- group settings
 
-  private void set(GroupSettings next) {
+  private void applySettings(GroupSettings next) {
     try {
       Problems problems = new Problems("the group's settings");
       next.check(problems);
@@ -356,7 +361,7 @@ final class TargetMembership {
    * Raises a level if every member supports it. The check uses current handshakes, because a member
    * may have changed version since its levels were stored.
    */
-  private void raise(GroupSettings next) {
+  private void raiseLevels(GroupSettings next) {
     if (next.featureLevel() < settings.featureLevel()
         || next.applicationLevel() < settings.applicationLevel()) {
       refuse(
@@ -365,15 +370,15 @@ final class TargetMembership {
               + levels(settings.featureLevel(), settings.applicationLevel())
               + ", and levels cannot be lowered");
     } else if (!next.equals(settings)) {
-      members.replaceAll(member -> ableNow(member, next));
+      members.replaceAll(member -> withReportedLevels(member, next));
       settings = next;
     }
   }
 
-  private Member ableNow(Member member, GroupSettings next) {
-    ReplicaInfo there = met.apply(member.id());
-    if (there == null || !there.incarnation().equals(member.incarnation())) {
-      doubt =
+  private Member withReportedLevels(Member member, GroupSettings next) {
+    ReplicaInfo connected = connectedReplicas.apply(member.id());
+    if (connected == null || !connected.incarnation().equals(member.incarnation())) {
+      tentativeRefusal =
           new Refused(
               Reason.TOO_OLD,
               "'"
@@ -381,12 +386,12 @@ final class TargetMembership {
                   + "' does not answer and may run an older version: start it, or remove it");
       return member;
     }
-    Member able = member.able(there.featureLevel(), there.applicationLevel());
-    requireAble(able, next);
-    return able;
+    Member updated = member.able(connected.featureLevel(), connected.applicationLevel());
+    requireSupportedLevels(updated, next);
+    return updated;
   }
 
-  private void requireAble(Member member, GroupSettings group) {
+  private void requireSupportedLevels(Member member, GroupSettings group) {
     if (member.featureLevel() < group.featureLevel()
         || member.applicationLevel() < group.applicationLevel()) {
       refuse(
@@ -411,9 +416,9 @@ final class TargetMembership {
     }
   }
 
-  private void isSoAlready(Reason reason, String message) {
-    if (mistake == null) {
-      mistake = new Refused(reason, message);
+  private void markRedundant(Reason reason, String message) {
+    if (redundancyRefusal == null) {
+      redundancyRefusal = new Refused(reason, message);
     }
   }
 }

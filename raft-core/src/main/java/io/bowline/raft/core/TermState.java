@@ -14,9 +14,9 @@ final class TermState {
   private @Nullable Peer leader;
 
   /** ID of the replication stream on which an AppendEntries message last matched. */
-  private int followedReplication;
+  private int verifiedStreamId;
 
-  private long verified;
+  private long verifiedIndex;
 
   /** When the last hint of the leader's exit was accepted. */
   private long hintedAt = Long.MIN_VALUE;
@@ -68,7 +68,7 @@ final class TermState {
   }
 
   /** Records that a write of the term and vote is being issued. */
-  void saved() {
+  void markSaved() {
     saved = true;
   }
 
@@ -80,7 +80,7 @@ final class TermState {
   }
 
   /** Records this term's leader. */
-  void leads(Peer peer) {
+  void setLeader(Peer peer) {
     Invariant.ONE_LEADER_PER_TERM.require(leader == null || leader.equals(peer), number, number);
     leader = peer;
   }
@@ -89,7 +89,7 @@ final class TermState {
    * Returns whether to act on a hint of the leader's exit. At most one hint counts per {@code
    * pause}, and it must concern a newer connection than the last accepted one (protocol 30).
    */
-  boolean takesHint(long connection, long now, long pause) {
+  boolean tryAcceptExitHint(long connection, long now, long pause) {
     if (connection <= hintedConnection || hintedAt > now - pause) {
       return false;
     }
@@ -100,20 +100,20 @@ final class TermState {
 
   // ---- verified log prefix; kept here so that it survives a failed pre-vote
 
-  int followedReplication() {
-    return followedReplication;
+  int verifiedStreamId() {
+    return verifiedStreamId;
   }
 
   /** Returns the index up to which the local log is known to match the leader's. */
-  long verified() {
-    return verified;
+  long verifiedIndex() {
+    return verifiedIndex;
   }
 
   /**
    * Records a match up to the index. A new replication stream starts over and may lower the value.
    */
-  void verified(int replication, long index) {
-    verified = replication == followedReplication ? Math.max(verified, index) : index;
-    followedReplication = replication;
+  void verifiedIndex(int replication, long index) {
+    verifiedIndex = replication == verifiedStreamId ? Math.max(verifiedIndex, index) : index;
+    verifiedStreamId = replication;
   }
 }

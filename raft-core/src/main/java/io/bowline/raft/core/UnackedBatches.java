@@ -19,13 +19,13 @@ final class UnackedBatches {
     return bytes;
   }
 
-  void add(long lastIndex, long more) {
-    batches.add(lastIndex, more);
-    bytes += more;
+  void add(long lastIndex, long batchBytes) {
+    batches.add(lastIndex, batchBytes);
+    bytes += batchBytes;
   }
 
   /** Removes the batches that end at or below the index, and returns whether there were any. */
-  boolean answered(long index) {
+  boolean acknowledgeUpTo(long index) {
     int before = batches.size();
     while (!batches.isEmpty() && batches.first() <= index) {
       bytes -= batches.second();

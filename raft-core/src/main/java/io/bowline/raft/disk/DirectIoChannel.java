@@ -26,30 +26,30 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
   private static final int MAX_UNIT = 4096;
 
   /** Opens the file for direct I/O; returns null if that fails or is not supported. */
-  static @Nullable DirectIoChannel open(Path path, StandardOpenOption... how) {
+  static @Nullable DirectIoChannel open(Path path, StandardOpenOption... modes) {
     try {
       Path directory = path.toAbsolutePath().getParent();
       FileStore store = Files.getFileStore(directory == null ? path : directory);
       long unit = store.getBlockSize();
       if (unit <= MAX_UNIT && Long.bitCount(unit) == 1) {
-        Set<OpenOption> options = new HashSet<>(Set.of(how));
+        Set<OpenOption> options = new HashSet<>(Set.of(modes));
         options.add(ExtendedOpenOption.DIRECT);
         options.add(LinkOption.NOFOLLOW_LINKS);
         FileChannel opened = FileChannel.open(path, options);
         return new DirectIoChannel(opened, (int) unit, store);
       }
-      tell(path, "unsupported block size of " + unit + " bytes");
+      logFallback(path, "unsupported block size of " + unit + " bytes");
     } catch (IOException | UnsupportedOperationException e) {
-      tell(path, e.toString());
+      logFallback(path, e.toString());
     }
     return null;
   }
 
-  private static void tell(Path path, String why) {
+  private static void logFallback(Path path, String why) {
     LOG.debug(path + ": direct I/O is unavailable, using the page cache: " + why);
   }
 
-  boolean takes(ByteBuffer source, long position) {
+  boolean isAligned(ByteBuffer source, long position) {
     return source.isDirect()
         && ((position | source.remaining()) & unit - 1) == 0
         && source.alignmentOffset(source.position(), unit) == 0;

@@ -17,7 +17,7 @@ final class DiskError {
   private DiskError() {}
 
   /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
-  static boolean waits(IOException error) {
+  static boolean isRetryable(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof SyncFailedException) {
         return false;
@@ -30,12 +30,12 @@ final class DiskError {
 
   /** Matches ENOSPC and EDQUOT. */
   static boolean isNoSpace(IOException error) {
-    return says(error, "no space left") || says(error, "quota exceeded");
+    return messageContains(error, "no space left") || messageContains(error, "quota exceeded");
   }
 
   /** Matches EMFILE and ENFILE. */
   static boolean isNoDescriptors(IOException error) {
-    return says(error, "too many open files");
+    return messageContains(error, "too many open files");
   }
 
   /** Matches EACCES and EROFS. */
@@ -45,13 +45,14 @@ final class DiskError {
         return true;
       }
     }
-    return says(error, "permission denied") || says(error, "read-only file system");
+    return messageContains(error, "permission denied")
+        || messageContains(error, "read-only file system");
   }
 
-  private static boolean says(@Nullable Throwable error, String words) {
+  private static boolean messageContains(@Nullable Throwable error, String fragment) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       String text = at instanceof FileSystemException named ? named.getReason() : at.getMessage();
-      if (text != null && text.toLowerCase(Locale.ROOT).contains(words)) {
+      if (text != null && text.toLowerCase(Locale.ROOT).contains(fragment)) {
         return true;
       }
     }
@@ -59,7 +60,7 @@ final class DiskError {
   }
 
   /** Describes the error, adding a remedy if the process is out of file descriptors. */
-  static String told(IOException error) {
+  static String describe(IOException error) {
     return isNoDescriptors(error)
         ? "out of file descriptors; raise the open file limit of this process: " + error
         : error.toString();

@@ -15,8 +15,8 @@ public interface DiskFile extends Closeable {
    * #writeUnit}, so a disk can use it without copying.
    */
   static ByteBuffer memory(int bytes) {
-    int whole = bytes + MOST_UNIT - 1 & -MOST_UNIT; // alignedSlice aligns the end too
-    return ByteBuffer.allocateDirect(whole + MOST_UNIT)
+    int alignedBytes = bytes + MOST_UNIT - 1 & -MOST_UNIT; // alignedSlice aligns the end too
+    return ByteBuffer.allocateDirect(alignedBytes + MOST_UNIT)
         .alignedSlice(MOST_UNIT)
         .slice(0, bytes)
         .order(ByteOrder.LITTLE_ENDIAN);

@@ -29,15 +29,15 @@ import java.util.stream.Stream;
  * that is interrupted during a call, so never interrupt a writing thread.
  */
 public final class FileDisk implements Disk {
-  private final boolean mayPassCache;
+  private final boolean allowDirectIo;
 
   /** Creates a disk that uses direct I/O where possible. */
   public FileDisk() {
     this(true);
   }
 
-  private FileDisk(boolean mayPassCache) {
-    this.mayPassCache = mayPassCache;
+  private FileDisk(boolean allowDirectIo) {
+    this.allowDirectIo = allowDirectIo;
   }
 
   /** Creates a disk that always uses the page cache. */
@@ -59,7 +59,7 @@ public final class FileDisk implements Disk {
     if (!Files.isDirectory(absolute)) {
       makeDirectories(parent);
       try {
-        Files.createDirectory(absolute, owned(absolute, "rwx------"));
+        Files.createDirectory(absolute, permissionAttributes(absolute, "rwx------"));
       } catch (FileAlreadyExistsException e) {
         if (!Files.isDirectory(absolute)) {
           throw e;
@@ -89,12 +89,12 @@ public final class FileDisk implements Disk {
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return opened(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    return openFile(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
   @Override
   public void scan(List<Path> files, ScanVisitor visitor) throws IOException {
-    try (ReadAheadScanner scan = new ReadAheadScanner(files, mayPassCache)) {
+    try (ReadAheadScanner scan = new ReadAheadScanner(files, allowDirectIo)) {
       for (Path file : files) {
         visitor.visit(file, scan.next());
       }
@@ -103,12 +103,12 @@ public final class FileDisk implements Disk {
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    return opened(
+    return openFile(
         file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
-  private DiskFile opened(Path file, OpenOption... options) throws IOException {
-    return new LocalDiskFile(file, channel(file, options), mayPassCache);
+  private DiskFile openFile(Path file, OpenOption... options) throws IOException {
+    return new LocalDiskFile(file, channel(file, options), allowDirectIo);
   }
 
   /**
@@ -118,7 +118,8 @@ public final class FileDisk implements Disk {
     requireNoLink(file); // only for a clear message; NOFOLLOW_LINKS enforces the rule
     Set<OpenOption> all = new HashSet<>(List.of(options));
     all.add(LinkOption.NOFOLLOW_LINKS);
-    return OpenRetry.open(() -> FileChannel.open(file, all, owned(file, "rw-------")));
+    return OpenRetry.open(
+        () -> FileChannel.open(file, all, permissionAttributes(file, "rw-------")));
   }
 
   private static void requireNoLink(Path file) throws IOException {
@@ -128,7 +129,7 @@ public final class FileDisk implements Disk {
     }
   }
 
-  private static FileAttribute<?>[] owned(Path file, String permissions) {
+  private static FileAttribute<?>[] permissionAttributes(Path file, String permissions) {
     return file.getFileSystem().supportedFileAttributeViews().contains("posix")
         ? new FileAttribute<?>[] {
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
@@ -151,12 +152,12 @@ public final class FileDisk implements Disk {
     if (System.getProperty("os.name", "").startsWith("Windows")) {
       return; // Windows cannot open a directory; NTFS journals directory changes itself
     }
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try (FileChannel channel =
         OpenRetry.open(() -> FileChannel.open(directory, StandardOpenOption.READ))) {
       channel.force(true);
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 

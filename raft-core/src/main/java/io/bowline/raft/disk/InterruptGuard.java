@@ -8,11 +8,11 @@ final class InterruptGuard {
   private InterruptGuard() {}
 
   /** Clears the interrupt flag and returns whether it was set. */
-  static boolean takeAway() {
+  static boolean clear() {
     return Thread.interrupted();
   }
 
-  static void giveBack(boolean wasSet) {
+  static void restore(boolean wasSet) {
     if (wasSet) {
       Thread.currentThread().interrupt();
     }

@@ -18,35 +18,35 @@ final class LocalDiskFile implements DiskFile {
   private static final int MAX_READ = 1 << 20;
 
   /** Minimum read size at which direct I/O is worth the extra copy in user space. */
-  private static final int LONG_READ = 64 << 10;
+  private static final int MIN_DIRECT_READ_BYTES = 64 << 10;
 
   /** Aligned per-thread buffer for direct reads. */
-  private static final ThreadLocal<ByteBuffer> PIECE =
+  private static final ThreadLocal<ByteBuffer> DIRECT_READ_BUFFER =
       ThreadLocal.withInitial(() -> DiskFile.memory(MAX_READ));
 
   private final Path path;
   private final FileChannel channel;
-  private final boolean mayPassCache;
+  private final boolean allowDirectIo;
   private @Nullable DirectIoChannel direct;
-  private boolean tried;
+  private boolean directOpenAttempted;
 
   /**
    * Wraps a newly opened file.
    *
-   * @param mayPassCache whether direct I/O may be used
+   * @param allowDirectIo whether direct I/O may be used
    */
-  LocalDiskFile(Path path, FileChannel channel, boolean mayPassCache) {
+  LocalDiskFile(Path path, FileChannel channel, boolean allowDirectIo) {
     this.path = path;
     this.channel = channel;
-    this.mayPassCache = mayPassCache;
+    this.allowDirectIo = allowDirectIo;
   }
 
   /**
    * Opens the direct channel lazily, by path. The first call must precede any rename of the file.
    */
   private synchronized @Nullable DirectIoChannel direct() {
-    if (mayPassCache && !tried) {
-      tried = true;
+    if (allowDirectIo && !directOpenAttempted) {
+      directOpenAttempted = true;
       direct = DirectIoChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
     return direct;
@@ -54,29 +54,29 @@ final class LocalDiskFile implements DiskFile {
 
   @Override
   public int writeUnit() {
-    DirectIoChannel past = direct();
-    return past == null ? 1 : past.unit();
+    DirectIoChannel directIo = direct();
+    return directIo == null ? 1 : directIo.unit();
   }
 
   @Override
   public long roomToGrow() throws IOException {
-    DirectIoChannel past = direct();
-    return past == null ? -1 : past.store().getUsableSpace();
+    DirectIoChannel directIo = direct();
+    return directIo == null ? -1 : directIo.store().getUsableSpace();
   }
 
   @Override
   public long size() throws IOException {
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
       return channel.size();
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
   @Override
   public void claim() throws IOException {
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
       if (channel.tryLock() == null) {
         throw new IOException(
@@ -85,22 +85,24 @@ final class LocalDiskFile implements DiskFile {
     } catch (OverlappingFileLockException e) {
       throw new IOException(path + " is in use by another class loader of this process", e);
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
   @Override
   public int read(ByteBuffer target, long position) throws IOException {
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
-      DirectIoChannel past = target.remaining() < LONG_READ ? null : direct();
-      return past == null ? readThrough(target, position) : readPast(past, target, position);
+      DirectIoChannel directIo = target.remaining() < MIN_DIRECT_READ_BYTES ? null : direct();
+      return directIo == null
+          ? readCached(target, position)
+          : readDirect(directIo, target, position);
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
-  private int readThrough(ByteBuffer target, long position) throws IOException {
+  private int readCached(ByteBuffer target, long position) throws IOException {
     int start = target.position();
     int end = target.limit();
     int got = 0;
@@ -114,16 +116,16 @@ final class LocalDiskFile implements DiskFile {
   }
 
   /** Reads the aligned range that covers the request, one buffer at a time. */
-  private static int readPast(DirectIoChannel past, ByteBuffer target, long position)
+  private static int readDirect(DirectIoChannel directIo, ByteBuffer target, long position)
       throws IOException {
-    ByteBuffer piece = PIECE.get();
+    ByteBuffer piece = DIRECT_READ_BUFFER.get();
     int start = target.position();
     while (target.hasRemaining()) {
       long at = position + target.position() - start;
-      int skipped = (int) at & past.unit() - 1;
-      long units = (long) skipped + target.remaining() + past.unit() - 1 & -past.unit();
+      int skipped = (int) at & directIo.unit() - 1;
+      long units = (long) skipped + target.remaining() + directIo.unit() - 1 & -directIo.unit();
       piece.clear().limit((int) Math.min(piece.capacity(), units));
-      int count = past.channel().read(piece, at - skipped) - skipped;
+      int count = directIo.channel().read(piece, at - skipped) - skipped;
       if (count <= 0) {
         break; // end of file
       }
@@ -135,26 +137,27 @@ final class LocalDiskFile implements DiskFile {
 
   @Override
   public void write(ByteBuffer source, long position) throws IOException {
-    DirectIoChannel past = direct();
+    DirectIoChannel directIo = direct();
     long at = position;
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
       while (source.hasRemaining()) {
-        FileChannel way = past != null && past.takes(source, at) ? past.channel() : channel;
-        at += way.write(source, at);
+        FileChannel target =
+            directIo != null && directIo.isAligned(source, at) ? directIo.channel() : channel;
+        at += target.write(source, at);
       }
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
   @Override
   public void force() throws IOException {
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
       channel.force(false); // fdatasync, which also persists a changed file size
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
@@ -165,7 +168,7 @@ final class LocalDiskFile implements DiskFile {
 
   @Override
   public synchronized void close() throws IOException {
-    tried = true;
+    directOpenAttempted = true;
     try {
       if (direct != null) {
         direct.channel().close();

@@ -74,12 +74,12 @@ final class LockFile implements Closeable {
       throw heldBy(file, other);
     }
     LockFile lock = null;
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try {
       lock = lock(file, description, process.pid());
       return lock;
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
       if (lock == null) {
         HELD.remove(file);
       }
@@ -182,12 +182,12 @@ final class LockFile implements Closeable {
     if (!channel.isOpen()) {
       return;
     }
-    boolean interrupted = InterruptGuard.takeAway();
+    boolean interrupted = InterruptGuard.clear();
     try (channel) {
       channel.truncate(recordOffset);
     } finally {
       HELD.remove(file);
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 }

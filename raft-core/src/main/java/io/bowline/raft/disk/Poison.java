@@ -9,31 +9,31 @@ import org.jspecify.annotations.Nullable;
  * directory again (durability D-e). Thread-safe.
  */
 public final class Poison {
-  private volatile @Nullable IOException first;
+  private volatile @Nullable IOException firstFailure;
 
   /** Creates an instance with no recorded failure. */
   public Poison() {}
 
   /** Records {@code failure} if it is the first one, and returns it. */
   public IOException by(IOException failure) {
-    if (first == null) {
-      first = failure;
+    if (firstFailure == null) {
+      firstFailure = failure;
     }
     return failure;
   }
 
   public boolean isSet() {
-    return first != null;
+    return firstFailure != null;
   }
 
   /** If a failure was recorded, completes {@code done} with an error and returns true. */
   public boolean refuses(Completion done) {
-    IOException cause = first;
+    IOException cause = firstFailure;
     if (cause == null) {
       return false;
     }
     done.completed(
-        StorageException.lasting(
+        StorageException.permanent(
             "an earlier write failed (" + cause.getMessage() + "): restart to recover", cause));
     return true;
   }

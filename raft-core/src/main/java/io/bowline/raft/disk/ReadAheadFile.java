@@ -14,43 +14,43 @@ import org.jspecify.annotations.Nullable;
 final class ReadAheadFile implements DiskFile {
   private final ReadAheadScanner scan;
   private final Path path;
-  private final boolean mayPassCache;
+  private final boolean allowDirectIo;
   private final FileChannel channel;
   private final int unit;
   private final long size;
-  private @Nullable ReadAheadChunk piece;
-  private @Nullable DiskFile behind;
+  private @Nullable ReadAheadChunk currentChunk;
+  private @Nullable DiskFile fallback;
 
   private ReadAheadFile(
       ReadAheadScanner scan,
       Path path,
-      boolean mayPassCache,
+      boolean allowDirectIo,
       FileChannel channel,
       int unit,
       long size) {
     this.scan = scan;
     this.path = path;
-    this.mayPassCache = mayPassCache;
+    this.allowDirectIo = allowDirectIo;
     this.channel = channel;
     this.unit = unit;
     this.size = size;
   }
 
-  static ReadAheadFile open(ReadAheadScanner scan, Path path, boolean mayPassCache)
+  static ReadAheadFile open(ReadAheadScanner scan, Path path, boolean allowDirectIo)
       throws IOException {
-    DirectIoChannel past =
-        mayPassCache ? DirectIoChannel.open(path, StandardOpenOption.READ) : null;
+    DirectIoChannel directIo =
+        allowDirectIo ? DirectIoChannel.open(path, StandardOpenOption.READ) : null;
     FileChannel channel =
-        past != null ? past.channel() : FileDisk.channel(path, StandardOpenOption.READ);
-    boolean interrupted = InterruptGuard.takeAway();
+        directIo != null ? directIo.channel() : FileDisk.channel(path, StandardOpenOption.READ);
+    boolean interrupted = InterruptGuard.clear();
     try {
-      int unit = past != null ? past.unit() : 1;
-      return new ReadAheadFile(scan, path, mayPassCache, channel, unit, channel.size());
+      int unit = directIo != null ? directIo.unit() : 1;
+      return new ReadAheadFile(scan, path, allowDirectIo, channel, unit, channel.size());
     } catch (IOException e) {
       channel.close();
       throw e;
     } finally {
-      InterruptGuard.giveBack(interrupted);
+      InterruptGuard.restore(interrupted);
     }
   }
 
@@ -64,12 +64,12 @@ final class ReadAheadFile implements DiskFile {
     int begin = target.position();
     long at = position;
     while (target.hasRemaining() && at < size) {
-      ReadAheadChunk seen = pieceAt(at);
-      if (seen == null) {
+      ReadAheadChunk chunk = chunkAt(at);
+      if (chunk == null) {
         int before = target.position() - begin;
-        return before + readBehind(target, at);
+        return before + readFromFallback(target, at);
       }
-      at += seen.copy(at, target);
+      at += chunk.copy(at, target);
     }
     return target.position() - begin;
   }
@@ -77,24 +77,25 @@ final class ReadAheadFile implements DiskFile {
   /**
    * Advances to the chunk that contains the offset; returns null if the scan has already passed it.
    */
-  private @Nullable ReadAheadChunk pieceAt(long offset) throws IOException {
-    ReadAheadChunk seen = piece;
-    while (seen == null || seen.end() <= offset) {
-      seen = scan.turn();
-      piece = seen;
+  private @Nullable ReadAheadChunk chunkAt(long offset) throws IOException {
+    ReadAheadChunk chunk = currentChunk;
+    while (chunk == null || chunk.end() <= offset) {
+      chunk = scan.nextChunk();
+      currentChunk = chunk;
     }
-    if (offset < seen.start()) {
+    if (offset < chunk.start()) {
       return null;
     }
-    seen.await();
-    return seen;
+    chunk.await();
+    return chunk;
   }
 
-  private int readBehind(ByteBuffer target, long position) throws IOException {
-    DiskFile file = behind;
+  private int readFromFallback(ByteBuffer target, long position) throws IOException {
+    DiskFile file = fallback;
     if (file == null) {
-      file = new LocalDiskFile(path, FileDisk.channel(path, StandardOpenOption.READ), mayPassCache);
-      behind = file;
+      file =
+          new LocalDiskFile(path, FileDisk.channel(path, StandardOpenOption.READ), allowDirectIo);
+      fallback = file;
     }
     return file.read(target, position);
   }
@@ -137,7 +138,7 @@ final class ReadAheadFile implements DiskFile {
   @Override
   public void close() throws IOException {
     try (channel) {
-      DiskFile opened = behind;
+      DiskFile opened = fallback;
       if (opened != null) {
         opened.close();
       }

@@ -21,38 +21,38 @@ final class ReadAheadScanner implements Closeable {
    * Chunk size: a multiple of every {@link DirectIoChannel} unit, and larger than the 4 MiB that
    * the kernel requests from a device at once.
    */
-  static final int PIECE_BYTES = 8 << 20;
+  static final int CHUNK_BYTES = 8 << 20;
 
   /** One chunk for the caller, one being read, and one queued for reading. */
-  private static final int PIECES = 3;
+  private static final int CHUNKS = 3;
 
-  private static final Memory MEMORY = new Memory();
+  private static final BufferCache BUFFERS = new BufferCache();
 
-  private final boolean mayPassCache;
+  private final boolean allowDirectIo;
   private final List<Path> files;
   private final ExecutorService reader =
       Executors.newSingleThreadExecutor(ReadAheadScanner::thread);
   private final ArrayDeque<ByteBuffer> free = new ArrayDeque<>();
-  private final ByteBuffer block = MEMORY.take();
+  private final ByteBuffer block = BUFFERS.take();
   private final ArrayDeque<ReadAheadFile> opened = new ArrayDeque<>();
   private final ArrayDeque<ReadAheadChunk> ahead = new ArrayDeque<>();
   private int openedFiles;
   private @Nullable ReadAheadFile current;
-  private @Nullable ReadAheadChunk seen;
-  private @Nullable ReadAheadFile planned;
-  private long plannedTo;
+  private @Nullable ReadAheadChunk currentChunk;
+  private @Nullable ReadAheadFile prefetchFile;
+  private long prefetchOffset;
 
   /**
    * Caches the buffer that backs all chunks, for reuse by later scans. A single allocation can use
    * huge pages, which makes some disks several times faster.
    */
-  private static final class Memory {
+  private static final class BufferCache {
     private @Nullable SoftReference<ByteBuffer> spare;
 
     synchronized ByteBuffer take() {
       ByteBuffer found = spare == null ? null : spare.get();
       spare = null;
-      return found != null ? found : DiskFile.memory(PIECES * PIECE_BYTES);
+      return found != null ? found : DiskFile.memory(CHUNKS * CHUNK_BYTES);
     }
 
     synchronized void giveBack(ByteBuffer block) {
@@ -60,11 +60,11 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  ReadAheadScanner(List<Path> files, boolean mayPassCache) {
+  ReadAheadScanner(List<Path> files, boolean allowDirectIo) {
     this.files = List.copyOf(files);
-    this.mayPassCache = mayPassCache;
-    for (int i = 0; i < PIECES; i++) {
-      free.add(block.slice(i * PIECE_BYTES, PIECE_BYTES));
+    this.allowDirectIo = allowDirectIo;
+    for (int i = 0; i < CHUNKS; i++) {
+      free.add(block.slice(i * CHUNK_BYTES, CHUNK_BYTES));
     }
   }
 
@@ -76,48 +76,48 @@ final class ReadAheadScanner implements Closeable {
 
   /** Closes the current file and returns the next one. */
   ReadAheadFile next() throws IOException {
-    leave();
+    closeCurrent();
     if (opened.isEmpty()) {
       openNext();
     }
     ReadAheadFile next = opened.remove();
     current = next;
-    readOn();
+    prefetch();
     return next;
   }
 
   /** Releases the current chunk and returns the file's next chunk, which must exist. */
-  ReadAheadChunk turn() {
+  ReadAheadChunk nextChunk() {
     release();
-    readOn();
+    prefetch();
     ReadAheadChunk next = ahead.remove();
-    seen = next;
+    currentChunk = next;
     return next;
   }
 
   private void release() {
-    ReadAheadChunk last = seen;
+    ReadAheadChunk last = currentChunk;
     if (last != null) {
-      seen = null;
+      currentChunk = null;
       free.add(last.abandon());
     }
   }
 
   /** Starts a read into every free buffer. */
-  private void readOn() {
+  private void prefetch() {
     while (!free.isEmpty()) {
-      ReadAheadFile file = planned;
-      if (file != null && plannedTo < file.size()) {
-        ahead.add(new ReadAheadChunk(file, plannedTo, free.remove(), reader));
-        plannedTo += PIECE_BYTES;
-      } else if (openedFiles == files.size() || opened.size() > PIECES || !opensNext()) {
+      ReadAheadFile file = prefetchFile;
+      if (file != null && prefetchOffset < file.size()) {
+        ahead.add(new ReadAheadChunk(file, prefetchOffset, free.remove(), reader));
+        prefetchOffset += CHUNK_BYTES;
+      } else if (openedFiles == files.size() || opened.size() > CHUNKS || !tryOpenNext()) {
         return;
       }
     }
   }
 
   /** Ignores a failure, because {@link #next} retries and reports it on reaching that file. */
-  private boolean opensNext() {
+  private boolean tryOpenNext() {
     try {
       openNext();
       return true;
@@ -127,15 +127,15 @@ final class ReadAheadScanner implements Closeable {
   }
 
   private void openNext() throws IOException {
-    ReadAheadFile file = ReadAheadFile.open(this, files.get(openedFiles), mayPassCache);
+    ReadAheadFile file = ReadAheadFile.open(this, files.get(openedFiles), allowDirectIo);
     openedFiles++; // only on success, so that no file is skipped
     opened.add(file);
-    planned = file;
-    plannedTo = 0;
+    prefetchFile = file;
+    prefetchOffset = 0;
   }
 
   /** Closes the current file, discarding unused prefetched chunks and their errors. */
-  private void leave() throws IOException {
+  private void closeCurrent() throws IOException {
     ReadAheadFile left = current;
     if (left == null) {
       return;
@@ -145,8 +145,8 @@ final class ReadAheadScanner implements Closeable {
     while (!ahead.isEmpty() && ahead.element().file() == left) {
       free.add(ahead.remove().abandon());
     }
-    if (planned == left) {
-      planned = null;
+    if (prefetchFile == left) {
+      prefetchFile = null;
     }
     left.close();
   }
@@ -154,12 +154,12 @@ final class ReadAheadScanner implements Closeable {
   @Override
   public void close() throws IOException {
     try {
-      leave();
+      closeCurrent();
       while (!opened.isEmpty()) {
         current = opened.remove();
-        leave();
+        closeCurrent();
       }
-      MEMORY.giveBack(block);
+      BUFFERS.giveBack(block);
     } finally {
       reader.shutdown();
     }

@@ -27,7 +27,7 @@ public final class StorageException extends IOException {
   /** Creates an exception that is retryable if its cause is. */
   public StorageException(String message, Throwable cause) {
     super(message, cause);
-    retryable = cause instanceof IOException error && DiskError.waits(error);
+    retryable = cause instanceof IOException error && DiskError.isRetryable(error);
   }
 
   /** Wraps a decoding error, using its message. */
@@ -41,7 +41,7 @@ public final class StorageException extends IOException {
   }
 
   /** Creates an exception that is not retryable, regardless of its cause. */
-  static StorageException lasting(String message, Throwable cause) {
+  static StorageException permanent(String message, Throwable cause) {
     return new StorageException(message, cause, false);
   }
 
@@ -52,14 +52,14 @@ public final class StorageException extends IOException {
 
   /** Wraps {@code cause} with the context {@code what}, unless it is already a StorageException. */
   public static StorageException of(String what, IOException cause) {
-    return cause instanceof StorageException said
-        ? said
-        : new StorageException(what + " (" + DiskError.told(cause) + ")", cause);
+    return cause instanceof StorageException existing
+        ? existing
+        : new StorageException(what + " (" + DiskError.describe(cause) + ")", cause);
   }
 
   /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
   public static boolean isRetryable(IOException error) {
-    return DiskError.waits(error);
+    return DiskError.isRetryable(error);
   }
 
   /**

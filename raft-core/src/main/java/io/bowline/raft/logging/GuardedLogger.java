@@ -26,14 +26,14 @@ public final class GuardedLogger {
   }
 
   private static final ThreadLocal<@Nullable Diversion> DIVERTED = new ThreadLocal<>();
-  private static final @Nullable Object[] NOBODY = {};
+  private static final @Nullable Object[] NO_CONTEXT = {};
 
   private final Logger logger;
-  private final @Nullable NodeLogContext subject;
+  private final @Nullable NodeLogContext context;
 
-  private GuardedLogger(Logger logger, @Nullable NodeLogContext subject) {
+  private GuardedLogger(Logger logger, @Nullable NodeLogContext context) {
     this.logger = logger;
-    this.subject = subject;
+    this.context = context;
   }
 
   /** Returns a logger named after the class. */
@@ -42,12 +42,12 @@ public final class GuardedLogger {
   }
 
   /** Wraps the given slf4j logger. */
-  static GuardedLogger over(Logger logger) {
+  static GuardedLogger wrap(Logger logger) {
     return new GuardedLogger(logger, null);
   }
 
   /** Returns a logger that prefixes each message with the node, group and term. */
-  public GuardedLogger about(NodeLogContext node) {
+  public GuardedLogger withContext(NodeLogContext node) {
     return new GuardedLogger(logger, node);
   }
 
@@ -55,8 +55,8 @@ public final class GuardedLogger {
    * Returns a logger that prefixes each message with the node and group; {@code group} is null for
    * host-level messages.
    */
-  public GuardedLogger about(Object node, @Nullable Object group) {
-    return about(new NodeLogContext(node, group));
+  public GuardedLogger withContext(Object node, @Nullable Object group) {
+    return withContext(new NodeLogContext(node, group));
   }
 
   /**
@@ -75,7 +75,7 @@ public final class GuardedLogger {
    * Returns an error message if slf4j is too old, otherwise null. Without the fluent API of 2.0,
    * every log call would throw {@code NoSuchMethodError}.
    */
-  public static @Nullable String unusable(Class<?> loggerType) {
+  public static @Nullable String versionProblem(Class<?> loggerType) {
     try {
       loggerType.getMethod("atInfo");
       return null;
@@ -86,57 +86,57 @@ public final class GuardedLogger {
     }
   }
 
-  /** Logs a failure that stops the node from serving. {@code facts} alternates keys and values. */
-  public void error(@Nullable Throwable cause, String message, @Nullable Object... facts) {
-    log(Level.ERROR, cause, message, facts);
+  /** Logs a failure that stops the node from serving. {@code fields} alternates keys and values. */
+  public void error(@Nullable Throwable cause, String message, @Nullable Object... fields) {
+    log(Level.ERROR, cause, message, fields);
   }
 
   /** Logs a problem that needs an operator's attention while the node keeps serving. */
-  public void warn(@Nullable Throwable cause, String message, @Nullable Object... facts) {
-    log(Level.WARN, cause, message, facts);
+  public void warn(@Nullable Throwable cause, String message, @Nullable Object... fields) {
+    log(Level.WARN, cause, message, fields);
   }
 
   /** Logs an infrequent event, such as a role change, start or stop. */
-  public void info(String message, @Nullable Object... facts) {
-    log(Level.INFO, null, message, facts);
+  public void info(String message, @Nullable Object... fields) {
+    log(Level.INFO, null, message, fields);
   }
 
   /** Logs diagnostic detail. */
-  public void debug(String message, @Nullable Object... facts) {
-    log(Level.DEBUG, null, message, facts);
+  public void debug(String message, @Nullable Object... fields) {
+    log(Level.DEBUG, null, message, fields);
   }
 
   private void log(
-      Level level, @Nullable Throwable cause, String message, @Nullable Object[] facts) {
-    @Nullable Object[] whose = subject == null ? NOBODY : subject.facts();
+      Level level, @Nullable Throwable cause, String message, @Nullable Object[] fields) {
+    @Nullable Object[] contextFields = context == null ? NO_CONTEXT : context.fields();
     Diversion diversion = DIVERTED.get();
     if (diversion != null) {
       diversion.line(
           level.name(),
           () ->
               ControlCharacters.escape(
-                  text(whose, message, facts) + (cause == null ? "" : ": " + cause)));
+                  text(contextFields, message, fields) + (cause == null ? "" : ": " + cause)));
       return;
     }
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       if (logger.isEnabledForLevel(level)) {
-        with(with(logger.atLevel(level), whose), facts)
+        with(with(logger.atLevel(level), contextFields), fields)
             .setCause(EscapedException.ifNeeded(cause))
-            .log(ControlCharacters.escape(text(whose, message, facts)));
+            .log(ControlCharacters.escape(text(contextFields, message, fields)));
       }
     } catch (Throwable lost) { // a logging failure cannot be reported, so ignore it
-      clean(interrupted);
+      clearNewInterrupt(interrupted);
       return;
     }
-    clean(interrupted);
+    clearNewInterrupt(interrupted);
   }
 
-  private static LoggingEventBuilder with(LoggingEventBuilder event, @Nullable Object[] facts) {
+  private static LoggingEventBuilder with(LoggingEventBuilder event, @Nullable Object[] fields) {
     LoggingEventBuilder more = event;
-    for (int i = 0; i + 1 < facts.length; i += 2) {
-      if (facts[i + 1] != null) {
-        more = more.addKeyValue(String.valueOf(facts[i]), escapeValue(facts[i + 1]));
+    for (int i = 0; i + 1 < fields.length; i += 2) {
+      if (fields[i + 1] != null) {
+        more = more.addKeyValue(String.valueOf(fields[i]), escapeValue(fields[i + 1]));
       }
     }
     return more;
@@ -152,15 +152,19 @@ public final class GuardedLogger {
    * Formats a message, such as {@code node n1, group main, term 3: snapshot taken (index=7,
    * bytes=412)}.
    */
-  private static String text(@Nullable Object[] whose, String message, @Nullable Object[] facts) {
-    return listed("", whose, " ", ": ") + message + listed(" (", facts, "=", ")");
+  private static String text(
+      @Nullable Object[] contextFields, String message, @Nullable Object[] fields) {
+    return formatFields("", contextFields, " ", ": ")
+        + message
+        + formatFields(" (", fields, "=", ")");
   }
 
-  private static String listed(String before, @Nullable Object[] facts, String is, String behind) {
-    StringJoiner list = new StringJoiner(", ", before, behind).setEmptyValue("");
-    for (int i = 0; i + 1 < facts.length; i += 2) {
-      if (facts[i + 1] != null) {
-        list.add(facts[i] + is + facts[i + 1]);
+  private static String formatFields(
+      String before, @Nullable Object[] fields, String separator, String after) {
+    StringJoiner list = new StringJoiner(", ", before, after).setEmptyValue("");
+    for (int i = 0; i + 1 < fields.length; i += 2) {
+      if (fields[i + 1] != null) {
+        list.add(fields[i] + separator + fields[i + 1]);
       }
     }
     return list.toString();
@@ -170,7 +174,7 @@ public final class GuardedLogger {
    * Clears an interrupt set by the backend, which would close the next file channel that this
    * thread uses.
    */
-  private static void clean(boolean interruptedBefore) {
+  private static void clearNewInterrupt(boolean interruptedBefore) {
     if (!interruptedBefore) {
       boolean unused = Thread.interrupted();
     }

@@ -32,7 +32,7 @@ public final class NodeLogContext {
   }
 
   /** Returns alternating keys and values. Unknown values are null. */
-  @Nullable Object[] facts() {
+  @Nullable Object[] fields() {
     long now = term;
     return new @Nullable Object[] {
       "node", node, "group", group, "term", now == NOT_KNOWN ? null : (Object) now

@@ -37,7 +37,7 @@ final class ArrayEntryBatch {
     int at = from;
     boolean memberships = false;
     while (at < to) {
-      memberships |= requireWhole(bytes, from, at, to, crc) == EntryType.MEMBERSHIP;
+      memberships |= requireValidFrame(bytes, from, at, to, crc) == EntryType.MEMBERSHIP;
       if (frames > 0) {
         requireOrder(bytes, offsets[frames - 1], at);
       }
@@ -51,7 +51,7 @@ final class ArrayEntryBatch {
     return new ArrayEntryBatch(bytes, offsets, 0, frames, Frame.index(bytes, from), memberships);
   }
 
-  private static EntryType requireWhole(byte[] bytes, int from, int at, int to, CRC32C crc)
+  private static EntryType requireValidFrame(byte[] bytes, int from, int at, int to, CRC32C crc)
       throws CorruptFrameException {
     if (!Frame.headerIsValid(bytes, at, to, crc)) {
       throw new CorruptFrameException("no valid frame header at byte " + (at - from));

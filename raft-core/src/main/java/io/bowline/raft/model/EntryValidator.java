@@ -21,9 +21,9 @@ final class EntryValidator {
       return new NewerFormatException(what).getMessage();
     }
     if (Frame.index(bytes, at) == 0
-        || !isNumber(Frame.index(bytes, at))
-        || !isNumber(Frame.term(bytes, at))
-        || !isNumber(Frame.time(bytes, at))) {
+        || !isInRange(Frame.index(bytes, at))
+        || !isInRange(Frame.term(bytes, at))
+        || !isInRange(Frame.time(bytes, at))) {
       return "entry header out of range: index "
           + Frame.index(bytes, at)
           + ", term "
@@ -38,7 +38,7 @@ final class EntryValidator {
     }
   }
 
-  static boolean isNumber(long number) {
+  static boolean isInRange(long number) {
     return number >= 0 && number <= Message.MAX_NUMBER;
   }
 
@@ -51,8 +51,8 @@ final class EntryValidator {
     return switch (type) {
       case COMMAND -> null; // opaque application data
       case NO_OP -> length == 0 ? null : "a no-op has a payload of " + length + " bytes";
-      case MEMBERSHIP -> membership(bytes, at);
-      case SESSION_OPEN -> opening(bytes, at);
+      case MEMBERSHIP -> checkMembership(bytes, at);
+      case SESSION_OPEN -> checkSessionOpen(bytes, at);
       case SESSION_COMMAND ->
           length >= SessionHeader.BYTES
               ? null
@@ -65,7 +65,7 @@ final class EntryValidator {
   }
 
   /** Throws {@link IllegalArgumentException} if the payload cannot be decoded. */
-  private static @Nullable String opening(byte[] bytes, int at) {
+  private static @Nullable String checkSessionOpen(byte[] bytes, int at) {
     SessionOpening unused = SessionOpening.decode(payload(bytes, at));
     return null;
   }
@@ -78,7 +78,7 @@ final class EntryValidator {
    * Requires the canonical encoding. Throws {@link IllegalArgumentException} if the payload cannot
    * be decoded.
    */
-  private static @Nullable String membership(byte[] bytes, int at) {
+  private static @Nullable String checkMembership(byte[] bytes, int at) {
     ByteBuffer payload = payload(bytes, at);
     ByteBuffer again = ByteBuffer.wrap(Membership.decode(payload).encode());
     return again.equals(payload)

@@ -159,9 +159,9 @@ public record Member(
   }
 
   /** Returns a copy with the given incarnation. */
-  public Member named(Incarnation heard) {
+  public Member named(Incarnation newIncarnation) {
     return new Member(
-        id, heard, address, role, priority, featureLevel, applicationLevel, attributes);
+        id, newIncarnation, address, role, priority, featureLevel, applicationLevel, attributes);
   }
 
   /** Returns a copy with the given role. */
@@ -171,15 +171,15 @@ public record Member(
   }
 
   /** Returns a copy with the given address. */
-  public Member at(String place) {
+  public Member at(String newAddress) {
     return new Member(
-        id, incarnation, place, role, priority, featureLevel, applicationLevel, attributes);
+        id, incarnation, newAddress, role, priority, featureLevel, applicationLevel, attributes);
   }
 
   /** Returns a copy with the given priority and attributes. */
-  public Member described(int preference, List<String> told) {
+  public Member described(int newPriority, List<String> newAttributes) {
     return new Member(
-        id, incarnation, address, role, preference, featureLevel, applicationLevel, told);
+        id, incarnation, address, role, newPriority, featureLevel, applicationLevel, newAttributes);
   }
 
   /** Returns a copy with the given supported feature and application levels. */

@@ -50,7 +50,7 @@ public record Membership(
       Member before = members.get(i - 1);
       Member member = members.get(i);
       boolean isThird = i > 1 && members.get(i - 2).id().equals(member.id());
-      if (before.id().equals(member.id()) && (isThird || !takesTurns(before, member))) {
+      if (before.id().equals(member.id()) && (isThird || !isReplacementPair(before, member))) {
         throw new IllegalArgumentException(
             "member '" + member.id() + "' is named twice: give each node an id of its own");
       }
@@ -72,7 +72,7 @@ public record Membership(
    * Whether two members with the same ID are distinct incarnations that never vote in the same set
    * (identity 18).
    */
-  private static boolean takesTurns(Member one, Member other) {
+  private static boolean isReplacementPair(Member one, Member other) {
     return one.incarnation() != null
         && other.incarnation() != null
         && !one.incarnation().equals(other.incarnation())
@@ -100,9 +100,9 @@ public record Membership(
   }
 
   /** Returns the member with the peer's node ID and incarnation, or null. */
-  public @Nullable Member member(Peer directory) {
+  public @Nullable Member member(Peer replica) {
     for (Member member : members) {
-      if (member.is(directory)) {
+      if (member.is(replica)) {
         return member;
       }
     }
@@ -120,9 +120,9 @@ public record Membership(
   }
 
   /** Returns a copy with the given member's incarnation set. Used to build the bootstrap record. */
-  public Membership naming(NodeId id, Incarnation directory) {
+  public Membership naming(NodeId id, Incarnation replica) {
     return new Membership(
-        members.stream().map(m -> m.id().equals(id) ? m.named(directory) : m).toList(),
+        members.stream().map(m -> m.id().equals(id) ? m.named(replica) : m).toList(),
         settings,
         removed,
         origin);
@@ -132,9 +132,9 @@ public record Membership(
    * Returns the log index at which the incarnation was removed, or empty if no removal is
    * remembered.
    */
-  public OptionalLong removedAt(Incarnation directory) {
+  public OptionalLong removedAt(Incarnation replica) {
     for (int i = 0; i < removed.size(); i++) {
-      if (removed.get(i).incarnation().equals(directory)) {
+      if (removed.get(i).incarnation().equals(replica)) {
         return OptionalLong.of(removed.get(i).index());
       }
     }

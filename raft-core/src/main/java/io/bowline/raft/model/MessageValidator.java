@@ -11,53 +11,53 @@ final class MessageValidator {
   private MessageValidator() {}
 
   static @Nullable String problem(Message message) {
-    if (!EntryValidator.isNumber(message.term())) {
+    if (!EntryValidator.isInRange(message.term())) {
       return "term out of range: " + message.term();
     }
-    if (message instanceof Message.PreVote ask) {
-      return ofLast(ask.last(), ask.term());
-    } else if (message instanceof Message.RequestVote ask) {
-      return ofLast(ask.last(), ask.term());
+    if (message instanceof Message.PreVote request) {
+      return checkLastEntry(request.last(), request.term());
+    } else if (message instanceof Message.RequestVote request) {
+      return checkLastEntry(request.last(), request.term());
     } else if (message instanceof Message.AppendEntries append) {
-      return ofAppend(append);
+      return checkAppend(append);
     } else if (message instanceof Message.AppendReply reply) {
-      return ofReply(reply);
+      return checkAppendReply(reply);
     } else if (message instanceof Message.Heartbeat beat) {
-      return ofReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
+      return checkReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
     } else if (message instanceof Message.HeartbeatReply reply) {
-      return ofReplication(
+      return checkReplication(
           reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
     } else if (message instanceof Message.Rest rest) {
-      return ofReplication(rest.replication(), rest.round(), rest.commit());
+      return checkReplication(rest.replication(), rest.round(), rest.commit());
     } else if (message instanceof Message.RestReply reply) {
-      return numbers(reply.round());
-    } else if (message instanceof Message.ReadIndex ask) {
-      return numbers(ask.question());
+      return checkRange(reply.round());
+    } else if (message instanceof Message.ReadIndex request) {
+      return checkRange(request.question());
     } else if (message instanceof Message.ReadIndexReply reply) {
       return reply.index() == 0
           ? "the read index must not be 0"
-          : numbers(reply.question(), reply.index());
+          : checkRange(reply.question(), reply.index());
     } else if (message instanceof Message.SnapshotReply reply) {
-      return ofReplication(reply.replication(), reply.offset());
+      return checkReplication(reply.replication(), reply.offset());
     } else if (message instanceof Message.StateLostReply reply) {
-      return ofReplication(reply.replication(), reply.atLeast());
+      return checkReplication(reply.replication(), reply.atLeast());
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      return ofChunk(chunk);
+      return checkChunk(chunk);
     }
     return null; // vote replies and leadership transfer messages have no other numbers
   }
 
-  private static @Nullable String ofLast(EntryId last, long term) {
+  private static @Nullable String checkLastEntry(EntryId last, long term) {
     return last.term() > term
         ? "the last entry has a later term than the message: " + last
-        : id(last);
+        : checkEntryId(last);
   }
 
-  private static @Nullable String ofAppend(Message.AppendEntries append) {
+  private static @Nullable String checkAppend(Message.AppendEntries append) {
     EntryBatch entries = append.entries();
     EntryId prev = append.prev();
-    String problem = ofReplication(append.replication(), append.commit());
-    if (problem != null || id(prev) != null || prev.term() > append.term()) {
+    String problem = checkReplication(append.replication(), append.commit());
+    if (problem != null || checkEntryId(prev) != null || prev.term() > append.term()) {
       return problem == null ? "invalid previous entry " + prev : problem;
     }
     if (entries.isEmpty()) {
@@ -71,15 +71,15 @@ final class MessageValidator {
     return fits ? null : entries + " does not follow " + prev + " in term " + append.term();
   }
 
-  private static @Nullable String ofChunk(Message.SnapshotChunk chunk) {
-    String problem = ofReplication(chunk.replication(), chunk.size(), chunk.offset());
+  private static @Nullable String checkChunk(Message.SnapshotChunk chunk) {
+    String problem = checkReplication(chunk.replication(), chunk.size(), chunk.offset());
     if (problem != null) {
       return problem;
     }
     int length = chunk.bytes().length();
     boolean fits = length <= Message.MAX_CHUNK_BYTES && chunk.offset() <= chunk.size() - length;
     return fits
-        ? ofLast(chunk.last(), chunk.term())
+        ? checkLastEntry(chunk.last(), chunk.term())
         : "invalid chunk of "
             + length
             + " bytes at offset "
@@ -88,16 +88,16 @@ final class MessageValidator {
             + chunk.size();
   }
 
-  private static @Nullable String ofReply(Message.AppendReply reply) {
-    String problem = ofReplication(reply.replication(), reply.matchIndex(), reply.lastIndex());
+  private static @Nullable String checkAppendReply(Message.AppendReply reply) {
+    String problem = checkReplication(reply.replication(), reply.matchIndex(), reply.lastIndex());
     if (problem == null && reply.matched() && reply.matchIndex() > reply.lastIndex()) {
       problem = "match index " + reply.matchIndex() + " exceeds last index " + reply.lastIndex();
     }
-    return problem == null ? ofRuns(reply.runs()) : problem;
+    return problem == null ? checkRuns(reply.runs()) : problem;
   }
 
   /** Requires contiguous runs with strictly decreasing terms. */
-  private static @Nullable String ofRuns(List<TermRun> runs) {
+  private static @Nullable String checkRuns(List<TermRun> runs) {
     if (runs.size() > Message.MAX_RUNS) {
       return runs.size() + " term runs exceed the limit of " + Message.MAX_RUNS;
     }
@@ -106,9 +106,9 @@ final class MessageValidator {
       boolean isRun =
           run.first() > 0
               && run.first() <= run.last()
-              && EntryValidator.isNumber(run.last())
+              && EntryValidator.isInRange(run.last())
               && run.term() > 0
-              && EntryValidator.isNumber(run.term());
+              && EntryValidator.isInRange(run.term());
       if (!isRun
           || (above != null && (run.last() != above.first() - 1 || run.term() >= above.term()))) {
         return "invalid or out-of-order term run " + run;
@@ -118,27 +118,27 @@ final class MessageValidator {
     return null;
   }
 
-  private static @Nullable String id(EntryId id) {
-    boolean isPlace =
-        EntryValidator.isNumber(id.index())
-            && EntryValidator.isNumber(id.term())
+  private static @Nullable String checkEntryId(EntryId id) {
+    boolean valid =
+        EntryValidator.isInRange(id.index())
+            && EntryValidator.isInRange(id.term())
             && (id.index() == 0) == (id.term() == 0);
-    return isPlace ? null : "invalid entry ID " + id;
+    return valid ? null : "invalid entry ID " + id;
   }
 
   /**
    * Bounds the stream number, because a huge one would make the follower ignore all later streams
    * as stale.
    */
-  private static @Nullable String ofReplication(int replication, long... numbers) {
+  private static @Nullable String checkReplication(int replication, long... numbers) {
     return replication < 0 || replication > Message.MAX_REPLICATION
         ? "replication stream number out of range: " + replication
-        : numbers(numbers);
+        : checkRange(numbers);
   }
 
-  private static @Nullable String numbers(long... numbers) {
+  private static @Nullable String checkRange(long... numbers) {
     for (long number : numbers) {
-      if (!EntryValidator.isNumber(number)) {
+      if (!EntryValidator.isInRange(number)) {
         return "number out of range: " + number;
       }
     }

@@ -42,8 +42,8 @@ public final class Problems {
   }
 
   /** Records a problem, with its remedy, if a required value is null. */
-  public void given(String field, @Nullable Object value, String wayOut) {
-    unless(value != null, "%s=null is not set: %s", field, wayOut);
+  public void given(String field, @Nullable Object value, String remedy) {
+    unless(value != null, "%s=null is not set: %s", field, remedy);
   }
 
   /** Returns whether no problem has been recorded. */

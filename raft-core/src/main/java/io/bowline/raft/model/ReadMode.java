@@ -13,7 +13,7 @@ public sealed interface ReadMode {
    * read arrived (thesis §6.4).
    */
   record Linearizable() implements ReadMode {
-    private static final Linearizable IT = new Linearizable();
+    private static final Linearizable INSTANCE = new Linearizable();
   }
 
   /**
@@ -42,7 +42,7 @@ public sealed interface ReadMode {
      */
     public AtLeast {
       if (founding == null
-          || !EntryValidator.isNumber(index)) { // avoid allocating for each valid query
+          || !EntryValidator.isInRange(index)) { // avoid allocating for each valid query
         Problems problems = new Problems("ReadMode.atLeast");
         problems.given("founding", founding, "take it from the outcome that has the index");
         problems.within("index", index, 0, Message.MAX_NUMBER);
@@ -56,7 +56,7 @@ public sealed interface ReadMode {
    * it (protocol 34).
    */
   record AtMostOld(long ageNanos) implements ReadMode {
-    private static final Duration OLDEST = Duration.ofDays(365);
+    private static final Duration MAX_AGE = Duration.ofDays(365);
 
     /**
      * Validates the age.
@@ -64,7 +64,7 @@ public sealed interface ReadMode {
      * @throws ConfigException if it is not positive or exceeds 365 days
      */
     public AtMostOld {
-      if (ageNanos <= 0 || ageNanos > OLDEST.toNanos()) {
+      if (ageNanos <= 0 || ageNanos > MAX_AGE.toNanos()) {
         require(Duration.ofNanos(ageNanos));
       }
     }
@@ -72,7 +72,7 @@ public sealed interface ReadMode {
     private static Duration require(Duration age) {
       Problems problems = new Problems("ReadMode.atMostOld");
       problems.unless(
-          age != null && !age.isNegative() && !age.isZero() && age.compareTo(OLDEST) <= 0,
+          age != null && !age.isNegative() && !age.isZero() && age.compareTo(MAX_AGE) <= 0,
           "age=%s must be positive and at most 365 days: use anyMember() for an "
               + "up-to-date read",
           age);
@@ -88,7 +88,7 @@ public sealed interface ReadMode {
 
   /** The default: sees every write that was acknowledged before the read began. */
   static ReadMode linearizable() {
-    return Linearizable.IT;
+    return Linearizable.INSTANCE;
   }
 
   /**

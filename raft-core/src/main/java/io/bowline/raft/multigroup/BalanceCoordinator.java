@@ -16,89 +16,89 @@ import org.jspecify.annotations.Nullable;
  */
 final class BalanceCoordinator {
   static final long PERIOD_NANOS = 2_000_000_000L;
-  private static final long LIVES_NANOS = 3 * PERIOD_NANOS;
-  private static final long MOVE_NANOS = 5 * PERIOD_NANOS;
-  private static final long STAYS_NANOS = 60_000_000_000L;
+  private static final long LIVENESS_TIMEOUT_NANOS = 3 * PERIOD_NANOS;
+  private static final long TRANSFER_TIMEOUT_NANOS = 5 * PERIOD_NANOS;
+  private static final long GROUP_COOLDOWN_NANOS = 60_000_000_000L;
 
-  private record Known(LeaderReport led, long atNanos) {}
+  private record TimedReport(LeaderReport report, long atNanos) {}
 
   private final NodeId self;
-  private final TreeMap<NodeId, Long> heardAt = new TreeMap<>();
+  private final TreeMap<NodeId, Long> lastSeenAt = new TreeMap<>();
   private final Map<NodeId, Long> reportedAt = new TreeMap<>();
-  private final Map<GroupId, Known> groups = new TreeMap<>();
+  private final Map<GroupId, TimedReport> groups = new TreeMap<>();
   private final Map<GroupId, Long> movedAt = new TreeMap<>();
-  private HostMessage.@Nullable Move running;
-  private long runsUntil;
+  private HostMessage.@Nullable StartTransfer running;
+  private long transferDeadline;
 
   /**
    * When this host may start coordinating. The delay lets it collect all reports and learn of a
    * transfer started by the previous coordinator.
    */
-  private long decidesFrom;
+  private long coordinateFrom;
 
   private int groupsBefore = -1;
   private boolean isSteady;
 
   BalanceCoordinator(NodeId self, long nowNanos) {
     this.self = self;
-    this.decidesFrom = nowNanos + LIVES_NANOS;
+    this.coordinateFrom = nowNanos + LIVENESS_TIMEOUT_NANOS;
   }
 
   /** Expires old reports and returns the current coordinator. Called once per period. */
   NodeId tick(long now) {
-    heardAt.put(self, now);
-    heardAt.values().removeIf(at -> now - at > LIVES_NANOS);
-    reportedAt.values().removeIf(at -> now - at > LIVES_NANOS);
-    groups.values().removeIf(known -> now - known.atNanos() > LIVES_NANOS);
-    movedAt.values().removeIf(at -> now - at > STAYS_NANOS);
+    lastSeenAt.put(self, now);
+    lastSeenAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
+    reportedAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
+    groups.values().removeIf(known -> now - known.atNanos() > LIVENESS_TIMEOUT_NANOS);
+    movedAt.values().removeIf(at -> now - at > GROUP_COOLDOWN_NANOS);
     // a changing count means that groups are opening or electing
     isSteady = groups.size() == groupsBefore;
     groupsBefore = groups.size();
-    if (!decides(self)) {
-      decidesFrom = now + LIVES_NANOS;
+    if (!isCoordinator(self)) {
+      coordinateFrom = now + LIVENESS_TIMEOUT_NANOS;
     }
-    return heardAt.firstKey();
+    return lastSeenAt.firstKey();
   }
 
   /**
    * Whether the host is the coordinator, meaning that no host with a lower ID is known to be alive.
    */
-  boolean decides(NodeId host) {
-    return heardAt.headMap(host).isEmpty();
+  boolean isCoordinator(NodeId host) {
+    return lastSeenAt.headMap(host).isEmpty();
   }
 
-  void heard(NodeId from, HostMessage.Leads leads, long now) {
-    heardAt.put(from, now);
-    if (leads.isToDecider()) {
+  void onReport(NodeId from, HostMessage.LeadershipReport leads, long now) {
+    lastSeenAt.put(from, now);
+    if (leads.isForCoordinator()) {
       reportedAt.put(from, now);
       leads.groups().stream()
-          .filter(led -> led.leader().equals(from))
-          .forEach(led -> know(led, now));
+          .filter(report -> report.leader().equals(from))
+          .forEach(report -> recordReport(report, now));
     }
   }
 
   /** Keeps the report with the higher term, because a delayed report may predate a transfer. */
-  private void know(LeaderReport led, long now) {
+  private void recordReport(LeaderReport report, long now) {
     groups.merge(
-        led.group(),
-        new Known(led, now),
-        (known, told) -> told.led().term() >= known.led().term() ? told : known);
+        report.group(),
+        new TimedReport(report, now),
+        (known, received) -> received.report().term() >= known.report().term() ? received : known);
   }
 
-  void begins(HostMessage.Move move, long now) {
+  void onTransferStarted(HostMessage.StartTransfer move, long now) {
     running = move;
-    runsUntil = now + MOVE_NANOS;
+    transferDeadline = now + TRANSFER_TIMEOUT_NANOS;
     movedAt.put(move.group(), now);
   }
 
   /** Records a finished transfer and returns whether it was the one in progress. */
-  boolean ended(HostMessage.Moved moved, long now) {
-    HostMessage.Move move = moved.move();
-    Known known = groups.get(move.group());
+  boolean onTransferFinished(HostMessage.TransferFinished moved, long now) {
+    HostMessage.StartTransfer move = moved.move();
+    TimedReport known = groups.get(move.group());
     if (known != null && moved.nextTerm() > 0) {
-      know(
+      recordReport(
           new LeaderReport(
-              move.group(), move.to(), moved.nextTerm(), known.led().load(), List.of()),
+              move.group(), move.to(), moved.nextTerm(), known.report().load(), List.of()),
           now);
     }
     boolean ran = move.equals(running);
@@ -107,17 +107,17 @@ final class BalanceCoordinator {
   }
 
   /** Chooses the next transfer, if any, and records it as started. */
-  Optional<HostMessage.Move> next(long now) {
-    if (!decides(self)
-        || now - decidesFrom < 0
+  Optional<HostMessage.StartTransfer> next(long now) {
+    if (!isCoordinator(self)
+        || now - coordinateFrom < 0
         || !isSteady
-        || (running != null && now - runsUntil < 0)) {
+        || (running != null && now - transferDeadline < 0)) {
       return Optional.empty();
     }
-    List<LeaderReport> all = groups.values().stream().map(Known::led).toList();
-    Optional<HostMessage.Move> move =
+    List<LeaderReport> all = groups.values().stream().map(TimedReport::report).toList();
+    Optional<HostMessage.StartTransfer> move =
         LeaderBalancePlanner.next(reportedAt.keySet(), all, group -> !movedAt.containsKey(group));
-    move.ifPresent(decided -> begins(decided, now));
+    move.ifPresent(decided -> onTransferStarted(decided, now));
     return move;
   }
 }

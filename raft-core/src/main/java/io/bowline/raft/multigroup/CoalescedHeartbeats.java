@@ -32,208 +32,216 @@ import java.util.function.Predicate;
  * <p>Thread-safe.
  */
 public final class CoalescedHeartbeats implements QuiescentGroups {
-  private static final int MOST_MARKS = Transport.MAX_WORD_BYTES / Long.BYTES - 4;
+  private static final int MAX_FINGERPRINTS = Transport.MAX_WORD_BYTES / Long.BYTES - 4;
 
   private final NodeEnvironment environment;
-  private final HostMessageSender line;
-  private final long life;
+  private final HostMessageSender sender;
+  private final long bootId;
 
   /** The hosts that share at least one quiesced group with this host. */
-  private final Map<NodeId, Pair> pairs = new TreeMap<>();
+  private final Map<NodeId, PeerHost> peers = new TreeMap<>();
 
   /** Creates the instance for a host that has just started. */
-  public CoalescedHeartbeats(NodeEnvironment environment, HostMessageSender line) {
+  public CoalescedHeartbeats(NodeEnvironment environment, HostMessageSender sender) {
     this.environment = environment;
-    this.line = line;
-    this.life = environment.random("roll calls").nextLong();
+    this.sender = sender;
+    this.bootId = environment.random("roll calls").nextLong();
   }
 
   /** The quiesced groups shared with one other host. */
-  private static final class Pair {
+  private static final class PeerHost {
     final NodeId other;
-    final Map<Long, Seat> seats = new LinkedHashMap<>();
-    long number;
+    final Map<Long, MemberWatch> watches = new LinkedHashMap<>();
+    long digest;
 
     /** The send time of the latest probe that the host has answered. */
-    long heardNanos;
+    long lastContactNanos;
 
     long intervalNanos = Long.MAX_VALUE;
-    long patienceNanos = Long.MAX_VALUE;
+    long timeoutNanos = Long.MAX_VALUE;
     Runnable cancel = () -> {};
 
-    Pair(NodeId other, long nowNanos) {
+    PeerHost(NodeId other, long nowNanos) {
       this.other = other;
-      this.heardNanos = nowNanos;
+      this.lastContactNanos = nowNanos;
     }
   }
 
   /** One quiesced group's registration for one remote member. */
-  private static final class Seat {
-    final Pair pair;
-    final long mark;
-    final Runnable stir;
+  private static final class MemberWatch {
+    final PeerHost peer;
+    final long fingerprint;
+    final Runnable wake;
 
     /**
      * Initially the registration time. Frozen at the last contact once the registration expires.
      */
-    long heardNanos;
+    long lastContactNanos;
 
-    boolean isMissed;
+    boolean expired;
 
-    Seat(Pair pair, long mark, Runnable stir, long nowNanos) {
-      this.pair = pair;
-      this.mark = mark;
-      this.stir = stir;
-      this.heardNanos = nowNanos;
+    MemberWatch(PeerHost peer, long fingerprint, Runnable wake, long nowNanos) {
+      this.peer = peer;
+      this.fingerprint = fingerprint;
+      this.wake = wake;
+      this.lastContactNanos = nowNanos;
     }
 
-    long heard() {
-      return isMissed ? heardNanos : Math.max(heardNanos, pair.heardNanos);
+    long lastContact() {
+      return expired ? lastContactNanos : Math.max(lastContactNanos, peer.lastContactNanos);
     }
   }
 
   @Override
-  public synchronized Stay enter(
-      GroupId group, Effect.Rests rest, CoreConfig config, Runnable stir) {
+  public synchronized Registration register(
+      GroupId group, Effect.Quiesced quiesced, CoreConfig config, Runnable wake) {
     long now = environment.nanoTime();
-    Map<Peer, Seat> seats = new LinkedHashMap<>();
-    for (Peer member : rest.with()) {
-      Pair pair = pairs.computeIfAbsent(member.id(), id -> new Pair(id, now));
+    Map<Peer, MemberWatch> watches = new LinkedHashMap<>();
+    for (Peer member : quiesced.with()) {
+      PeerHost peer = peers.computeIfAbsent(member.id(), id -> new PeerHost(id, now));
       Incarnation follower =
-          member.equals(rest.leader()) ? config.incarnation() : member.incarnation();
-      Seat seat = new Seat(pair, mark(group, rest, follower), stir, now);
-      pair.intervalNanos =
+          member.equals(quiesced.leader()) ? config.incarnation() : member.incarnation();
+      MemberWatch watch = new MemberWatch(peer, fingerprint(group, quiesced, follower), wake, now);
+      peer.intervalNanos =
           Math.min(
-              pair.intervalNanos,
+              peer.intervalNanos,
               Math.min(config.heartbeatNanos(), config.electionTimeoutNanos() / 10));
-      pair.patienceNanos = Math.min(pair.patienceNanos, config.electionTimeoutNanos() * 9 / 10);
-      if (pair.seats.isEmpty()) {
-        callLater(pair);
+      peer.timeoutNanos = Math.min(peer.timeoutNanos, config.electionTimeoutNanos() * 9 / 10);
+      if (peer.watches.isEmpty()) {
+        scheduleProbe(peer);
       }
-      pair.seats.put(seat.mark, seat);
-      pair.number += seat.mark;
-      seats.put(member, seat);
+      peer.watches.put(watch.fingerprint, watch);
+      peer.digest += watch.fingerprint;
+      watches.put(member, watch);
     }
-    return new Seats(seats);
+    return new GroupWatches(watches);
   }
 
-  private static long mark(GroupId group, Effect.Rests rest, Incarnation follower) {
-    Incarnation leader = rest.leader().incarnation();
-    long mark = group.value().hashCode();
+  private static long fingerprint(GroupId group, Effect.Quiesced quiesced, Incarnation follower) {
+    Incarnation leader = quiesced.leader().incarnation();
+    long fingerprint = group.value().hashCode();
     for (long part :
         new long[] {
-          leader.high(), leader.low(), follower.high(), follower.low(), rest.term(), rest.round()
+          leader.high(),
+          leader.low(),
+          follower.high(),
+          follower.low(),
+          quiesced.term(),
+          quiesced.round()
         }) {
-      mark = (mark ^ part) * 0x9e3779b97f4a7c15L;
-      mark ^= mark >>> 29;
+      fingerprint = (fingerprint ^ part) * 0x9e3779b97f4a7c15L;
+      fingerprint ^= fingerprint >>> 29;
     }
-    return mark;
+    return fingerprint;
   }
 
-  private final class Seats implements Stay {
-    private final Map<Peer, Seat> seats;
+  private final class GroupWatches implements Registration {
+    private final Map<Peer, MemberWatch> watches;
 
-    Seats(Map<Peer, Seat> seats) {
-      this.seats = seats;
+    GroupWatches(Map<Peer, MemberWatch> watches) {
+      this.watches = watches;
     }
 
     @Override
-    public long heardNanos(Peer member) {
+    public long lastContactNanos(Peer member) {
       synchronized (CoalescedHeartbeats.this) {
-        return Objects.requireNonNull(seats.get(member)).heard();
+        return Objects.requireNonNull(watches.get(member)).lastContact();
       }
     }
 
     @Override
-    public void leave() {
-      seats.values().forEach(CoalescedHeartbeats.this::leave);
+    public void unregister() {
+      watches.values().forEach(CoalescedHeartbeats.this::leave);
     }
   }
 
-  private synchronized void leave(Seat seat) {
-    Pair pair = seat.pair;
-    pair.seats.remove(seat.mark);
-    pair.number -= seat.mark;
-    if (pair.seats.isEmpty()) {
-      pair.cancel.run();
-      pairs.remove(pair.other);
+  private synchronized void leave(MemberWatch watch) {
+    PeerHost peer = watch.peer;
+    peer.watches.remove(watch.fingerprint);
+    peer.digest -= watch.fingerprint;
+    if (peer.watches.isEmpty()) {
+      peer.cancel.run();
+      peers.remove(peer.other);
     }
   }
 
-  private void callLater(Pair pair) {
-    pair.cancel =
-        environment.schedule(environment.nanoTime() + pair.intervalNanos, () -> call(pair));
+  private void scheduleProbe(PeerHost peer) {
+    peer.cancel =
+        environment.schedule(environment.nanoTime() + peer.intervalNanos, () -> sendProbe(peer));
   }
 
-  private void call(Pair pair) {
+  private void sendProbe(PeerHost peer) {
     long now = environment.nanoTime();
-    HostMessage.Roll roll;
-    List<Runnable> stirs = List.of();
+    HostMessage.Probe probe;
+    List<Runnable> wakeups = List.of();
     synchronized (this) {
-      if (pair.seats.isEmpty()) {
+      if (peer.watches.isEmpty()) {
         return;
       }
-      if (now - pair.heardNanos >= pair.patienceNanos) {
-        stirs = miss(pair, seat -> now - seat.heard() >= pair.patienceNanos);
+      if (now - peer.lastContactNanos >= peer.timeoutNanos) {
+        wakeups = expire(peer, watch -> now - watch.lastContact() >= peer.timeoutNanos);
       }
-      roll = new HostMessage.Roll(life, now, pair.number);
-      callLater(pair);
+      probe = new HostMessage.Probe(bootId, now, peer.digest);
+      scheduleProbe(peer);
     }
-    stirs.forEach(Runnable::run);
-    line.tell(pair.other, roll);
+    wakeups.forEach(Runnable::run);
+    sender.send(peer.other, probe);
   }
 
-  private static List<Runnable> miss(Pair pair, Predicate<Seat> isMissed) {
-    List<Runnable> stirs = new ArrayList<>();
-    for (Seat seat : pair.seats.values()) {
-      if (!seat.isMissed && isMissed.test(seat)) {
-        seat.heardNanos = seat.heard();
-        seat.isMissed = true;
-        stirs.add(seat.stir);
+  private static List<Runnable> expire(PeerHost peer, Predicate<MemberWatch> expired) {
+    List<Runnable> wakeups = new ArrayList<>();
+    for (MemberWatch watch : peer.watches.values()) {
+      if (!watch.expired && expired.test(watch)) {
+        watch.lastContactNanos = watch.lastContact();
+        watch.expired = true;
+        wakeups.add(watch.wake);
       }
     }
-    return stirs;
+    return wakeups;
   }
 
   /** Replies to another host's probe. */
-  public void asked(NodeId from, HostMessage.Roll roll) {
+  public void onProbe(NodeId from, HostMessage.Probe probe) {
     boolean isSame;
-    List<Long> marks;
+    List<Long> fingerprints;
     synchronized (this) {
-      Pair pair = pairs.get(from);
-      isSame = pair != null && pair.number == roll.number();
-      marks =
-          isSame || pair == null
+      PeerHost peer = peers.get(from);
+      isSame = peer != null && peer.digest == probe.digest();
+      fingerprints =
+          isSame || peer == null
               ? List.of()
-              : pair.seats.keySet().stream().limit(MOST_MARKS).toList();
+              : peer.watches.keySet().stream().limit(MAX_FINGERPRINTS).toList();
     }
-    line.tell(from, new HostMessage.RollAnswer(roll.life(), roll.sentNanos(), isSame, marks));
+    sender.send(
+        from, new HostMessage.ProbeReply(probe.bootId(), probe.sentNanos(), isSame, fingerprints));
   }
 
   /**
    * Handles a probe reply and wakes the groups that the peer no longer lists. Skips groups that
    * quiesced so recently that the peer may not know yet.
    */
-  public void answered(NodeId from, HostMessage.RollAnswer answer) {
-    Set<Long> theirs = new LinkedHashSet<>(answer.marks());
+  public void onProbeReply(NodeId from, HostMessage.ProbeReply answer) {
+    Set<Long> theirs = new LinkedHashSet<>(answer.fingerprints());
     long sent = answer.sentNanos();
-    List<Runnable> stirs = List.of();
+    List<Runnable> wakeups = List.of();
     synchronized (this) {
-      Pair pair = pairs.get(from);
-      if (pair == null
-          || answer.life() != life
-          || sent - pair.heardNanos <= 0
+      PeerHost peer = peers.get(from);
+      if (peer == null
+          || answer.bootId() != bootId
+          || sent - peer.lastContactNanos <= 0
           || environment.nanoTime() - sent < 0) {
         return;
       }
       if (!answer.isSame()) {
-        stirs =
-            miss(
-                pair,
-                seat -> !theirs.contains(seat.mark) && sent - seat.heardNanos > pair.intervalNanos);
+        wakeups =
+            expire(
+                peer,
+                watch ->
+                    !theirs.contains(watch.fingerprint)
+                        && sent - watch.lastContactNanos > peer.intervalNanos);
       }
-      pair.heardNanos = sent;
+      peer.lastContactNanos = sent;
     }
-    stirs.forEach(Runnable::run);
+    wakeups.forEach(Runnable::run);
   }
 }

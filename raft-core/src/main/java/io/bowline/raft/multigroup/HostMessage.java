@@ -17,36 +17,37 @@ public sealed interface HostMessage {
    * A coalesced heartbeat, which checks that both hosts agree on their quiesced groups (protocol
    * 37).
    *
-   * @param life a random ID of the sending process; the reply echoes it and the send time
-   * @param number the sum of the sender's fingerprints
+   * @param bootId a random ID of the sending process; the reply echoes it and the send time
+   * @param digest the sum of the sender's fingerprints
    */
-  record Roll(long life, long sentNanos, long number) implements HostMessage {}
+  record Probe(long bootId, long sentNanos, long digest) implements HostMessage {}
 
   /**
-   * The reply to {@link Roll}. It lists the replying host's fingerprints only if the sums differ.
+   * The reply to {@link Probe}. It lists the replying host's fingerprints only if the sums differ.
    */
-  record RollAnswer(long life, long sentNanos, boolean isSame, List<Long> marks)
+  record ProbeReply(long bootId, long sentNanos, boolean isSame, List<Long> fingerprints)
       implements HostMessage {}
 
   /**
    * Announces that the sender is alive. The copy for the balancing coordinator also lists the
    * groups that it leads (protocol 38).
    */
-  record Leads(boolean isToDecider, List<LeaderReport> groups) implements HostMessage {}
+  record LeadershipReport(boolean isForCoordinator, List<LeaderReport> groups)
+      implements HostMessage {}
 
   /** A broadcast that instructs the group's leader in {@code term} to transfer leadership. */
-  record Move(GroupId group, long term, NodeId from, NodeId to) implements HostMessage {}
+  record StartTransfer(GroupId group, long term, NodeId from, NodeId to) implements HostMessage {}
 
   /**
    * A broadcast that a transfer has finished. {@code nextTerm} is the new leader's term, or 0 if
    * none was observed.
    */
-  record Moved(Move move, long nextTerm) implements HostMessage {}
+  record TransferFinished(StartTransfer move, long nextTerm) implements HostMessage {}
 
   /** A request to create or destroy the receiver's replica of a group. */
   sealed interface Request extends HostMessage {
     /** The request ID, which the reply repeats. */
-    long errand();
+    long requestId();
 
     /** The group of the replica. */
     GroupId group();
@@ -56,10 +57,11 @@ public sealed interface HostMessage {
    * Creates a replica that bootstraps with {@code initial}, or joins an existing group if that is
    * null.
    */
-  record Make(long errand, GroupId group, @Nullable Membership initial) implements Request {}
+  record CreateReplica(long requestId, GroupId group, @Nullable Membership initial)
+      implements Request {}
 
   /** Destroys the receiver's replica of the group, unless it has a different bootstrap ID. */
-  record Destroy(long errand, GroupId group, FoundingId founding) implements Request {}
+  record DestroyReplica(long requestId, GroupId group, FoundingId bootstrapId) implements Request {}
 
   /**
    * A request, together with the evidence by which the receiver decides whether it is stale.
@@ -77,12 +79,12 @@ public sealed interface HostMessage {
    *
    * @param incarnation the receiver's replica of the group; null if it has none
    */
-  record Challenge(long errand, Nonce nonce, @Nullable Incarnation incarnation)
+  record Challenge(long requestId, Nonce nonce, @Nullable Incarnation incarnation)
       implements HostMessage {}
 
   /** Proves that a message is recent. Only the host that issued it interprets its components. */
   record Nonce(long bootId, long issuedNanos) {}
 
   /** The result of a {@link Request}. {@code problem} is empty on success. */
-  record Answer(long errand, String problem) implements HostMessage {}
+  record Reply(long requestId, String problem) implements HostMessage {}
 }

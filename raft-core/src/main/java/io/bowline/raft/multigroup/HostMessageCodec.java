@@ -25,52 +25,52 @@ public final class HostMessageCodec {
   private HostMessageCodec() {}
 
   /** Encodes a message. */
-  public static Payload encode(HostMessage word) {
+  public static Payload encode(HostMessage message) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
-      write(new DataOutputStream(bytes), word);
+      write(new DataOutputStream(bytes), message);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return Payload.of(bytes.toByteArray());
   }
 
-  private static void write(DataOutputStream out, HostMessage word) throws IOException {
-    if (word instanceof HostMessage.Roll roll) {
-      begin(out, 1, roll.life(), roll.sentNanos(), roll.number());
-    } else if (word instanceof HostMessage.RollAnswer answer) {
-      begin(out, 2, answer.life(), answer.sentNanos());
+  private static void write(DataOutputStream out, HostMessage message) throws IOException {
+    if (message instanceof HostMessage.Probe probe) {
+      writeHeader(out, 1, probe.bootId(), probe.sentNanos(), probe.digest());
+    } else if (message instanceof HostMessage.ProbeReply answer) {
+      writeHeader(out, 2, answer.bootId(), answer.sentNanos());
       out.writeBoolean(answer.isSame());
-      for (long mark : answer.marks()) {
-        out.writeLong(mark);
+      for (long fingerprint : answer.fingerprints()) {
+        out.writeLong(fingerprint);
       }
-    } else if (word instanceof HostMessage.Leads leads) {
-      begin(out, 3);
-      out.writeBoolean(leads.isToDecider());
-      for (LeaderReport led : leads.groups()) {
-        write(out, led);
+    } else if (message instanceof HostMessage.LeadershipReport leads) {
+      writeHeader(out, 3);
+      out.writeBoolean(leads.isForCoordinator());
+      for (LeaderReport report : leads.groups()) {
+        write(out, report);
       }
-    } else if (word instanceof HostMessage.Move move) {
-      begin(out, 4);
+    } else if (message instanceof HostMessage.StartTransfer move) {
+      writeHeader(out, 4);
       write(out, move);
-    } else if (word instanceof HostMessage.Moved moved) {
-      begin(out, 5);
+    } else if (message instanceof HostMessage.TransferFinished moved) {
+      writeHeader(out, 5);
       write(out, moved.move());
       out.writeLong(moved.nextTerm());
-    } else if (word instanceof HostMessage.Make make) {
-      begin(out, 6, make.errand());
+    } else if (message instanceof HostMessage.CreateReplica make) {
+      writeHeader(out, 6, make.requestId());
       out.writeUTF(make.group().value());
       out.write(make.initial() == null ? new byte[0] : make.initial().encode());
-    } else if (word instanceof HostMessage.Destroy destroy) {
-      begin(out, 7, destroy.errand());
+    } else if (message instanceof HostMessage.DestroyReplica destroy) {
+      writeHeader(out, 7, destroy.requestId());
       out.writeUTF(destroy.group().value());
-      out.writeLong(destroy.founding().high());
-      out.writeLong(destroy.founding().low());
-    } else if (word instanceof HostMessage.Answer answer) {
-      begin(out, 8, answer.errand());
+      out.writeLong(destroy.bootstrapId().high());
+      out.writeLong(destroy.bootstrapId().low());
+    } else if (message instanceof HostMessage.Reply answer) {
+      writeHeader(out, 8, answer.requestId());
       out.writeUTF(answer.problem());
-    } else if (word instanceof HostMessage.Guarded guarded) {
-      begin(out, 9, guarded.ageNanos());
+    } else if (message instanceof HostMessage.Guarded guarded) {
+      writeHeader(out, 9, guarded.ageNanos());
       HostMessage.Nonce nonce = guarded.nonce();
       out.writeBoolean(nonce != null);
       if (nonce != null) {
@@ -79,12 +79,16 @@ public final class HostMessageCodec {
       }
       writeIncarnation(out, guarded.incarnation());
       write(out, guarded.request());
-    } else if (word instanceof HostMessage.Challenge challenge) {
-      begin(
-          out, 10, challenge.errand(), challenge.nonce().bootId(), challenge.nonce().issuedNanos());
+    } else if (message instanceof HostMessage.Challenge challenge) {
+      writeHeader(
+          out,
+          10,
+          challenge.requestId(),
+          challenge.nonce().bootId(),
+          challenge.nonce().issuedNanos());
       writeIncarnation(out, challenge.incarnation());
     } else {
-      throw new AssertionError("no encoding for " + word);
+      throw new AssertionError("no encoding for " + message);
     }
   }
 
@@ -97,27 +101,29 @@ public final class HostMessageCodec {
     }
   }
 
-  private static void begin(DataOutputStream out, int kind, long... numbers) throws IOException {
+  private static void writeHeader(DataOutputStream out, int kind, long... numbers)
+      throws IOException {
     out.writeByte(kind);
     for (long number : numbers) {
       out.writeLong(number);
     }
   }
 
-  private static void write(DataOutputStream out, HostMessage.Move move) throws IOException {
+  private static void write(DataOutputStream out, HostMessage.StartTransfer move)
+      throws IOException {
     out.writeUTF(move.group().value());
     out.writeLong(move.term());
     out.writeUTF(move.from().value());
     out.writeUTF(move.to().value());
   }
 
-  private static void write(DataOutputStream out, LeaderReport led) throws IOException {
-    out.writeUTF(led.group().value());
-    out.writeUTF(led.leader().value());
-    out.writeLong(led.term());
-    out.writeInt(led.load());
-    out.writeByte(led.successors().size());
-    for (NodeId successor : led.successors()) {
+  private static void write(DataOutputStream out, LeaderReport report) throws IOException {
+    out.writeUTF(report.group().value());
+    out.writeUTF(report.leader().value());
+    out.writeLong(report.term());
+    out.writeInt(report.load());
+    out.writeByte(report.successors().size());
+    for (NodeId successor : report.successors()) {
       out.writeUTF(successor.value());
     }
   }
@@ -126,9 +132,9 @@ public final class HostMessageCodec {
    * Decodes a message. Returns null if it is malformed or of an unknown kind, such as one from a
    * newer version.
    */
-  public static @Nullable HostMessage decode(Payload word) {
-    byte[] bytes = new byte[word.length()];
-    word.view().get(bytes);
+  public static @Nullable HostMessage decode(Payload message) {
+    byte[] bytes = new byte[message.length()];
+    message.view().get(bytes);
     try {
       return read(new DataInputStream(new ByteArrayInputStream(bytes)));
     } catch (IOException | IllegalArgumentException e) {
@@ -139,14 +145,15 @@ public final class HostMessageCodec {
   private static @Nullable HostMessage read(DataInputStream in) throws IOException {
     int kind = in.readByte();
     return switch (kind) {
-      case 1 -> new HostMessage.Roll(in.readLong(), in.readLong(), in.readLong());
+      case 1 -> new HostMessage.Probe(in.readLong(), in.readLong(), in.readLong());
       case 2 ->
-          new HostMessage.RollAnswer(in.readLong(), in.readLong(), in.readBoolean(), marks(in));
-      case 3 -> new HostMessage.Leads(in.readBoolean(), groups(in));
+          new HostMessage.ProbeReply(
+              in.readLong(), in.readLong(), in.readBoolean(), readFingerprints(in));
+      case 3 -> new HostMessage.LeadershipReport(in.readBoolean(), groups(in));
       case 4 -> move(in);
-      case 5 -> new HostMessage.Moved(move(in), in.readLong());
+      case 5 -> new HostMessage.TransferFinished(move(in), in.readLong());
       case 6, 7 -> request(kind, in);
-      case 8 -> new HostMessage.Answer(in.readLong(), in.readUTF());
+      case 8 -> new HostMessage.Reply(in.readLong(), in.readUTF());
       case 9 ->
           new HostMessage.Guarded(
               in.readLong(),
@@ -161,12 +168,12 @@ public final class HostMessageCodec {
   private static HostMessage.Request request(int kind, DataInputStream in) throws IOException {
     return switch (kind) {
       case 6 ->
-          new HostMessage.Make(
+          new HostMessage.CreateReplica(
               in.readLong(),
               GroupId.of(in.readUTF()),
               in.available() == 0 ? null : Membership.decode(ByteBuffer.wrap(in.readAllBytes())));
       case 7 ->
-          new HostMessage.Destroy(
+          new HostMessage.DestroyReplica(
               in.readLong(),
               GroupId.of(in.readUTF()),
               new FoundingId(in.readLong(), in.readLong()));
@@ -182,16 +189,16 @@ public final class HostMessageCodec {
     return in.readBoolean() ? new Incarnation(in.readLong(), in.readLong()) : null;
   }
 
-  private static List<Long> marks(DataInputStream in) throws IOException {
-    List<Long> marks = new ArrayList<>();
+  private static List<Long> readFingerprints(DataInputStream in) throws IOException {
+    List<Long> fingerprints = new ArrayList<>();
     while (in.available() > 0) {
-      marks.add(in.readLong());
+      fingerprints.add(in.readLong());
     }
-    return marks;
+    return fingerprints;
   }
 
-  private static HostMessage.Move move(DataInputStream in) throws IOException {
-    return new HostMessage.Move(
+  private static HostMessage.StartTransfer move(DataInputStream in) throws IOException {
+    return new HostMessage.StartTransfer(
         GroupId.of(in.readUTF()), in.readLong(), NodeId.of(in.readUTF()), NodeId.of(in.readUTF()));
   }
 

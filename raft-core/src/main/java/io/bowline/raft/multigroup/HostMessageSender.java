@@ -9,5 +9,5 @@ import io.bowline.raft.model.NodeId;
 @FunctionalInterface
 public interface HostMessageSender {
   /** Sends a message. Never delivers it on the calling thread. */
-  void tell(NodeId to, HostMessage word);
+  void send(NodeId to, HostMessage message);
 }

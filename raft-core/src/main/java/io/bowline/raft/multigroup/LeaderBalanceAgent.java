@@ -35,14 +35,14 @@ public final class LeaderBalanceAgent {
      * Transfers leadership if this host is still the leader in the given term. The receiver gets
      * the new leader's term, or 0 if none was observed.
      */
-    void handOver(HostMessage.Move move, LongConsumer receiver);
+    void transferLeadership(HostMessage.StartTransfer move, LongConsumer receiver);
   }
 
   private final NodeId self;
   private final NodeEnvironment environment;
-  private final HostMessageSender line;
+  private final HostMessageSender sender;
   private final Groups groups;
-  private final BalanceCoordinator decider;
+  private final BalanceCoordinator coordinator;
   private Set<NodeId> hosts = Set.of();
   private Runnable cancelTick = () -> {};
   private Runnable cancelMove = () -> {};
@@ -50,16 +50,16 @@ public final class LeaderBalanceAgent {
 
   /** Creates the agent and schedules its first report. */
   public LeaderBalanceAgent(
-      NodeId self, NodeEnvironment environment, HostMessageSender line, Groups groups) {
+      NodeId self, NodeEnvironment environment, HostMessageSender sender, Groups groups) {
     this.self = self;
     this.environment = environment;
-    this.line = line;
+    this.sender = sender;
     this.groups = groups;
-    this.decider = new BalanceCoordinator(self, environment.nanoTime());
-    tickLater();
+    this.coordinator = new BalanceCoordinator(self, environment.nanoTime());
+    scheduleReport();
   }
 
-  private synchronized void tickLater() {
+  private synchronized void scheduleReport() {
     if (!stopped) {
       cancelTick =
           environment.schedule(
@@ -68,69 +68,72 @@ public final class LeaderBalanceAgent {
     }
   }
 
-  private void report(List<LeaderReport> led) {
-    tickLater();
+  private void report(List<LeaderReport> reports) {
+    scheduleReport();
     Set<NodeId> all = new TreeSet<>(groups.hosts());
     all.add(self);
-    NodeId decides;
+    NodeId coordinatorId;
     synchronized (this) {
       hosts = all;
-      decides = decider.tick(environment.nanoTime());
+      coordinatorId = coordinator.tick(environment.nanoTime());
     }
     for (NodeId host : all) {
-      if (!host.equals(decides)) {
-        line.tell(host, new HostMessage.Leads(false, List.of()));
+      if (!host.equals(coordinatorId)) {
+        sender.send(host, new HostMessage.LeadershipReport(false, List.of()));
       }
     }
     // stay within the host message size limit
-    for (int from = 0; from <= led.size(); from += 1_000) {
-      line.tell(
-          decides,
-          new HostMessage.Leads(true, led.subList(from, Math.min(led.size(), from + 1_000))));
+    for (int from = 0; from <= reports.size(); from += 1_000) {
+      sender.send(
+          coordinatorId,
+          new HostMessage.LeadershipReport(
+              true, reports.subList(from, Math.min(reports.size(), from + 1_000))));
     }
-    decide();
+    startNextTransfer();
   }
 
-  private void decide() {
-    Optional<HostMessage.Move> move;
+  private void startNextTransfer() {
+    Optional<HostMessage.StartTransfer> move;
     synchronized (this) {
-      move = stopped ? Optional.empty() : decider.next(environment.nanoTime());
+      move = stopped ? Optional.empty() : coordinator.next(environment.nanoTime());
     }
-    move.ifPresent(this::tellAll);
+    move.ifPresent(this::broadcast);
   }
 
-  private void tellAll(HostMessage word) {
+  private void broadcast(HostMessage message) {
     Set<NodeId> all;
     synchronized (this) {
       all = hosts;
     }
-    all.forEach(host -> line.tell(host, word));
+    all.forEach(host -> sender.send(host, message));
   }
 
   /** Handles a balancing message. Ignores other hosts that share no group with this one. */
-  public void told(NodeId from, HostMessage word) {
-    if (note(from, word) && word instanceof HostMessage.Move move) {
-      LOG.about(self, move.group())
+  public void onMessage(NodeId from, HostMessage message) {
+    if (updateState(from, message) && message instanceof HostMessage.StartTransfer move) {
+      LOG.withContext(self, move.group())
           .info("transferring leadership to balance leaders", "to", move.to(), "decidedBy", from);
-      groups.handOver(move, term -> tellAll(new HostMessage.Moved(move, term)));
+      groups.transferLeadership(
+          move, term -> broadcast(new HostMessage.TransferFinished(move, term)));
     }
   }
 
   /** Updates the balancing state and returns whether this host must transfer leadership. */
-  private synchronized boolean note(NodeId from, HostMessage word) {
+  private synchronized boolean updateState(NodeId from, HostMessage message) {
     long now = environment.nanoTime();
     if (stopped || !hosts.contains(from)) {
       return false;
-    } else if (word instanceof HostMessage.Leads leads) {
-      decider.heard(from, leads, now);
-    } else if (word instanceof HostMessage.Move move && decider.decides(from)) {
-      decider.begins(move, now);
+    } else if (message instanceof HostMessage.LeadershipReport leads) {
+      coordinator.onReport(from, leads, now);
+    } else if (message instanceof HostMessage.StartTransfer move
+        && coordinator.isCoordinator(from)) {
+      coordinator.onTransferStarted(move, now);
       return move.from().equals(self);
-    } else if (word instanceof HostMessage.Moved moved
-        && decider.ended(moved, now)
-        && decider.decides(self)) {
+    } else if (message instanceof HostMessage.TransferFinished moved
+        && coordinator.onTransferFinished(moved, now)
+        && coordinator.isCoordinator(self)) {
       cancelMove.run();
-      cancelMove = environment.schedule(now + PAUSE_NANOS, this::decide);
+      cancelMove = environment.schedule(now + PAUSE_NANOS, this::startNextTransfer);
     }
     return false;
   }

@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderBalancePlanner {
   /** The smallest load difference, in entries per second, that justifies a transfer. */
-  private static final int LEAST_LOAD = 100;
+  private static final int MIN_LOAD_GAP = 100;
 
   /** The number and total load of the groups that one host leads. */
-  private static final class Share {
+  private static final class HostLoad {
     int count;
     long load;
   }
 
-  private record Way(NodeId from, NodeId to) {}
+  private record Direction(NodeId from, NodeId to) {}
 
   /** A possible transfer, with the differences between its source and target hosts. */
-  private record Option(LeaderReport led, NodeId to, int countGap, long loadGap) {
+  private record Option(LeaderReport report, NodeId to, int countGap, long loadGap) {
     /** Half of the reduction in the sum of squared loads. */
     double gain() {
-      return (double) led.load() * (loadGap - led.load());
+      return (double) report.load() * (loadGap - report.load());
     }
   }
 
@@ -52,15 +52,15 @@ public final class LeaderBalancePlanner {
    * @param hosts the live hosts that have reported their groups
    * @param mayMove false for a group that was transferred recently
    */
-  public static Optional<HostMessage.Move> next(
+  public static Optional<HostMessage.StartTransfer> next(
       Set<NodeId> hosts, Collection<LeaderReport> groups, Predicate<GroupId> mayMove) {
-    Map<NodeId, Share> shares = new TreeMap<>();
-    hosts.forEach(host -> shares.put(host, new Share()));
-    for (LeaderReport led : groups) {
-      Share share = shares.get(led.leader());
+    Map<NodeId, HostLoad> shares = new TreeMap<>();
+    hosts.forEach(host -> shares.put(host, new HostLoad()));
+    for (LeaderReport report : groups) {
+      HostLoad share = shares.get(report.leader());
       if (share != null) {
         share.count++;
-        share.load += led.load();
+        share.load += report.load();
       }
     }
     List<Option> options = options(shares, groups, mayMove);
@@ -68,19 +68,22 @@ public final class LeaderBalancePlanner {
         .or(() -> byLoad(options, shares))
         .map(
             best ->
-                new HostMessage.Move(
-                    best.led().group(), best.led().term(), best.led().leader(), best.to()));
+                new HostMessage.StartTransfer(
+                    best.report().group(),
+                    best.report().term(),
+                    best.report().leader(),
+                    best.to()));
   }
 
   private static List<Option> options(
-      Map<NodeId, Share> shares, Collection<LeaderReport> groups, Predicate<GroupId> mayMove) {
+      Map<NodeId, HostLoad> shares, Collection<LeaderReport> groups, Predicate<GroupId> mayMove) {
     List<Option> options = new ArrayList<>();
-    for (LeaderReport led : groups) {
-      Share from = shares.get(led.leader());
-      for (NodeId successor : led.successors()) {
-        Share to = shares.get(successor);
-        if (from != null && to != null && mayMove.test(led.group())) {
-          options.add(new Option(led, successor, from.count - to.count, from.load - to.load));
+    for (LeaderReport report : groups) {
+      HostLoad from = shares.get(report.leader());
+      for (NodeId successor : report.successors()) {
+        HostLoad to = shares.get(successor);
+        if (from != null && to != null && mayMove.test(report.group())) {
+          options.add(new Option(report, successor, from.count - to.count, from.load - to.load));
         }
       }
     }
@@ -97,20 +100,25 @@ public final class LeaderBalancePlanner {
    * Chooses a transfer for load. The gap must be at least a quarter of the higher load, and the
    * transfer must close at least a tenth of it.
    */
-  private static Optional<Option> byLoad(List<Option> options, Map<NodeId, Share> shares) {
-    Map<Way, Integer> lightest = new LinkedHashMap<>();
+  private static Optional<Option> byLoad(List<Option> options, Map<NodeId, HostLoad> shares) {
+    Map<Direction, Integer> lightest = new LinkedHashMap<>();
     options.forEach(
         option ->
             lightest.merge(
-                new Way(option.led().leader(), option.to()), option.led().load(), Math::min));
+                new Direction(option.report().leader(), option.to()),
+                option.report().load(),
+                Math::min));
     return options.stream()
         .filter(
             option ->
                 option.loadGap()
                     >= Math.max(
-                        LEAST_LOAD,
-                        Objects.requireNonNull(shares.get(option.led().leader())).load / 4))
-        .filter(option -> evens(option, lightest.get(new Way(option.to(), option.led().leader()))))
+                        MIN_LOAD_GAP,
+                        Objects.requireNonNull(shares.get(option.report().leader())).load / 4))
+        .filter(
+            option ->
+                narrowsLoadGap(
+                    option, lightest.get(new Direction(option.to(), option.report().leader()))))
         .max(Comparator.comparingDouble(Option::gain));
   }
 
@@ -118,12 +126,12 @@ public final class LeaderBalancePlanner {
    * Whether the transfer narrows the load gap enough. With equal counts another group must move
    * back; this assumes the lightest eligible one.
    */
-  private static boolean evens(Option option, @Nullable Integer comesBack) {
+  private static boolean narrowsLoadGap(Option option, @Nullable Integer returningLoad) {
     long moved;
     if (option.countGap() == 1) {
-      moved = option.led().load();
-    } else if (option.countGap() == 0 && comesBack != null) {
-      moved = option.led().load() - (long) comesBack;
+      moved = option.report().load();
+    } else if (option.countGap() == 0 && returningLoad != null) {
+      moved = option.report().load() - (long) returningLoad;
     } else {
       return false;
     }

@@ -52,20 +52,20 @@ public final class RemoteGroupRequests {
   }
 
   private final NodeEnvironment environment;
-  private final HostMessageSender line;
+  private final HostMessageSender sender;
   private final Map<Long, Pending> pendingById = new TreeMap<>();
   private int sequence;
 
   /** Creates the sender of a host that has just started. */
-  public RemoteGroupRequests(NodeEnvironment environment, HostMessageSender line) {
+  public RemoteGroupRequests(NodeEnvironment environment, HostMessageSender sender) {
     this.environment = environment;
-    this.line = line;
+    this.sender = sender;
     this.sequence = environment.random("errands").nextInt();
   }
 
   /** Whether a plain request only accompanies a guarded one, for the sake of older releases. */
   public static boolean isCompatibilityCopy(HostMessage.Request request) {
-    return request.errand() >>> Integer.SIZE == GUARDED_TAG;
+    return request.requestId() >>> Integer.SIZE == GUARDED_TAG;
   }
 
   /**
@@ -74,7 +74,7 @@ public final class RemoteGroupRequests {
    * @param request builds the request from its ID
    * @return completes on any thread with the error message, which is empty on success
    */
-  public CompletableFuture<String> ask(
+  public CompletableFuture<String> send(
       NodeId host, LongFunction<HostMessage.Request> request, long timeoutNanos) {
     long id;
     Pending pending;
@@ -102,8 +102,8 @@ public final class RemoteGroupRequests {
               + " and shares a group with this host");
       return;
     }
-    line.tell(pending.host, guarded(pending));
-    line.tell(pending.host, pending.request);
+    sender.send(pending.host, guarded(pending));
+    sender.send(pending.host, pending.request);
     Runnable unused = environment.schedule(environment.nanoTime() + RETRY_NANOS, () -> attempt(id));
   }
 
@@ -113,10 +113,10 @@ public final class RemoteGroupRequests {
   }
 
   /** Repeats a pending request with the receiver's nonce. */
-  public void challenged(NodeId from, HostMessage.Challenge challenge) {
+  public void onChallenge(NodeId from, HostMessage.Challenge challenge) {
     Pending pending;
     synchronized (this) {
-      pending = pendingById.get(challenge.errand());
+      pending = pendingById.get(challenge.requestId());
       if (pending == null || !pending.host.equals(from)) {
         return;
       }
@@ -128,18 +128,18 @@ public final class RemoteGroupRequests {
       }
       pending.incarnation = challenge.incarnation();
     }
-    line.tell(from, guarded(pending));
+    sender.send(from, guarded(pending));
   }
 
   /** Completes a pending request, if the answer comes from the host that it was sent to. */
-  public void answered(NodeId from, HostMessage.Answer answer) {
+  public void onReply(NodeId from, HostMessage.Reply answer) {
     Pending pending;
     synchronized (this) {
-      pending = pendingById.get(answer.errand());
+      pending = pendingById.get(answer.requestId());
       if (pending == null || !pending.host.equals(from)) {
         return;
       }
-      pendingById.remove(answer.errand());
+      pendingById.remove(answer.requestId());
     }
     pending.problem.complete(answer.problem());
   }
@@ -155,6 +155,6 @@ public final class RemoteGroupRequests {
   }
 
   private void fail(Pending pending, String problem) {
-    answered(pending.host, new HostMessage.Answer(pending.request.errand(), problem));
+    onReply(pending.host, new HostMessage.Reply(pending.request.requestId(), problem));
   }
 }

@@ -28,56 +28,59 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackupJob {
   private final NodeRuntime node;
-  private final GuardedEnvironment world;
+  private final GuardedEnvironment environment;
   private final OutputStream sink;
   private final Consumer<BackupOutcome> receiver;
 
   // Guarded by this.
   private Runnable cancelDeadline = () -> {};
   private @Nullable SnapshotReader reader;
-  private boolean isOver;
+  private boolean completed;
 
   private BackupJob(NodeRuntime node, OutputStream sink, Consumer<BackupOutcome> receiver) {
     this.node = node;
-    this.world = node.setup().world();
+    this.environment = node.setup().environment();
     this.sink = sink;
     this.receiver = receiver;
   }
 
   /** Starts a backup from any thread. The receiver is called once, on the callback executor. */
-  public static void begin(
+  public static void start(
       NodeRuntime node, OutputStream sink, long timeoutNanos, Consumer<BackupOutcome> receiver) {
     BackupJob backup = new BackupJob(node, sink, receiver);
-    backup.endWithin(timeoutNanos);
-    node.snapshot(backup::taken);
+    backup.scheduleTimeout(timeoutNanos);
+    node.snapshot(backup::onSnapshotOutcome);
   }
 
-  private synchronized void endWithin(long nanos) {
-    NotWritten late =
+  private synchronized void scheduleTimeout(long nanos) {
+    NotWritten timedOut =
         new NotWritten(
             Reason.TIMED_OUT,
             "the backup was not written within "
                 + nanos / 1_000_000
                 + " ms: set a longer timeout with within()");
     cancelDeadline =
-        world.schedule(world.nanoTime() + nanos, () -> node.callbacks().execute(() -> end(late)));
+        environment.schedule(
+            environment.nanoTime() + nanos,
+            () -> node.callbacks().execute(() -> complete(timedOut)));
   }
 
-  private void taken(SnapshotOutcome outcome) {
+  private void onSnapshotOutcome(SnapshotOutcome outcome) {
     if (!(outcome instanceof SnapshotOutcome.Taken)) {
-      end(new NotWritten(Reason.NO_SNAPSHOT, outcome.toString()));
+      complete(new NotWritten(Reason.NO_SNAPSHOT, outcome.toString()));
       return;
     }
     try {
-      world
-          .spareCallbacks()
+      environment
+          .spareCallbackExecutor()
           .execute(
               () -> {
                 BackupOutcome written = write();
-                node.callbacks().execute(() -> end(written));
+                node.callbacks().execute(() -> complete(written));
               });
     } catch (RuntimeException e) {
-      end(new NotWritten(Reason.SINK_FAILED, "no thread is available to write the backup: " + e));
+      complete(
+          new NotWritten(Reason.SINK_FAILED, "no thread is available to write the backup: " + e));
     }
   }
 
@@ -93,8 +96,8 @@ public final class BackupJob {
   private BackupOutcome write() {
     try {
       SnapshotReader snapshot = open();
-      long bytes = BackupFormat.write(snapshot, part -> give(part, false));
-      give(new byte[0], true);
+      long bytes = BackupFormat.write(snapshot, part -> writeToSink(part, false));
+      writeToSink(new byte[0], true);
       return new BackupOutcome.Written(snapshot.meta().last().index(), bytes);
     } catch (SinkFailed e) {
       return new NotWritten(Reason.SINK_FAILED, String.valueOf(e.getMessage()));
@@ -107,7 +110,7 @@ public final class BackupJob {
     SnapshotFiles files = requireNonNull(node.setup().storage().snapshots());
     SnapshotReader opened = files.open(files.kept().get(0), SnapshotPace.FREE);
     synchronized (this) {
-      if (!isOver) {
+      if (!completed) {
         reader = opened;
         return opened;
       }
@@ -116,9 +119,9 @@ public final class BackupJob {
     throw new IOException("the backup timed out");
   }
 
-  private void give(byte[] part, boolean flushes) throws IOException {
+  private void writeToSink(byte[] part, boolean flushes) throws IOException {
     synchronized (this) {
-      if (isOver || node.lifecycle().isStopping()) {
+      if (completed || node.lifecycle().isStopping()) {
         throw new IOException("the node has stopped or the backup timed out");
       }
     }
@@ -130,18 +133,18 @@ public final class BackupJob {
     } catch (Exception | Error e) {
       throw new SinkFailed(e);
     } finally {
-      UserCodeGuard.clean("the backup sink");
+      UserCodeGuard.clearInterrupt("the backup sink");
     }
   }
 
   /** Completes the backup on the callback executor. Only the first call has an effect. */
-  private void end(BackupOutcome outcome) {
+  private void complete(BackupOutcome outcome) {
     SnapshotReader open;
     synchronized (this) {
-      if (isOver) {
+      if (completed) {
         return;
       }
-      isOver = true;
+      completed = true;
       cancelDeadline.run();
       open = reader;
     }
@@ -150,7 +153,7 @@ public final class BackupJob {
         open.close();
       }
     } catch (IOException e) {
-      world.foreign().tell("failed to close the snapshot after a backup", e);
+      environment.guard().reportFailure("failed to close the snapshot after a backup", e);
     } finally {
       receiver.accept(outcome);
     }

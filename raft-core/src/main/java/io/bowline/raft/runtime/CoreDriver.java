@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
 final class CoreDriver {
   private final RaftCore core;
   private final EffectRunner runner;
-  private final PeerMetricsSampler figures;
+  private final PeerMetricsSampler peerMetrics;
   private final LongSupplier applied;
   private final List<Effect> effects = new ArrayList<>();
-  private long toldApplied;
+  private long reportedAppliedIndex;
 
-  CoreDriver(RaftCore core, EffectRunner runner, PeerMetricsSampler figures, LongSupplier applied) {
+  CoreDriver(
+      RaftCore core, EffectRunner runner, PeerMetricsSampler peerMetrics, LongSupplier applied) {
     this.core = core;
     this.runner = runner;
-    this.figures = figures;
+    this.peerMetrics = peerMetrics;
     this.applied = applied;
   }
 
@@ -37,15 +38,15 @@ final class CoreDriver {
   }
 
   CoreStatus status() {
-    tellHeard(Long.MIN_VALUE);
+    reportPeerContacts(Long.MIN_VALUE);
     return core.status();
   }
 
   /** Passes the applied index to the core, which needs it for heartbeat replies and watches. */
-  void tellApplied(long now) {
+  void reportAppliedIndex(long now) {
     long index = applied.getAsLong();
-    if (index != toldApplied) {
-      toldApplied = index;
+    if (index != reportedAppliedIndex) {
+      reportedAppliedIndex = index;
       run(new Input.Applied(index), InputPayload.NOTHING, now);
     }
   }
@@ -53,9 +54,9 @@ final class CoreDriver {
   /**
    * Publishes progress after a loop iteration, and returns the highest index that may be applied.
    */
-  long turned(long now) {
-    figures.turned(now, core::status);
-    return runner.tellProgress();
+  long finishIteration(long now) {
+    peerMetrics.sampleIfDue(now, core::status);
+    return runner.publishProgress();
   }
 
   /**
@@ -64,28 +65,31 @@ final class CoreDriver {
    *
    * @return why the proposals in the payload were refused, or null if they were not
    */
-  @Nullable Refusal step(Input input, InputPayload brought, long now) {
-    tellHeard(now);
+  @Nullable Refusal step(Input input, InputPayload payload, long now) {
+    reportPeerContacts(now);
     if (input instanceof Input.Durable durable) {
-      runner.written(durable.write()); // before the step, whose messages may depend on this write
+      runner.onWriteDurable(
+          durable.write()); // before the step, whose messages may depend on this write
     }
-    Refusal refusal = run(input, brought, now);
-    for (Input answer = runner.nextAnswer(); answer != null; answer = runner.nextAnswer()) {
+    Refusal refusal = run(input, payload, now);
+    for (Input answer = runner.pollImmediateResult();
+        answer != null;
+        answer = runner.pollImmediateResult()) {
       run(answer, InputPayload.NOTHING, now);
     }
     return refusal;
   }
 
   /** Passes the times of the latest coalesced heartbeats to a quiescent core (protocol 37). */
-  private void tellHeard(long now) {
-    if (runner.resting.lasts()) {
-      runner.resting.heard().forEach(heard -> run(heard, InputPayload.NOTHING, now));
+  private void reportPeerContacts(long now) {
+    if (runner.quiescence.isQuiescent()) {
+      runner.quiescence.peerContacts().forEach(heard -> run(heard, InputPayload.NOTHING, now));
     }
   }
 
-  private @Nullable Refusal run(Input input, InputPayload brought, long now) {
+  private @Nullable Refusal run(Input input, InputPayload payload, long now) {
     effects.clear();
-    runner.durable(core.step(input, now, effects));
-    return runner.run(effects, brought);
+    runner.setDurableIndex(core.step(input, now, effects));
+    return runner.run(effects, payload);
   }
 }

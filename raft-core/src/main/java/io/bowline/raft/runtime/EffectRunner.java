@@ -24,24 +24,24 @@ import org.jspecify.annotations.Nullable;
  * Executes the core's effects in order. It makes no protocol decisions.
  *
  * <p>Some effects have an immediate result, such as sending entries from the cache. The caller must
- * drain these results with {@link #nextAnswer} before it steps any other input.
+ * drain these results with {@link #pollImmediateResult} before it steps any other input.
  *
  * <p>Owned by the Raft stage.
  */
 final class EffectRunner {
-  final QuiescenceHandler resting;
+  final QuiescenceHandler quiescence;
   private final Outbox outbox;
   private final SnapshotTransfer transfer;
   private final LogWriter writer;
   private final TailCache tail;
   private final LogProgressPublisher progress;
-  private final CommitLatencyTracker times;
+  private final CommitLatencyTracker commitLatency;
   private final ProposalTracker proposals;
   private final ReadTracker reads;
-  private final DeadlineTimer wake;
+  private final DeadlineTimer wakeTimer;
   private final StateChangeHandler stateChanges;
   private final HaltHandler node;
-  private final ArrayDeque<Input> answers = new ArrayDeque<>();
+  private final ArrayDeque<Input> immediateResults = new ArrayDeque<>();
 
   /** {@code wakeTimer} must step the core with {@link Input.Wake} when it fires. */
   EffectRunner(
@@ -50,23 +50,23 @@ final class EffectRunner {
       LogWriter writer,
       TailCache tail,
       LogProgressPublisher progress,
-      CommitLatencyTracker times,
+      CommitLatencyTracker commitLatency,
       ProposalTracker proposals,
       ReadTracker reads,
-      DeadlineTimer wake,
-      QuiescenceHandler resting,
+      DeadlineTimer wakeTimer,
+      QuiescenceHandler quiescence,
       StateChangeHandler stateChanges,
       HaltHandler node) {
-    this.resting = resting;
+    this.quiescence = quiescence;
     this.outbox = outbox;
     this.transfer = transfer;
     this.writer = writer;
     this.tail = tail;
     this.progress = progress;
-    this.times = times;
+    this.commitLatency = commitLatency;
     this.proposals = proposals;
     this.reads = reads;
-    this.wake = wake;
+    this.wakeTimer = wakeTimer;
     this.stateChanges = stateChanges;
     this.node = node;
   }
@@ -74,96 +74,96 @@ final class EffectRunner {
   /**
    * Runs the effects of one step.
    *
-   * @param brought the payload of the step's input
+   * @param payload the payload of the step's input
    * @return why the proposals in the payload were refused, or null if they were not
    */
-  @Nullable Refusal run(List<Effect> effects, InputPayload brought) {
+  @Nullable Refusal run(List<Effect> effects, InputPayload payload) {
     Refusal refusal = null;
     for (int i = 0; i < effects.size(); i++) {
       Effect effect = effects.get(i);
-      if (effect instanceof Effect.Refuse refuse && isOf(refuse, brought)) {
+      if (effect instanceof Effect.Refuse refuse && refusesPayload(refuse, payload)) {
         refusal = refuse.refusal();
       } else {
-        run(effect, brought);
+        run(effect, payload);
       }
     }
     return refusal;
   }
 
-  private static boolean isOf(Effect.Refuse refuse, InputPayload brought) {
-    return brought instanceof InputPayload.Proposed proposed
+  private static boolean refusesPayload(Effect.Refuse refuse, InputPayload payload) {
+    return payload instanceof InputPayload.Proposed proposed
         && proposed.ticket() == refuse.ticket();
   }
 
   /** Dispatches one effect, testing the most frequent types first. */
-  private void run(Effect effect, InputPayload brought) {
-    if (effect instanceof Effect.SendEntries ask) {
-      Input answer = outbox.send(ask);
+  private void run(Effect effect, InputPayload payload) {
+    if (effect instanceof Effect.SendEntries request) {
+      Input answer = outbox.send(request);
       if (answer != null) {
-        answers.add(answer);
+        immediateResults.add(answer);
       }
     } else if (effect instanceof Effect.Append append) {
-      write(append.write(), entries(append, brought));
+      write(append.write(), entries(append, payload));
     } else if (effect instanceof Effect.Send send) {
       outbox.send(send);
     } else if (effect instanceof Effect.Commit commit) {
-      progress.committed(commit.index());
-      times.committed(commit.index());
+      progress.setCommitIndex(commit.index());
+      commitLatency.onCommitted(commit.index());
     } else if (effect instanceof Effect.WakeAt at) {
-      wake.by(at.deadlineNanos());
+      wakeTimer.fireBy(at.deadlineNanos());
     } else if (effect instanceof Effect.ReadsReady ready) {
       reads.onConfirmed(ready.ticket(), ready.index());
     } else if (effect instanceof Effect.Refuse refuse) {
       reads.onRefused(refuse.ticket(), refuse.refusal());
     } else if (effect instanceof Effect.SaveBallot save) {
       outbox.term(save.term());
-      writer.saveBallot(save.write(), new Ballot(save.term(), save.votedFor()));
+      writer.saveTermAndVote(save.write(), new Ballot(save.term(), save.votedFor()));
     } else if (effect instanceof Effect.AppendOwn own) {
       write(own.write(), EntryEncoder.encode(own));
-    } else if (effect instanceof Effect.SendSnapshot ask) {
-      transfer.send(ask);
+    } else if (effect instanceof Effect.SendSnapshot request) {
+      transfer.send(request);
     } else if (effect instanceof Effect.StoreSnapshot store
-        && brought instanceof InputPayload.Chunk came) {
-      transfer.store(store, came.chunk());
+        && payload instanceof InputPayload.Chunk receivedChunk) {
+      transfer.store(store, receivedChunk.chunk());
     } else if (effect instanceof Effect.InstallSnapshot install) {
-      tail.forget();
-      writer.beginBehind(install.write(), install.meta());
+      tail.reset();
+      writer.resetAfterSnapshot(install.write(), install.meta());
     } else {
-      tell(effect);
+      handleNotification(effect);
     }
   }
 
   /** Handles the effects that announce a state change. */
-  private void tell(Effect effect) {
+  private void handleNotification(Effect effect) {
     if (effect instanceof Effect.RoleChanged change) {
       outbox.roleChanged(change);
-      times.forget();
+      commitLatency.reset();
       stateChanges.handle(change);
     } else if (effect instanceof Effect.Watched watched) {
       reads.onWatchReached(watched.ticket());
-    } else if (effect instanceof Effect.HandsOver handOver) {
-      proposals.setTransferring(handOver.why() != null);
-      stateChanges.handle(handOver);
-    } else if (effect instanceof Effect.Rests rest) {
-      resting.begin(rest);
-    } else if (effect instanceof Effect.Stirs) {
-      resting.end();
+    } else if (effect instanceof Effect.TransferInProgress leadershipTransfer) {
+      proposals.setTransferring(leadershipTransfer.why() != null);
+      stateChanges.handle(leadershipTransfer);
+    } else if (effect instanceof Effect.Quiesced rest) {
+      quiescence.quiesce(rest);
+    } else if (effect instanceof Effect.Unquiesced) {
+      quiescence.wake();
     } else {
       stateChanges.handle(effect);
     }
   }
 
-  private EntryBatch entries(Effect.Append append, InputPayload brought) {
-    if (brought instanceof InputPayload.Received received) {
+  private EntryBatch entries(Effect.Append append, InputPayload payload) {
+    if (payload instanceof InputPayload.Received received) {
       return received.last(append.count());
     }
-    if (!(brought instanceof InputPayload.Proposed proposed)
+    if (!(payload instanceof InputPayload.Proposed proposed)
         || proposed.proposals().size() != append.count()) {
       throw new IllegalStateException("nothing to append for " + append);
     }
     EntryBatch batch =
         EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());
-    times.appended(append.first().index(), proposed.proposals());
+    commitLatency.onAppended(append.first().index(), proposed.proposals());
     proposals.onAppended(append.first(), proposed.proposals());
     return batch;
   }
@@ -174,13 +174,13 @@ final class EffectRunner {
   }
 
   /** Removes and returns the next immediate result of an effect, or null if there is none. */
-  @Nullable Input nextAnswer() {
-    return answers.poll();
+  @Nullable Input pollImmediateResult() {
+    return immediateResults.poll();
   }
 
   /** Sends the messages that were waiting for writes up to this number to become durable. */
-  void written(long write) {
-    outbox.durable(write);
+  void onWriteDurable(long write) {
+    outbox.onDurable(write);
   }
 
   /** Sends the data that was read in the background, and returns the core's input, if any. */
@@ -191,10 +191,10 @@ final class EffectRunner {
     if (result instanceof TransferResult.ChunkRead chunk) {
       return outbox.send(chunk);
     }
-    if (result instanceof TransferResult.EntriesRead read && outbox.isWanted(read.request())) {
+    if (result instanceof TransferResult.EntriesRead read && outbox.isCurrent(read.request())) {
       return outbox.send(read.request(), read.entries());
     }
-    if (result instanceof TransferResult.ReadFailed failed && outbox.isWanted(failed.request())) {
+    if (result instanceof TransferResult.ReadFailed failed && outbox.isCurrent(failed.request())) {
       // The follower could never catch up while this node remained the leader.
       node.halt(
           "entries from index "
@@ -208,29 +208,29 @@ final class EffectRunner {
   }
 
   /** Sets the commit index at startup, as known from a snapshot or a durable state machine. */
-  void begins(long commitIndex) {
-    progress.committed(commitIndex);
+  void setInitialCommitIndex(long commitIndex) {
+    progress.setCommitIndex(commitIndex);
   }
 
   /** Records the highest index up to which the current local log is durable. */
-  void durable(long index) {
-    progress.durable(index);
-    times.durable(index);
+  void setDurableIndex(long index) {
+    progress.setDurableIndex(index);
+    commitLatency.onDurable(index);
   }
 
   /**
    * Publishes the commit and durable indexes, and returns the highest index that may be applied.
    */
-  long tellProgress() {
-    return progress.tell(outbox.leads());
+  long publishProgress() {
+    return progress.publish(outbox.isLeader());
   }
 
   /** Cancels timers and discards unsent messages when the node stops. */
   void stop() {
-    wake.cancel();
+    wakeTimer.cancel();
     outbox.stop();
-    resting.stop();
+    quiescence.stop();
     transfer.stop();
-    answers.clear();
+    immediateResults.clear();
   }
 }

@@ -23,11 +23,11 @@ final class HealthMonitor {
   private final HealthState health;
   private final ApplyPipeline apply;
   private final LogWriter writer;
-  private final DeadlineTimer alarm;
+  private final DeadlineTimer timer;
   private final NodeObserver observer;
   private final PeerAddresses peers;
   private final NoLeaderWarningTimer leaderless;
-  private HealthState.@Nullable Trouble told = HealthState.Trouble.NO_LEADER;
+  private HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
   private volatile boolean awaitsApply;
 
   /**
@@ -49,55 +49,55 @@ final class HealthMonitor {
     this.apply = apply;
     this.writer = writer;
     // the resulting iteration checks health
-    this.alarm = new DeadlineTimer(environment, raftStage, () -> {});
+    this.timer = new DeadlineTimer(environment, raftStage, () -> {});
     this.observer = observer;
     this.peers = peers;
     this.leaderless =
         new NoLeaderWarningTimer(
             electionTimeoutNanos,
-            seconds -> observer.onLeaderless(seconds, describeVoters.get(), peers.votes()));
+            seconds -> observer.onLeaderless(seconds, describeVoters.get(), peers.isVoter()));
   }
 
-  void leader(boolean known) {
-    health.leader(known);
+  void setLeaderKnown(boolean known) {
+    health.setLeaderKnown(known);
   }
 
-  void removed() {
-    health.removed();
+  void onRemoved() {
+    health.onRemoved();
   }
 
-  void contradicted(boolean now) {
-    health.contradicted(now);
+  void setContradicted(boolean active) {
+    health.setContradicted(active);
   }
 
-  void room(boolean available) {
+  void setDiskSpaceAvailable(boolean available) {
     if (!available) {
       observer.onDiskFull();
     }
-    health.room(available);
+    health.setDiskSpaceAvailable(available);
   }
 
   /** Re-evaluates health. Called after each loop iteration. */
-  void look(long nowNanos, long applicable) {
+  void check(long nowNanos, long applicable) {
     awaitsApply = true; // set before reading apply progress, so that no wakeup is lost
-    health.writes(writer.isWriting(), writer.issued(), nowNanos);
-    health.applies(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
-    HealthState.Trouble trouble = health.trouble(nowNanos);
+    health.recordWriteProgress(writer.isWriting(), writer.lastCallSequence(), nowNanos);
+    health.recordApplyProgress(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
+    HealthState.Problem problem = health.problem(nowNanos);
     awaitsApply =
-        trouble == HealthState.Trouble.APPLY_STUCK || trouble == HealthState.Trouble.BEHIND;
-    say(trouble);
-    alarm.by(health.nextLookNanos(nowNanos));
-    long nextWarning = leaderless.look(health.lacksLeader(), nowNanos);
+        problem == HealthState.Problem.APPLY_STUCK || problem == HealthState.Problem.BEHIND;
+    reportIfChanged(problem);
+    timer.fireBy(health.nextCheckNanos(nowNanos));
+    long nextWarning = leaderless.check(health.lacksLeader(), nowNanos);
     if (nextWarning != DeadlineTimer.NEVER
-        && !peers.votes()) { // the election timer wakes a voter anyway
-      alarm.by(nextWarning);
+        && !peers.isVoter()) { // the election timer wakes a voter anyway
+      timer.fireBy(nextWarning);
     }
   }
 
-  private void say(HealthState.@Nullable Trouble trouble) {
-    if (trouble != told) {
-      told = trouble;
-      observer.onHealthChanged(trouble);
+  private void reportIfChanged(HealthState.@Nullable Problem problem) {
+    if (problem != reportedProblem) {
+      reportedProblem = problem;
+      observer.onHealthChanged(problem);
     }
   }
 
@@ -107,10 +107,10 @@ final class HealthMonitor {
   }
 
   /** Marks the node as permanently not serving. */
-  void end() {
-    alarm.cancel();
+  void stop() {
+    timer.cancel();
     awaitsApply = false;
-    health.ended();
-    say(HealthState.Trouble.ENDED);
+    health.onStopped();
+    reportIfChanged(HealthState.Problem.ENDED);
   }
 }

@@ -18,9 +18,9 @@ final class LogProgressPublisher {
   private final NodeMetrics metrics;
   private long committed;
   private long durable;
-  private long toldApplicable;
-  private long toldDurable;
-  private long toldCommitted;
+  private long publishedApplicable;
+  private long publishedDurable;
+  private long publishedCommitted;
 
   LogProgressPublisher(LogWriter writer, ApplyPipeline apply, TailCache tail, NodeMetrics metrics) {
     this.writer = writer;
@@ -30,40 +30,40 @@ final class LogProgressPublisher {
   }
 
   /** Sets the commit index, which may exceed the local durable index. */
-  void committed(long index) {
+  void setCommitIndex(long index) {
     committed = index;
   }
 
   /** Sets the local durable index. It decreases when entries are overwritten (durability O3). */
-  void durable(long index) {
+  void setDurableIndex(long index) {
     durable = index;
   }
 
   /**
    * Publishes the indexes. The log stage is woken first, because its write is on the commit path.
    *
-   * @param leads whether this node is the leader, so that clients also wait for its apply stage
+   * @param isLeader whether this node is the leader, so that clients also wait for its apply stage
    * @return the highest index that may be applied
    */
-  long tell(boolean leads) {
+  long publish(boolean isLeader) {
     // Neither the applied index nor the commit index in a block header may exceed the local
     // durable index (durability O5).
     long applicable = Math.min(committed, durable);
-    if (applicable != toldApplicable) {
-      toldApplicable = applicable;
-      writer.commitIndex(applicable);
+    if (applicable != publishedApplicable) {
+      publishedApplicable = applicable;
+      writer.setCommitIndex(applicable);
     }
     boolean writes = writer.hasWork();
     if (writes) {
-      writer.goOn();
+      writer.startQueuedWrites();
     }
-    apply.applyTo(applicable, writes && !leads);
-    if (durable != toldDurable) {
-      toldDurable = durable;
-      tail.durable(durable);
+    apply.applyTo(applicable, writes && !isLeader);
+    if (durable != publishedDurable) {
+      publishedDurable = durable;
+      tail.setDurableIndex(durable);
     }
-    if (committed != toldCommitted) {
-      toldCommitted = committed;
+    if (committed != publishedCommitted) {
+      publishedCommitted = committed;
       metrics.setCommitIndex(committed);
     }
     return applicable;

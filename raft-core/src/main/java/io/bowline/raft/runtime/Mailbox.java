@@ -77,14 +77,14 @@ public final class Mailbox implements LogWriter.Listener {
   private final AtomicLong messageBytes = new AtomicLong();
   private final RuntimeConfig config;
   private final AdmissionControl admission;
-  private final LongSupplier bytesBeforeDisk;
+  private final LongSupplier undurableBytes;
   private final Runnable wake;
   private final Runnable wakeInline;
 
   /**
    * Creates an empty mailbox.
    *
-   * @param bytesBeforeDisk supplies the size of the entries that have left the mailbox but are not
+   * @param undurableBytes supplies the size of the entries that have left the mailbox but are not
    *     durable yet
    * @param wake schedules the loop on its executor
    * @param wakeInline like {@code wake}, but may run the loop on the calling thread
@@ -92,12 +92,12 @@ public final class Mailbox implements LogWriter.Listener {
   public Mailbox(
       RuntimeConfig config,
       AdmissionControl admission,
-      LongSupplier bytesBeforeDisk,
+      LongSupplier undurableBytes,
       Runnable wake,
       Runnable wakeInline) {
     this.config = config;
     this.admission = admission;
-    this.bytesBeforeDisk = bytesBeforeDisk;
+    this.undurableBytes = undurableBytes;
     this.wake = wake;
     this.wakeInline = wakeInline;
   }
@@ -105,60 +105,61 @@ public final class Mailbox implements LogWriter.Listener {
   /** Queues the proposals and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
-    Refusal refusal = tooMany(count);
+    Refusal refusal = checkItemLimit(count);
     if (refusal == null) {
-      refusal = admission.proposals(count, waiting.bytes() + (long) count * Frame.HEADER_BYTES);
+      refusal =
+          admission.admitProposals(count, waiting.bytes() + (long) count * Frame.HEADER_BYTES);
     }
-    return enter(waiting, waiting.proposals(), refusal);
+    return enqueueIfAdmitted(waiting, waiting.proposals(), refusal);
   }
 
   /** Queues the queries and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Queries waiting) {
     int count = waiting.queries().size();
-    Refusal refusal = tooMany(count);
+    Refusal refusal = checkItemLimit(count);
     if (refusal == null) {
       long bytes = 0;
       for (Query query : waiting.queries()) {
         bytes += query.heldBytes();
       }
-      refusal = admission.reads(count, bytes);
+      refusal = admission.admitReads(count, bytes);
     }
-    return enter(waiting, waiting.queries(), refusal);
+    return enqueueIfAdmitted(waiting, waiting.queries(), refusal);
   }
 
-  private @Nullable Refusal enter(
-      Item item, List<? extends PendingRequest> calls, @Nullable Refusal bound) {
-    if (bound != null) {
-      admission.turnedAway(calls);
-      return bound;
+  private @Nullable Refusal enqueueIfAdmitted(
+      Item item, List<? extends PendingRequest> requests, @Nullable Refusal limitRefusal) {
+    if (limitRefusal != null) {
+      admission.onRefused(requests);
+      return limitRefusal;
     }
-    Refusal share = admission.shared(calls, callerItems.get() + calls.size());
-    if (share == null) {
-      callerItems.addAndGet(calls.size());
+    Refusal shareRefusal = admission.checkFairShare(requests, callerItems.get() + requests.size());
+    if (shareRefusal == null) {
+      callerItems.addAndGet(requests.size());
       items.add(item);
     }
-    return share;
+    return shareRefusal;
   }
 
-  private @Nullable Refusal tooMany(int count) {
-    int now = callerItems.get();
-    return now + count > config.maxMailboxItems() && now > 0
-        ? new Refusal.Overloaded("maxMailboxItems", config.maxMailboxItems(), now)
+  private @Nullable Refusal checkItemLimit(int count) {
+    int queued = callerItems.get();
+    return queued + count > config.maxMailboxItems() && queued > 0
+        ? new Refusal.Overloaded("maxMailboxItems", config.maxMailboxItems(), queued)
         : null;
   }
 
   /** Queues a peer's message, or drops it to bound memory use. Raft tolerates lost messages. */
   boolean offer(Received received) {
     if (messages.get() >= config.maxMailboxMessages()) {
-      admission.dropped();
+      admission.countDroppedMessage();
       return false;
     }
     long bytes = received.entryBytes();
     if (bytes > 0) { // heartbeats are exempt, so a slow node keeps its leader
-      long waiting = messageBytes.addAndGet(bytes) - bytes + bytesBeforeDisk.getAsLong();
+      long waiting = messageBytes.addAndGet(bytes) - bytes + undurableBytes.getAsLong();
       if (waiting > 0 && waiting + bytes > config.maxReceivedBytes()) {
         messageBytes.addAndGet(-bytes);
-        admission.dropped();
+        admission.countDroppedMessage();
         return false;
       }
     }
@@ -192,23 +193,23 @@ public final class Mailbox implements LogWriter.Listener {
   }
 
   @Override
-  public void durable(long write) {
+  public void onDurable(long write) {
     items.add(new CoreInput(new Input.Durable(write)));
     wakeInline.run(); // saves a thread switch on the commit path
   }
 
   @Override
-  public void writeFailed(long write, IOException cause) {
+  public void onWriteFailed(long write, IOException cause) {
     put(new WriteFailed(write, cause));
   }
 
   @Override
-  public void room(boolean available) {
+  public void onDiskSpaceChanged(boolean available) {
     put(new DiskSpace(available));
   }
 
   @Override
-  public void compacted(long index) {
+  public void onCompacted(long index) {
     post(new Input.Compacted(index));
   }
 

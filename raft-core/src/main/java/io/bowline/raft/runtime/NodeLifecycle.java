@@ -114,7 +114,7 @@ public final class NodeLifecycle {
     this.self = config.self();
     this.electionTimeoutNanos = config.electionTimeoutNanos();
     this.closeTimer = new DeadlineTimer(environment, mailbox::execute, this::closeNow);
-    this.disconnectTimer = new DeadlineTimer(environment, mailbox::execute, peers::dialNobody);
+    this.disconnectTimer = new DeadlineTimer(environment, mailbox::execute, peers::disconnectAll);
     this.closed = CompletableFuture.allOf(logClosed, applyStopped).thenRun(metrics::close);
   }
 
@@ -159,9 +159,9 @@ public final class NodeLifecycle {
       removedAt = index;
       mailbox.post(new Input.Removed());
       observer.onRemoved(index);
-      health.removed();
+      health.onRemoved();
       // Keep the connections briefly, because a removed leader's last messages may be in flight.
-      disconnectTimer.by(environment.nanoTime() + electionTimeoutNanos);
+      disconnectTimer.fireBy(environment.nanoTime() + electionTimeoutNanos);
     }
   }
 
@@ -201,10 +201,10 @@ public final class NodeLifecycle {
 
   /** Raft stage. Arms the close deadline and returns whether a transfer must now be started. */
   boolean beginGracefulClose(long deadlineNanos) {
-    closeTimer.by(deadlineNanos);
+    closeTimer.fireBy(deadlineNanos);
     boolean first = state.compareAndSet(State.CLOSE_REQUESTED, State.TRANSFERRING);
     if (first) {
-      health.end(); // so that load balancers send no new clients
+      health.stop(); // so that load balancers send no new clients
     }
     return first;
   }
@@ -217,11 +217,11 @@ public final class NodeLifecycle {
     if (isLeader() || observer.view().leader() == null) {
       closeNow(); // the transfer failed, so there is no successor to wait for
     } else if (proposals.hasPending()) {
-      closeTimer.by(now + electionTimeoutNanos / 4);
-    } else if (clients.hasAudience()) {
+      closeTimer.fireBy(now + electionTimeoutNanos / 4);
+    } else if (clients.hasSubscribers()) {
       // A redirected client goes straight to the new leader. A client that only sees its connection
       // drop has to back off and search.
-      closeTimer.by(now + electionTimeoutNanos / 10);
+      closeTimer.fireBy(now + electionTimeoutNanos / 10);
     } else {
       closeNow();
     }

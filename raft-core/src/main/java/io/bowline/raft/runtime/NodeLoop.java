@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the Raft stage, except where a method says otherwise.
  */
 final class NodeLoop extends Actor {
-  private static final int MAX_ITEMS_PER_TURN = 1024;
-  private static final long MAX_BYTES_PER_TURN = 4 << 20;
+  private static final int MAX_ITEMS_PER_ITERATION = 1024;
+  private static final long MAX_BYTES_PER_ITERATION = 4 << 20;
 
   private final NodeEnvironment environment;
   private final CoreStatus statusBeforeBootstrap;
@@ -87,7 +87,7 @@ final class NodeLoop extends Actor {
   void start(CoreDriver started) {
     if (stoppedBecause == null) {
       core = started;
-      started.runner().resting.end();
+      started.runner().quiescence.wake();
       onCoreTimer();
       early.forEach(this::step);
       early.clear();
@@ -96,8 +96,8 @@ final class NodeLoop extends Actor {
 
   /** Any thread. Runs an idle loop on the calling thread, if the environment allows that. */
   void wakeInline() {
-    if (environment.lendsThreads()) {
-      wakeHere();
+    if (environment.allowsInlineExecution()) {
+      wakeOnCallingThread();
     } else {
       wake();
     }
@@ -115,12 +115,12 @@ final class NodeLoop extends Actor {
   }
 
   @Override
-  public void turn() {
+  public void runIteration() {
     now = environment.nanoTime();
     shutDownIfRequested();
     long bytes = 0;
     for (int items = 0;
-        items < MAX_ITEMS_PER_TURN && bytes < MAX_BYTES_PER_TURN && shutdown == null;
+        items < MAX_ITEMS_PER_ITERATION && bytes < MAX_BYTES_PER_ITERATION && shutdown == null;
         items++) {
       Mailbox.Item item = mailbox.poll();
       if (item == null) {
@@ -134,9 +134,9 @@ final class NodeLoop extends Actor {
     submitProposals();
     submitReads();
     if (core != null && stoppedBecause == null) {
-      long applicable = core.turned(now);
+      long applicable = core.finishIteration(now);
       reads.releaseUpTo(applicable);
-      health.look(now, applicable);
+      health.check(now, applicable);
       lifecycle.checkGracefulClose(now);
     }
     outcomes.deliver(callbacks);
@@ -179,7 +179,7 @@ final class NodeLoop extends Actor {
         // this iteration began (protocol 31).
         now = environment.nanoTime();
       }
-      core.tellApplied(now);
+      core.reportAppliedIndex(now);
     }
     step(new Input.Receive(message, received.sender()), payload);
   }
@@ -190,7 +190,7 @@ final class NodeLoop extends Actor {
       stepOrDefer(input.input());
     } else if (item instanceof Mailbox.DiskSpace space) {
       stepOrDefer(new Input.DiskSpace(space.available()));
-      health.room(space.available());
+      health.setDiskSpaceAvailable(space.available());
     } else if (item instanceof Mailbox.Close close) {
       if (lifecycle.beginGracefulClose(close.deadlineNanos())) {
         step(new Input.Transfer(AdminRequests.NO_TICKET, null));
@@ -225,7 +225,7 @@ final class NodeLoop extends Actor {
 
   private void stepRead(Input input) {
     if (input instanceof Input.Watch && core != null) {
-      core.tellApplied(now);
+      core.reportAppliedIndex(now);
     }
     step(input);
   }
@@ -263,7 +263,7 @@ final class NodeLoop extends Actor {
   /** Wakes the core at the time it asked for. */
   void onCoreTimer() {
     if (core != null && stoppedBecause == null) {
-      core.tellApplied(now);
+      core.reportAppliedIndex(now);
     }
     step(new Input.Wake());
   }
@@ -271,7 +271,7 @@ final class NodeLoop extends Actor {
   /** Fails the requests that are past their deadline, and arms the timer for the next one. */
   void expireRequests() {
     long time = environment.nanoTime();
-    deadlines.by(Math.min(proposals.expire(time), reads.expire(time)));
+    deadlines.fireBy(Math.min(proposals.expire(time), reads.expire(time)));
   }
 
   // ---- shutdown
@@ -287,7 +287,7 @@ final class NodeLoop extends Actor {
   }
 
   @Override
-  public void failed(Throwable cause) {
+  public void onFailure(Throwable cause) {
     lifecycle.halt(
         "the Raft stage threw "
             + cause

@@ -82,17 +82,17 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
   private final NodeSetup setup;
   private final RaftStorage storage;
-  private final GuardedEnvironment world;
+  private final GuardedEnvironment environment;
   private final NodeMetrics metrics;
   private final NodeObserver observer;
   private final RefusalCounters refusals;
-  private final ProposalTracer traces;
+  private final ProposalTracer tracer;
   private final CompatibilityLevels levels;
   private final AdmissionControl admission;
   private final Mailbox mailbox;
   private final PeerAddresses peers;
   private final PeerDiagnostics diagnostics = new PeerDiagnostics();
-  private final MembershipPublisher news;
+  private final MembershipPublisher membershipPublisher;
   private final SnapshotThrottle snapshotThrottle;
   private final SnapshotProgress snapshots;
   private final LogWriter writer;
@@ -124,7 +124,7 @@ public final class NodeRuntime {
   public NodeRuntime(NodeSetup setup) throws StorageException {
     this.setup = setup;
     this.storage = setup.storage();
-    this.world = setup.world();
+    this.environment = setup.environment();
     this.metrics = setup.metrics();
     GroupId group = setup.group();
     NodeId self = setup.core().self();
@@ -136,19 +136,25 @@ public final class NodeRuntime {
     // Reporting.
     this.observer =
         new NodeObserver(
-            group, transport, storage, world, setup.events(), metrics, setup.applicationLevel());
-    this.refusals = new RefusalCounters(observer.events(), world::nanoTime);
-    this.traces = new ProposalTracer(setup.tracer(), group, self, world);
-    this.snapshots = new SnapshotProgress(world, setup.events(), observer.events()::tell);
-    this.news = new MembershipPublisher(group, world.foreign());
+            group,
+            transport,
+            storage,
+            environment,
+            setup.events(),
+            metrics,
+            setup.applicationLevel());
+    this.refusals = new RefusalCounters(observer.events(), environment::nanoTime);
+    this.tracer = new ProposalTracer(setup.tracer(), group, self, environment);
+    this.snapshots = new SnapshotProgress(environment, setup.events(), observer.events()::publish);
+    this.membershipPublisher = new MembershipPublisher(group, environment.guard());
 
     // Objects that more than one stage uses. Each synchronizes its own state.
     TailCache tail = new TailCache(config.tailCacheBytes());
-    if (setup.sharing() != null) {
-      tail.borrowsFrom(setup.sharing().caches());
+    if (setup.hostResources() != null) {
+      tail.setBudget(setup.hostResources().caches());
     }
     PendingProposals pending = new PendingProposals();
-    this.admission = new AdmissionControl(config, world::nanoTime);
+    this.admission = new AdmissionControl(config, environment::nanoTime);
     this.mailbox =
         new Mailbox(
             config,
@@ -157,15 +163,16 @@ public final class NodeRuntime {
             () -> loop().wake(),
             () -> loop().wakeInline());
     this.levels = new CompatibilityLevels(setup.applicationLevel());
-    this.peers = new PeerAddresses(group, self, transport, world.foreign(), initial, setup.hints());
-    this.snapshotThrottle = new SnapshotThrottle(world, config.snapshotBytesPerSecond());
+    this.peers =
+        new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
+    this.snapshotThrottle = new SnapshotThrottle(environment, config.snapshotBytesPerSecond());
 
     // Log stage.
     this.writer =
         new LogWriter(
             storage,
-            world,
-            world.executor(NodeEnvironment.Stage.LOG),
+            environment,
+            environment.executor(NodeEnvironment.Stage.LOG),
             config.idleNanos(),
             metrics,
             mailbox,
@@ -174,7 +181,7 @@ public final class NodeRuntime {
     // Apply stage.
     this.state =
         new ReplicatedState(
-            world,
+            environment,
             storage,
             setup.applier(),
             config,
@@ -187,7 +194,7 @@ public final class NodeRuntime {
             this::compactLog);
     this.apply =
         new ApplyPipeline(
-            world,
+            environment,
             state,
             storage,
             config.maxApplyBytes(),
@@ -196,31 +203,32 @@ public final class NodeRuntime {
             pending,
             admission,
             metrics,
-            new ApplyMonitor(metrics, world, tracing),
+            new ApplyMonitor(metrics, environment, tracing),
             this::onApplied,
             this::onStateLost,
             this::halt);
-    this.committedAtStart = state.committed(storage);
+    this.committedAtStart = state.committedAtStartup(storage);
 
     // Raft stage: requests. The core refuses proposals and reads with the same effect, so both
     // draw their tickets from one sequence.
     LongSupplier tickets = () -> ++lastTicket;
     CompletionBatch outcomes = new CompletionBatch(admission);
     DeadlineTimer deadlines =
-        new DeadlineTimer(world, mailbox::execute, () -> loop().expireRequests());
+        new DeadlineTimer(environment, mailbox::execute, () -> loop().expireRequests());
     ProposalTracker proposals =
         new ProposalTracker(
             pending, outcomes, tickets, deadlines, metrics, mailbox::requestIteration);
     this.reads =
         new ReadTracker(outcomes, tickets, deadlines, metrics, apply::read, apply::lastApplied);
     this.adminRequests =
-        new AdminRequests(world, request -> mailbox.put(new Mailbox.Admin(request)), mailbox::post);
+        new AdminRequests(
+            environment, request -> mailbox.put(new Mailbox.Admin(request)), mailbox::post);
 
     // Raft stage: health, lifecycle and handshakes.
     this.health =
         new HealthMonitor(
             setup.core().electionTimeoutNanos(),
-            world,
+            environment,
             apply,
             writer,
             mailbox::execute,
@@ -231,24 +239,24 @@ public final class NodeRuntime {
         new NodeLifecycle(
             group,
             setup.core(),
-            world,
+            environment,
             mailbox,
             proposals,
             peers,
-            news,
+            membershipPublisher,
             health,
             observer,
             metrics,
             reason -> loop().requestShutdown(() -> stopStages(reason)));
-    BootstrapProtocol founder = setup.founder();
-    this.ownReplica = founder.state();
+    BootstrapProtocol bootstrap = setup.newBootstrapProtocol();
+    this.ownReplica = bootstrap.state();
     this.handshake =
         new HandshakeStage(
             group,
             setup.core(),
             storage,
-            world,
-            founder,
+            environment,
+            bootstrap,
             peers,
             diagnostics,
             levels,
@@ -262,7 +270,7 @@ public final class NodeRuntime {
             ownReplica.incarnation(),
             peers,
             handshake,
-            news,
+            membershipPublisher,
             adminRequests,
             health,
             lifecycle,
@@ -273,31 +281,31 @@ public final class NodeRuntime {
         new SnapshotTransfer(
             self,
             state.canRestore() ? storage.snapshots() : null,
-            world,
+            environment,
             config,
             snapshotThrottle,
             snapshots,
-            () -> apply.askSnapshot(outcome -> {}),
-            apply::snapshotCame,
+            () -> apply.requestSnapshot(outcome -> {}),
+            apply::onSnapshotReceived,
             mailbox::postResult);
     this.runner =
         new EffectRunner(
-            new Outbox(group, self, transport, storage, world, tail, mailbox::postResult),
+            new Outbox(group, self, transport, storage, environment, tail, mailbox::postResult),
             transfer,
             writer,
             tail,
             new LogProgressPublisher(writer, apply, tail, metrics),
-            new CommitLatencyTracker(observer, world::nanoTime, tracing),
+            new CommitLatencyTracker(observer, environment::nanoTime, tracing),
             proposals,
             reads,
-            new DeadlineTimer(world, mailbox::execute, () -> loop().onCoreTimer()),
+            new DeadlineTimer(environment, mailbox::execute, () -> loop().onCoreTimer()),
             new QuiescenceHandler(setup, tail, observer, mailbox::post),
             stateChanges,
             this::halt);
     this.loop =
         new NodeLoop(
-            world,
-            CoreStatus.beforeFounding(self, storage.ballot(), initial),
+            environment,
+            CoreStatus.beforeBootstrap(self, storage.ballot(), initial),
             mailbox,
             proposals,
             reads,
@@ -307,7 +315,7 @@ public final class NodeRuntime {
             health,
             lifecycle,
             this::publishRequestMetrics);
-    world.foreign().onFatal(this::onOutOfMemory);
+    environment.guard().onFatal(this::onOutOfMemory);
   }
 
   /** The bootstrap membership if bootstrap has completed, otherwise the configured members. */
@@ -328,7 +336,7 @@ public final class NodeRuntime {
     if (stored.isComplete() && bootstrapped != null) {
       startCore(bootstrapped);
     } else {
-      peers.tell(peers.membership());
+      peers.setMembership(peers.membership());
     }
     setup.transport().openGroup(setup.group());
     handshake.start();
@@ -350,22 +358,22 @@ public final class NodeRuntime {
             storage.log(),
             bootstrapped,
             committedAtStart,
-            world.random("core"));
-    peers.tell(core.status().effective());
+            environment.random("core"));
+    peers.setMembership(core.status().effective());
     observer.onCoreStarted(core.status());
     FoundingId bootstrapId = Objects.requireNonNull(storage.identity().founding().id());
     lifecycle.onBootstrapped(bootstrapId);
     reads.setBootstrapId(bootstrapId);
-    apply.begin(bootstrapped);
-    runner.begins(core.status().commitIndex());
+    apply.start(bootstrapped);
+    runner.setInitialCommitIndex(core.status().commitIndex());
     MembershipAt committed = core.status().committed();
     stateChanges.onMembershipCommitted(committed.id().index(), committed.membership());
     PeerMetricsSampler peerMetrics = new PeerMetricsSampler(metrics, storage::bytesFrom);
     mailbox.execute(
         () -> loop.start(new CoreDriver(core, runner, peerMetrics, apply::lastApplied)));
     mailbox.post(HandshakeStage.replicaInput(setup.core().self(), ownReplica));
-    if (setup.core().mayRest()) {
-      mailbox.post(new Input.Lot(setup.group().value().hashCode()));
+    if (setup.core().mayQuiesce()) {
+      mailbox.post(new Input.StartupElection(setup.group().value().hashCode()));
     }
   }
 
@@ -406,9 +414,9 @@ public final class NodeRuntime {
   /** Why the node accepts no requests at all, or null if it accepts them. */
   private @Nullable Refusal unavailable() {
     Refusal refusal = lifecycle.refusal();
-    return refusal != null || foundingId() != null
+    return refusal != null || bootstrapId() != null
         ? refusal
-        : new Refusal.NotFounded(founding().text());
+        : new Refusal.NotFounded(bootstrapStatus().text());
   }
 
   private @Nullable Refusal afterOffer(
@@ -429,8 +437,8 @@ public final class NodeRuntime {
   }
 
   /** Queues a peer's message, or drops it if the core is not running or the mailbox is full. */
-  public void received(Message message, Incarnation sender) {
-    if (foundingId() != null
+  public void onMessage(Message message, Incarnation sender) {
+    if (bootstrapId() != null
         && !lifecycle.isStopping()
         && mailbox.offer(new Mailbox.Received(message, sender))) {
       loop.wakeInline();
@@ -450,7 +458,7 @@ public final class NodeRuntime {
 
   /** Takes a snapshot now. The receiver runs on the callback executor. */
   public void snapshot(Consumer<SnapshotOutcome> receiver) {
-    apply.askSnapshot(outcome -> callbacks().execute(() -> receiver.accept(outcome)));
+    apply.requestSnapshot(outcome -> callbacks().execute(() -> receiver.accept(outcome)));
   }
 
   /** The entry point for membership changes and leadership transfers. */
@@ -489,13 +497,13 @@ public final class NodeRuntime {
   private void compactLog() {
     SnapshotFiles files = storage.snapshots();
     if (files != null) {
-      writer.compact(transfer.compactable(files, state::logBytesBehind));
+      writer.compact(transfer.compactableIndex(files, state::logBytesAfter));
     }
   }
 
   private void publishRequestMetrics() {
-    admission.measure(metrics);
-    refusals.measure(metrics);
+    admission.publishMetrics(metrics);
+    refusals.publishMetrics(metrics);
   }
 
   // ---- status
@@ -519,12 +527,12 @@ public final class NodeRuntime {
   }
 
   /** The progress of the group's bootstrap on this node. */
-  public FoundingStatus founding() {
+  public FoundingStatus bootstrapStatus() {
     return handshake.bootstrapStatus();
   }
 
   /** The bootstrap ID, or null until bootstrap has completed on this node. */
-  public @Nullable FoundingId foundingId() {
+  public @Nullable FoundingId bootstrapId() {
     return lifecycle.bootstrapId();
   }
 
@@ -574,13 +582,13 @@ public final class NodeRuntime {
   }
 
   /** Publishes member addresses to connected clients. */
-  public MembershipPublisher news() {
-    return news;
+  public MembershipPublisher membershipPublisher() {
+    return membershipPublisher;
   }
 
   /** Reports traced proposals to the host's tracer. */
-  public ProposalTracer traces() {
-    return traces;
+  public ProposalTracer tracer() {
+    return tracer;
   }
 
   /** Counts refusals by reason. */
@@ -590,7 +598,7 @@ public final class NodeRuntime {
 
   /** The executor for user callbacks. */
   public Executor callbacks() {
-    return world.executor(NodeEnvironment.Stage.CALLBACK);
+    return environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
   NodeSetup setup() {
@@ -628,12 +636,12 @@ public final class NodeRuntime {
   }
 
   /** Completes, on the log stage, once the log is closed and the directory lock is released. */
-  public CompletableFuture<@Nullable Void> released() {
+  public CompletableFuture<@Nullable Void> logClosed() {
     return lifecycle.logClosed();
   }
 
   /** Describes what {@link #close} is still waiting for, or returns null if it has finished. */
-  public @Nullable String unclosed() {
+  public @Nullable String closeBlocker() {
     return lifecycle.closeBlocker(writer.isWriting());
   }
 
@@ -643,18 +651,18 @@ public final class NodeRuntime {
   }
 
   /** Whether no task or timer of this node is running or scheduled, as required after closing. */
-  public boolean isStill() {
-    return loop.isStill()
-        && handshake.isStill()
-        && writer.isStill()
-        && apply.isStill()
-        && apply.writesNoSnapshot()
-        && world.underWay() == 0;
+  public boolean isIdle() {
+    return loop.isIdle()
+        && handshake.isIdle()
+        && writer.isIdle()
+        && apply.isIdle()
+        && apply.isSnapshotWriterIdle()
+        && environment.outstandingTasks() == 0;
   }
 
   /** Logs a failure of user code on a caller's thread. A fatal JVM error halts the node. */
-  public void threw(String source, Throwable cause) {
-    world.foreign().threw(source, cause);
+  public void reportUserCodeFailure(String source, Throwable cause) {
+    environment.guard().reportException(source, cause);
   }
 
   private void onOutOfMemory(Throwable cause) {
@@ -669,7 +677,7 @@ public final class NodeRuntime {
   private void stopStages(NodeLifecycle.StopReason reason) {
     try {
       handshake.stop();
-      snapshotThrottle.end();
+      snapshotThrottle.stop();
       snapshots.stop();
       adminRequests.stop(reason.unknownOutcome());
       lifecycle.cancelTimers();
@@ -679,10 +687,10 @@ public final class NodeRuntime {
       apply.retire(lifecycle::onApplyStopped);
       writer.close(lifecycle::onLogClosed);
     }
-    world.foreign().call("the transport", () -> setup.transport().closeGroup(setup.group()));
+    environment.guard().call("the transport", () -> setup.transport().closeGroup(setup.group()));
     String haltReason = reason.haltReason();
     observer.onStopped(haltReason, reason.cause(), lastApplied());
-    health.end();
+    health.stop();
     if (haltReason != null) {
       setup.events().halted(haltReason, reason.cause());
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param listensFirst whether a sole initial member waits for contact from an existing group before
  *     it bootstraps a new one (identity 10)
  * @param applicationLevel the highest application level that the user's code supports
- * @param sharing null if quiescence is disabled
+ * @param hostResources null if quiescence is disabled
  */
 public record NodeSetup(
     GroupId group,
@@ -33,7 +33,7 @@ public record NodeSetup(
     RuntimeConfig config,
     RaftStorage storage,
     Transport transport,
-    GuardedEnvironment world,
+    GuardedEnvironment environment,
     Applier applier,
     NodeEventListener events,
     NodeMetrics metrics,
@@ -41,10 +41,10 @@ public record NodeSetup(
     @Nullable Membership hints,
     boolean listensFirst,
     int applicationLevel,
-    @Nullable HostResources sharing) {
+    @Nullable HostResources hostResources) {
 
   /** Creates the bootstrap protocol with this replica's identity, boot ID and supported levels. */
-  BootstrapProtocol founder() {
+  BootstrapProtocol newBootstrapProtocol() {
     Identity identity = storage.identity();
     DirectoryState state =
         new DirectoryState(
@@ -57,6 +57,6 @@ public record NodeSetup(
             transport.address());
     long timeout = core.electionTimeoutNanos();
     return new BootstrapProtocol(
-        core.self(), state, identity.list(), listensFirst, world.nanoTime(), timeout);
+        core.self(), state, identity.list(), listensFirst, environment.nanoTime(), timeout);
   }
 }

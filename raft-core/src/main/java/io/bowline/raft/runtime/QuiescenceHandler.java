@@ -21,10 +21,10 @@ final class QuiescenceHandler {
   private final TailCache tail;
   private final NodeObserver observer;
   private final Consumer<Input> raftStage;
-  private QuiescentGroups.@Nullable Stay stay;
-  private List<Peer> with = List.of();
-  private boolean borrows;
-  private long rests;
+  private QuiescentGroups.@Nullable Registration registration;
+  private List<Peer> peers = List.of();
+  private boolean usesCacheBudget;
+  private long quiescenceCount;
 
   /** {@code raftStage} queues an input for the core, from any thread. */
   QuiescenceHandler(
@@ -35,57 +35,60 @@ final class QuiescenceHandler {
     this.raftStage = raftStage;
   }
 
-  void begin(Effect.Rests rest) {
+  void quiesce(Effect.Quiesced effect) {
     stop();
-    tail.forget();
-    with = rest.with();
-    observer.setQuiescencePeriod(++rests);
-    stay =
-        Objects.requireNonNull(setup.sharing())
-            .resting()
-            .enter(setup.group(), rest, setup.core(), () -> raftStage.accept(new Input.Stir()));
+    tail.reset();
+    peers = effect.with();
+    observer.setQuiescencePeriod(++quiescenceCount);
+    registration =
+        Objects.requireNonNull(setup.hostResources())
+            .quiescentGroups()
+            .register(
+                setup.group(), effect, setup.core(), () -> raftStage.accept(new Input.Unquiesce()));
   }
 
   /** Marks the node as active, at startup and after each period of quiescence. */
-  void end() {
-    leave();
-    borrow(true);
+  void wake() {
+    unregister();
+    setUsesCacheBudget(true);
   }
 
   void stop() {
-    leave();
-    borrow(false);
+    unregister();
+    setUsesCacheBudget(false);
   }
 
-  private void leave() {
-    if (stay != null) {
-      stay.leave();
-      stay = null;
+  private void unregister() {
+    if (registration != null) {
+      registration.unregister();
+      registration = null;
       observer.setQuiescencePeriod(0);
     }
   }
 
-  private void borrow(boolean now) {
-    HostResources sharing = setup.sharing();
-    if (sharing != null && now != borrows) {
-      borrows = now;
-      sharing.caches().borrowers(now ? 1 : -1);
+  private void setUsesCacheBudget(boolean uses) {
+    HostResources resources = setup.hostResources();
+    if (resources != null && uses != usesCacheBudget) {
+      usesCacheBudget = uses;
+      resources.caches().addActiveGroups(uses ? 1 : -1);
     }
   }
 
-  boolean lasts() {
-    return stay != null;
+  boolean isQuiescent() {
+    return registration != null;
   }
 
   /**
    * Returns the last contact with each peer as core inputs, or an empty list if the node is active.
    */
-  List<Input.Heard> heard() {
-    QuiescentGroups.Stay watch = stay;
-    return watch == null
+  List<Input.CoalescedHeartbeat> peerContacts() {
+    QuiescentGroups.Registration current = registration;
+    return current == null
         ? List.of()
-        : with.stream()
-            .map(member -> new Input.Heard(member.id(), watch.heardNanos(member)))
+        : peers.stream()
+            .map(
+                member ->
+                    new Input.CoalescedHeartbeat(member.id(), current.lastContactNanos(member)))
             .toList();
   }
 }

@@ -11,18 +11,18 @@ import io.bowline.raft.model.Peer;
  */
 public interface QuiescentGroups {
   /** A group's registration for one period of quiescence. */
-  interface Stay {
+  interface Registration {
     /** The time at which the member last confirmed that it is quiescent too. */
-    long heardNanos(Peer member);
+    long lastContactNanos(Peer member);
 
     /** Ends the quiescence. The other members find out from the next coalesced heartbeat. */
-    void leave();
+    void unregister();
   }
 
   /**
    * Registers a group that has become quiescent.
    *
-   * @param stir called on any thread if a member is no longer quiescent or stops responding
+   * @param wake called on any thread if a member is no longer quiescent or stops responding
    */
-  Stay enter(GroupId group, Effect.Rests rest, CoreConfig config, Runnable stir);
+  Registration register(GroupId group, Effect.Quiesced effect, CoreConfig config, Runnable wake);
 }

@@ -47,24 +47,24 @@ final class StateChangeHandler {
 
   void handle(Effect effect) {
     if (effect instanceof Effect.RoleChanged change) {
-      observer.onRoleChanged(change, peers.of(change.leader()));
-      health.leader(change.leader() != null);
+      observer.onRoleChanged(change, peers.addressOf(change.leader()));
+      health.setLeaderKnown(change.leader() != null);
     } else if (effect instanceof Effect.MembershipChanged change) {
-      peers.tell(change.membership());
+      peers.setMembership(change.membership());
       observer.onMembershipChanged(change.index(), change.membership());
       handshake.onMembershipChanged();
-      observer.setLeaderAddress(peers.of(observer.view().leader()));
+      observer.setLeaderAddress(peers.addressOf(observer.view().leader()));
     } else if (effect instanceof Effect.MembershipCommitted committed) {
       onMembershipCommitted(committed.index(), committed.membership());
-    } else if (effect instanceof Effect.LookFor prospective) {
-      peers.lookFor(prospective.nodes());
+    } else if (effect instanceof Effect.ConnectTo prospective) {
+      peers.setProspectiveMembers(prospective.nodes());
     } else if (effect instanceof Effect.CatchingUp catchUp) {
       adminRequests.reportProgress(catchUp.ticket(), catchUp.progress());
     } else if (effect instanceof Effect.MembersAnswered result) {
       adminRequests.completeChange(result.ticket(), result.outcome());
     } else if (effect instanceof Effect.Transferred result) {
       adminRequests.completeTransfer(result.ticket(), result.outcome());
-    } else if (effect instanceof Effect.HandsOver transfer) {
+    } else if (effect instanceof Effect.TransferInProgress transfer) {
       if (transfer.why() != null) {
         observer.onTransferStarted(transfer.why());
       }
@@ -74,7 +74,7 @@ final class StateChangeHandler {
       if (unhealthy.reason() != null) {
         observer.onContradiction(unhealthy.reason());
       }
-      health.contradicted(unhealthy.reason() != null);
+      health.setContradicted(unhealthy.reason() != null);
     } else {
       throw new AssertionError("unhandled effect " + effect);
     }
@@ -83,7 +83,7 @@ final class StateChangeHandler {
   /** Publishes the newest committed membership. Also called by the thread that creates the core. */
   void onMembershipCommitted(long index, Membership membership) {
     handshake.onMembershipCommitted(membership);
-    clients.committed(Objects.requireNonNull(lifecycle.bootstrapId()), index, membership);
+    clients.publish(Objects.requireNonNull(lifecycle.bootstrapId()), index, membership);
     membership.removedAt(incarnation).ifPresent(lifecycle::onRemoved);
   }
 }

@@ -39,8 +39,8 @@ public record Identity(
     Starts starts,
     Past past,
     @Nullable String fence) {
-  private static final int LONGEST_REASON = 1_000;
-  private static final int MOST_BEFORE = 4096;
+  private static final int MAX_FENCE_REASON_LENGTH = 1_000;
+  private static final int MAX_EARLIER_INCARNATIONS = 4096;
 
   /** Copies the list of earlier incarnations. */
   public Identity {
@@ -78,7 +78,8 @@ public record Identity(
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
         new ArrayList<>(
-            before.subList(Math.max(0, before.size() + 1 - MOST_BEFORE), before.size()));
+            before.subList(
+                Math.max(0, before.size() + 1 - MAX_EARLIER_INCARNATIONS), before.size()));
     earlier.add(incarnation);
     return new Identity(
         cluster, group, node, next, earlier, list, ofGroup, Starts.first(nonce), since, null);
@@ -149,7 +150,8 @@ public record Identity(
   /** Returns a fenced copy. The reason is truncated to 1,000 characters. */
   public Identity fencedBecause(String why) {
     String reason = why.isBlank() ? "no reason was given" : why;
-    return with(founding, starts, reason.substring(0, Math.min(reason.length(), LONGEST_REASON)));
+    return with(
+        founding, starts, reason.substring(0, Math.min(reason.length(), MAX_FENCE_REASON_LENGTH)));
   }
 
   /** Returns a copy without a fence, for an offline operation that has finished. */

@@ -14,26 +14,26 @@ import org.jspecify.annotations.Nullable;
  * state is thread-local.
  */
 public final class DeferredWakeups {
-  private static final ThreadLocal<@Nullable DeferredWakeups> OWN = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable DeferredWakeups> CURRENT = new ThreadLocal<>();
 
-  private final Set<Runnable> putOff = new LinkedHashSet<>();
+  private final Set<Runnable> deferred = new LinkedHashSet<>();
   private int depth;
 
   private DeferredWakeups() {}
 
   /** Runs the work on this thread, deferring wake-ups until it finishes. */
   public static void run(Runnable work) {
-    DeferredWakeups own = OWN.get();
-    if (own == null) {
-      own = new DeferredWakeups();
-      OWN.set(own);
+    DeferredWakeups current = CURRENT.get();
+    if (current == null) {
+      current = new DeferredWakeups();
+      CURRENT.set(current);
     }
-    own.depth++;
+    current.depth++;
     try {
       work.run();
     } finally {
-      if (--own.depth == 0) {
-        own.wakeAll();
+      if (--current.depth == 0) {
+        current.wakeAll();
       }
     }
   }
@@ -42,19 +42,19 @@ public final class DeferredWakeups {
    * Defers {@code wake} and returns true if this thread is in a batch; otherwise returns false.
    * Each distinct wake-up runs once, in order of first registration.
    */
-  public static boolean putsOff(Runnable wake) {
-    DeferredWakeups own = OWN.get();
-    if (own == null || own.depth == 0) {
+  public static boolean tryDefer(Runnable wake) {
+    DeferredWakeups current = CURRENT.get();
+    if (current == null || current.depth == 0) {
       return false;
     }
-    own.putOff.add(wake);
+    current.deferred.add(wake);
     return true;
   }
 
   /** Runs all deferred wake-ups, even if one throws. */
   private void wakeAll() {
-    while (!putOff.isEmpty()) {
-      Iterator<Runnable> all = putOff.iterator();
+    while (!deferred.isEmpty()) {
+      Iterator<Runnable> all = deferred.iterator();
       Runnable first = all.next();
       all.remove();
       try {

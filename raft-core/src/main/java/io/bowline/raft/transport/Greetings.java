@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * 20). The transport keeps one instance per connection, and the host updates it. Thread-safe.
  */
 public final class Greetings {
-  private final Map<GroupId, FoundingId> told = new ConcurrentHashMap<>();
+  private final Map<GroupId, FoundingId> bootstrapIds = new ConcurrentHashMap<>();
 
-  private final Map<GroupId, Runnable> atEnd = new ConcurrentHashMap<>();
+  private final Map<GroupId, Runnable> cleanups = new ConcurrentHashMap<>();
   private final String name;
   private volatile boolean ended;
 
@@ -37,22 +37,22 @@ public final class Greetings {
 
   /** Records a successful handshake for the group. */
   public void tell(GroupId group, FoundingId founding) {
-    told.put(group, founding);
+    bootstrapIds.put(group, founding);
   }
 
   /** Clears the group's handshake, because the client expects a different bootstrap ID. */
   public void forget(GroupId group) {
-    told.remove(group);
+    bootstrapIds.remove(group);
   }
 
   /**
    * Sets the group's cleanup action for when the connection closes, replacing any earlier one. Runs
    * it immediately if the connection is already closed.
    */
-  public void atEnd(GroupId group, Runnable forget) {
-    atEnd.put(group, forget);
+  public void atEnd(GroupId group, Runnable cleanup) {
+    cleanups.put(group, cleanup);
     if (ended) {
-      forget.run();
+      cleanup.run();
     }
   }
 
@@ -62,7 +62,7 @@ public final class Greetings {
    */
   public void end() {
     ended = true;
-    atEnd.values().forEach(Runnable::run);
+    cleanups.values().forEach(Runnable::run);
   }
 
   /**
@@ -70,6 +70,6 @@ public final class Greetings {
    * refused.
    */
   public @Nullable FoundingId told(GroupId group) {
-    return told.get(group);
+    return bootstrapIds.get(group);
   }
 }

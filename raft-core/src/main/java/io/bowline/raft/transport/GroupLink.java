@@ -31,7 +31,7 @@ public interface GroupLink {
   String remote();
 
   /** Sends a handshake message, even if the send queue is full. */
-  void say(GroupWord word);
+  void say(GroupWord message);
 
   /**
    * Allows the group's Raft messages on this link and attributes incoming ones to {@code peer}.

@@ -22,7 +22,7 @@ public interface TransportHandler {
   void opened(GroupLink link);
 
   /** Receives a handshake message, in stream order. */
-  void said(GroupLink link, GroupWord word);
+  void said(GroupLink link, GroupWord message);
 
   /** Called when the peer has refused the group on this stream. */
   void refused(GroupLink link, String reason);
@@ -66,7 +66,7 @@ public interface TransportHandler {
    * @deprecated use {@link #onHostMessage}; override both if an older transport calls this handler
    */
   @Deprecated
-  default void told(NodeId from, Payload word) {}
+  default void told(NodeId from, Payload message) {}
 
   /** Receives a batch of client requests. Each is answered once, in any order and on any thread. */
   void requests(List<ClientRequest> batch, ReplySink replies);

@@ -1,10 +1,10 @@
 package io.bowline.raft.bootstrap;
 
-import static io.bowline.raft.bootstrap.Lines.id;
-import static io.bowline.raft.bootstrap.Lines.line;
-import static io.bowline.raft.bootstrap.Lines.list;
-import static io.bowline.raft.bootstrap.Lines.record;
-import static io.bowline.raft.bootstrap.Lines.state;
+import static io.bowline.raft.bootstrap.BootstrapFixtures.id;
+import static io.bowline.raft.bootstrap.BootstrapFixtures.link;
+import static io.bowline.raft.bootstrap.BootstrapFixtures.list;
+import static io.bowline.raft.bootstrap.BootstrapFixtures.record;
+import static io.bowline.raft.bootstrap.BootstrapFixtures.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,52 +16,52 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests each rule of a successful bootstrap (identity 2 to 5 and 10). */
-class BootstrapProtocolTest extends FounderUnderTest {
+class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- only the first member creates records (identity 2)
 
   @Test
-  void firstMemberWritesARecordOfAllThatHaveAnswered() {
-    is(1, Founding.FRESH);
+  void firstMemberWritesRecordAfterAllReply() {
+    startAs(1, Founding.FRESH);
 
-    answered(2, fresh(2));
-    decidesNothing();
-    answered(3, fresh(3));
+    replyFrom(2, fresh(2));
+    assertNoEffects();
+    replyFrom(3, fresh(3));
 
-    assertThat(asked()).isEqualTo(Founding.written(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
-  void nobodyElseMakesARecord() {
-    is(2, Founding.FRESH);
+  void otherMembersNeverCreateRecords() {
+    startAs(2, Founding.FRESH);
 
-    answered(1, fresh(1));
-    answered(3, fresh(3));
+    replyFrom(1, fresh(1));
+    replyFrom(3, fresh(3));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   @Test
-  void anotherRecordTakesThePlaceOfOneThatNamesOthers() {
-    is(1, Founding.written(record(0, 7, 0)));
+  void recordIsReplacedWhenAnIncarnationChanges() {
+    startAs(1, Founding.written(record(0, 7, 0)));
 
-    answered(2, fresh(2));
-    answered(3, written(3, record(0, 7, 0)));
+    replyFrom(2, fresh(2));
+    replyFrom(3, written(3, record(0, 7, 0)));
 
-    assertThat(asked()).isEqualTo(Founding.written(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
-  void addressesAreOfTheFirstListAndLevelsOfTheHellosAndTheGroupHasTheLowest() {
-    is(1, Founding.FRESH);
+  void recordUsesConfiguredAddressesAndLowestReportedLevels() {
+    startAs(1, Founding.FRESH);
     DirectoryState n2 = fresh(2);
 
-    answered(
+    replyFrom(
         2,
         new DirectoryState(
             n2.incarnation(), n2.start(), n2.founding(), n2.listHash(), 0, 4, "elsewhere:9"));
-    answered(3, fresh(3));
+    replyFrom(3, fresh(3));
 
-    Membership record = asked().record();
+    Membership record = requestedWrite().record();
     assertThat(record).isNotNull();
     assertThat(record.members())
         .extracting(Member::address)
@@ -73,14 +73,14 @@ class BootstrapProtocolTest extends FounderUnderTest {
   }
 
   @Test
-  void whatTheListSaysOfAMemberStandsInTheRecord() {
+  void recordKeepsPriorityAndAttributes() {
     Membership list = Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")));
 
     DirectoryState own =
         new DirectoryState(
             fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, "");
 
-    Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).made();
+    Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
 
     assertThat(record).isEqualTo(list.naming(id(1), fresh(1).incarnation()));
   }
@@ -88,245 +88,250 @@ class BootstrapProtocolTest extends FounderUnderTest {
   // ---- other members adopt the record (identity 3)
 
   @Test
-  void othersWriteTheFirstOnesRecordIfItNamesThem() {
-    is(2, Founding.written(record(5, 0, 0)));
+  void memberAdoptsFirstMembersRecordThatIncludesIt() {
+    startAs(2, Founding.written(record(5, 0, 0)));
 
-    answered(1, written(1, ALL));
+    replyFrom(1, written(1, RECORD));
 
-    assertThat(asked()).isEqualTo(Founding.written(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
-  void recordThatNamesAnotherDirectoryIsNotWritten() {
-    is(2, Founding.FRESH);
+  void recordWithAnotherIncarnationIsNotAdopted() {
+    startAs(2, Founding.FRESH);
 
-    answered(1, written(1, record(0, 4, 0)));
+    replyFrom(1, written(1, record(0, 4, 0)));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   @Test
-  void recordOfAnybodyElseIsNotWritten() {
-    is(2, Founding.FRESH);
+  void recordFromOtherThanFirstMemberIsNotAdopted() {
+    startAs(2, Founding.FRESH);
 
-    answered(3, written(3, ALL));
+    replyFrom(3, written(3, RECORD));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   // ---- completion requires every member (identity 4)
 
   @Test
-  void completeWhenAllOthersHaveWrittenTheSame() {
-    is(2, Founding.written(ALL));
+  void completesWhenAllMembersStoredTheSameRecord() {
+    startAs(2, Founding.written(RECORD));
 
-    answered(1, written(1, ALL));
-    decidesNothing();
-    answered(3, written(3, ALL));
+    replyFrom(1, written(1, RECORD));
+    assertNoEffects();
+    replyFrom(3, written(3, RECORD));
 
-    assertThat(asked()).isEqualTo(Founding.complete(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.complete(RECORD));
   }
 
   @Test
-  void notCompleteWhileOneHasWrittenAnotherOrIsAnotherDirectory() {
-    is(2, Founding.written(ALL));
+  void doesNotCompleteWhileAPeersRecordOrIncarnationDiffers() {
+    startAs(2, Founding.written(RECORD));
 
-    answered(1, written(1, ALL));
-    answered(3, written(3, record(0, 0, 8)));
-    decidesNothing();
-    answered(3, state(3, 8, Founding.written(ALL), LIST));
+    replyFrom(1, written(1, RECORD));
+    replyFrom(3, written(3, record(0, 0, 8)));
+    assertNoEffects();
+    replyFrom(3, state(3, 8, Founding.written(RECORD), INITIAL_LIST));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   @Test
-  void completeByOneThatIsCompleteUnderARecordThatNamesIt() {
-    is(3, Founding.written(record(0, 9, 0)));
+  void completesWhenACompletePeersRecordIncludesIt() {
+    startAs(3, Founding.written(record(0, 9, 0)));
 
-    answered(2, complete(2, ALL));
+    replyFrom(2, complete(2, RECORD));
 
-    assertThat(asked()).isEqualTo(Founding.complete(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.complete(RECORD));
   }
 
   @Test
-  void whoIsCompleteTakesNoOtherRecord() {
-    is(2, Founding.complete(ALL));
+  void completeReplicaIgnoresOtherRecords() {
+    startAs(2, Founding.complete(RECORD));
 
-    answered(1, written(1, record(3, 0, 0)));
+    replyFrom(1, written(1, record(3, 0, 0)));
 
-    decidesNothing();
-    assertThat(founder.isComplete()).isTrue();
+    assertNoEffects();
+    assertThat(protocol.isComplete()).isTrue();
   }
 
   // ---- only replies to the latest hello count (identity 5)
 
   @Test
-  void answerToAnOlderHelloCountsNoMore() {
-    is(1, Founding.FRESH);
-    long old = number(line(2, "to"));
-    answered(3, fresh(3));
-    done(founder.linkOpened(line(3, "to again")));
+  void replyToOlderHelloIsIgnored() {
+    startAs(1, Founding.FRESH);
+    long old = helloNumber(link(2, "to"));
+    replyFrom(3, fresh(3));
+    capture(protocol.linkOpened(link(3, "to again")));
 
-    done(founder.answered(line(2, "to"), old, fresh(2)));
-    done(founder.answered(line(3, "to again"), number(line(3, "to again")), fresh(3)));
+    capture(protocol.onHelloReply(link(2, "to"), old, fresh(2)));
+    capture(protocol.onHelloReply(link(3, "to again"), helloNumber(link(3, "to again")), fresh(3)));
 
-    decidesNothing();
-    assertThat(number(line(2, "to"))).isGreaterThan(old);
+    assertNoEffects();
+    assertThat(helloNumber(link(2, "to"))).isGreaterThan(old);
   }
 
   @Test
-  void answerOnAConnectionThatWasReplacedCountsNoMore() {
-    is(1, Founding.FRESH);
-    done(founder.linkOpened(line(2, "to again")));
+  void replyOnReplacedConnectionIsIgnored() {
+    startAs(1, Founding.FRESH);
+    capture(protocol.linkOpened(link(2, "to again")));
 
-    done(founder.answered(line(2, "to"), number(line(2, "to again")), fresh(2)));
-    answered(3, fresh(3));
+    capture(protocol.onHelloReply(link(2, "to"), helloNumber(link(2, "to again")), fresh(2)));
+    replyFrom(3, fresh(3));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   @Test
-  void eachWriteIsFollowedByAHelloToAllAndAnswersBeforeItCountNoMore() {
-    is(2, Founding.FRESH);
-    answered(3, written(3, ALL));
-    answered(1, written(1, ALL));
-    assertThat(founder.state().founding()).isEqualTo(Founding.FRESH);
-    assertThat(founder.answered(line(1, "to"), number(line(1, "to")), written(1, ALL))).isEmpty();
+  void durableWriteSendsNewHellosAndDiscardsReplies() {
+    startAs(2, Founding.FRESH);
+    replyFrom(3, written(3, RECORD));
+    replyFrom(1, written(1, RECORD));
+    assertThat(protocol.state().founding()).isEqualTo(Founding.FRESH);
+    assertThat(protocol.onHelloReply(link(1, "to"), helloNumber(link(1, "to")), written(1, RECORD)))
+        .isEmpty();
 
-    done(founder.written());
+    capture(protocol.onWriteDurable());
 
-    assertThat(acts).hasSize(2).allMatch(BootstrapEffect.Greet.class::isInstance);
-    assertThat(founder.state().founding()).isEqualTo(Founding.written(ALL));
+    assertThat(effects).hasSize(2).allMatch(BootstrapEffect.SendHello.class::isInstance);
+    assertThat(protocol.state().founding()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
-  void whoHasNewsIsAskedAgain() {
-    is(2, Founding.FRESH);
-    answered(1, fresh(1));
+  void peerWithChangedStateGetsNewHello() {
+    startAs(2, Founding.FRESH);
+    replyFrom(1, fresh(1));
 
-    done(founder.heard(line(1, "from"), written(1, ALL)));
+    capture(protocol.onHello(link(1, "from"), written(1, RECORD)));
 
-    assertThat(only(BootstrapEffect.Greet.class).link()).isEqualTo(line(1, "to"));
-    done(founder.heard(line(1, "from"), written(1, ALL)));
-    decidesNothing();
+    assertThat(onlyEffect(BootstrapEffect.SendHello.class).link()).isEqualTo(link(1, "to"));
+    capture(protocol.onHello(link(1, "from"), written(1, RECORD)));
+    assertNoEffects();
   }
 
   @Test
-  void answerOfAConnectionThatIsGoneCountsNoMore() {
-    is(1, Founding.FRESH);
-    answered(2, fresh(2));
+  void replyIsDiscardedWhenItsConnectionCloses() {
+    startAs(1, Founding.FRESH);
+    replyFrom(2, fresh(2));
 
-    done(founder.linkClosed(line(2, "to")));
-    answered(3, fresh(3));
+    capture(protocol.linkClosed(link(2, "to")));
+    replyFrom(3, fresh(3));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   @Test
-  void completionIsToldOnceItIsDurable() {
-    is(2, Founding.written(ALL));
-    answered(1, complete(1, ALL));
-    assertThat(founder.isComplete()).isFalse();
+  void completionIsReportedOnceDurable() {
+    startAs(2, Founding.written(RECORD));
+    replyFrom(1, complete(1, RECORD));
+    assertThat(protocol.isComplete()).isFalse();
 
-    done(founder.written());
+    capture(protocol.onWriteDurable());
 
-    assertThat(acts.get(0)).isEqualTo(new BootstrapEffect.Completed(ALL));
-    assertThat(founder.passes(complete(3, ALL))).isTrue();
-    assertThat(founder.passes(written(3, ALL))).isFalse();
-    assertThatThrownBy(() -> founder.written()).isInstanceOf(IllegalStateException.class);
+    assertThat(effects.get(0)).isEqualTo(new BootstrapEffect.Completed(RECORD));
+    assertThat(protocol.allowsMessagesWith(complete(3, RECORD))).isTrue();
+    assertThat(protocol.allowsMessagesWith(written(3, RECORD))).isFalse();
+    assertThatThrownBy(() -> protocol.onWriteDurable()).isInstanceOf(IllegalStateException.class);
   }
 
   // ---- a single initial member (identity 10)
 
   @Test
-  void singleMemberIsCompleteAtOnceByBootstrap() {
+  void singleMemberCompletesImmediately() {
     Membership alone = list(1);
 
-    done(
+    capture(
         new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, false, 0, 100)
             .start());
 
-    assertThat(asked()).isEqualTo(Founding.complete(record(0)));
+    assertThat(requestedWrite()).isEqualTo(Founding.complete(record(0)));
   }
 
   @Test
-  void singleMemberThatMayHaveBeenThereBeforeListensForTwoElectionTimeouts() {
+  void possiblyWipedSingleMemberWaitsTwoElectionTimeouts() {
     Membership alone = list(1);
-    founder = new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 5, 100);
+    protocol =
+        new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 5, 100);
 
-    done(founder.start());
-    assertThat(acts).containsExactly(new BootstrapEffect.WakeAt(205));
-    done(founder.time(204));
-    decidesNothing();
-    done(founder.time(205));
+    capture(protocol.start());
+    assertThat(effects).containsExactly(new BootstrapEffect.WakeAt(205));
+    capture(protocol.onTimer(204));
+    assertNoEffects();
+    capture(protocol.onTimer(205));
 
-    assertThat(asked()).isEqualTo(Founding.complete(record(0)));
+    assertThat(requestedWrite()).isEqualTo(Founding.complete(record(0)));
   }
 
   @Test
-  void oneOfSeveralDoesNotListenFirst() {
-    founder = new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, LIST), LIST, true, 0, 100);
-    done(founder.start());
-    opened(2, 3);
+  void multiMemberBootstrapSkipsTheInitialWait() {
+    protocol =
+        new BootstrapProtocol(
+            id(1), state(1, 0, Founding.FRESH, INITIAL_LIST), INITIAL_LIST, true, 0, 100);
+    capture(protocol.start());
+    openLinks(2, 3);
 
-    answered(2, fresh(2));
-    answered(3, fresh(3));
+    replyFrom(2, fresh(2));
+    replyFrom(3, fresh(3));
 
-    assertThat(asked()).isEqualTo(Founding.written(ALL));
+    assertThat(requestedWrite()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
-  void singleMemberThatHearsOfItsGroupElsewhereStaysOut() {
+  void singleMemberIsExcludedIfItsGroupAlreadyExists() {
     Membership alone = list(1);
-    founder = new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 0, 100);
-    done(founder.start());
+    protocol =
+        new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 0, 100);
+    capture(protocol.start());
 
-    done(founder.heard(line(2, "from"), complete(2, record(4))));
-    only(BootstrapEffect.StayOut.class);
-    done(founder.time(300));
+    capture(protocol.onHello(link(2, "from"), complete(2, record(4))));
+    onlyEffect(BootstrapEffect.Excluded.class);
+    capture(protocol.onTimer(300));
 
-    decidesNothing();
+    assertNoEffects();
   }
 
   // ---- message admission and status
 
   @Test
-  void whoIsNotCompletePassesNoMessagesToWhoIs() {
-    is(1, Founding.complete(ALL));
+  void messagesFromIncompletePeerAreBlocked() {
+    startAs(1, Founding.complete(RECORD));
 
-    done(founder.heard(line(2, "from"), fresh(2)));
+    capture(protocol.onHello(link(2, "from"), fresh(2)));
 
-    decidesNothing();
-    assertThat(founder.passes(fresh(2))).isFalse();
+    assertNoEffects();
+    assertThat(protocol.allowsMessagesWith(fresh(2))).isFalse();
   }
 
   @Test
-  void completeOfTheSameFoundingPass() {
-    is(1, Founding.complete(ALL));
+  void messagesFlowBetweenCompleteReplicasWithSameRecord() {
+    startAs(1, Founding.complete(RECORD));
 
-    done(founder.heard(line(2, "from"), complete(2, ALL)));
+    capture(protocol.onHello(link(2, "from"), complete(2, RECORD)));
 
-    decidesNothing();
-    assertThat(founder.passes(complete(2, ALL))).isTrue();
+    assertNoEffects();
+    assertThat(protocol.allowsMessagesWith(complete(2, RECORD))).isTrue();
   }
 
   @Test
-  void statusSaysForWhomItWaitsAndWhy() {
-    is(1, Founding.FRESH);
-    answered(2, fresh(2));
+  void statusListsAwaitedPeersAndTheirStates() {
+    startAs(1, Founding.FRESH);
+    replyFrom(2, fresh(2));
 
-    assertThat(founder.status().text())
+    assertThat(protocol.status().text())
         .isEqualTo("bootstrap not complete: waiting for n2 (fresh), n3 (not met)");
-    done(founder.linkClosed(line(2, "to")));
-    assertThat(founder.status().text()).contains("n2 (fresh, not connected)");
+    capture(protocol.linkClosed(link(2, "to")));
+    assertThat(protocol.status().text()).contains("n2 (fresh, not connected)");
   }
 
   @Test
-  void listThatIsNotTheDirectorysIsRefused() {
+  void initialListThatDiffersFromStoredHashIsRejected() {
     assertThatThrownBy(
             () ->
                 new BootstrapProtocol(
-                    id(1), state(1, 0, Founding.FRESH, list(4)), LIST, false, 0, 1))
+                    id(1), state(1, 0, Founding.FRESH, list(4)), INITIAL_LIST, false, 0, 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

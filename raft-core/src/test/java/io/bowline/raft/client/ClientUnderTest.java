@@ -2,7 +2,7 @@ package io.bowline.raft.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -42,14 +42,14 @@ abstract class ClientUnderTest {
   }
 
   /** Opens session 7, commits one command, and returns the connection to the leader. */
-  Talk connected() {
+  ScriptedConnection connected() {
     CompletableFuture<Outcome<String>> first = client.submit("first");
-    Talk talk = nodes.last().open();
-    talk.openSession(7);
-    talk.done(talk.lastRequest(), 8, "");
+    ScriptedConnection connection = nodes.last().open();
+    connection.openSession(7);
+    connection.done(connection.lastRequest(), 8, "");
     time.settle();
     assertThat(first).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 8, ""));
-    return talk;
+    return connection;
   }
 
   static Refusal refusal(CompletableFuture<Outcome<String>> outcome) {

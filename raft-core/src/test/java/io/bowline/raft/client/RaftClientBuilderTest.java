@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftClientBuilderTest {
   @Test
-  void everyProblemIsNamedAtOnceWithItsValueAndRange() {
+  void openReportsAllInvalidSettingsWithValueAndRange() {
     RaftClientBuilder<?, ?> builder =
         RaftClient.builder()
             .timeout(Duration.ZERO)
@@ -31,7 +31,7 @@ class RaftClientBuilderTest {
 
   @Test
   @SuppressWarnings("NullAway") // callers without null checking can pass null
-  void whatIsNullIsNamedLikeAnyOtherProblem() {
+  void openReportsNullSettings() {
     RaftClientBuilder<?, ?> builder =
         RaftClient.builder()
             .addresses(Arrays.asList("host:1", null))

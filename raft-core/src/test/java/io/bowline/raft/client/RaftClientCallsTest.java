@@ -4,7 +4,7 @@ import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Codec;
@@ -21,36 +21,36 @@ import org.junit.jupiter.api.Test;
  */
 class RaftClientCallsTest extends ClientUnderTest {
   @Test
-  void loneRequestLeavesAtOnceAndWhatCallbacksSubmitLeavesTogether() {
-    Talk talk = connected();
+  void sendsSingleRequestImmediatelyAndBatchesCallbackRequests() {
+    ScriptedConnection connection = connected();
     for (String text : List.of("1", "2", "3")) {
       outcomes.add(client.submit(text).thenCompose(done -> client.submit(text + "again")));
-      assertThat(talk.lastBatch()).hasSize(1);
+      assertThat(connection.lastBatch()).hasSize(1);
     }
-    List<ClientRequest> asked = talk.received();
-    int batches = talk.batches.size();
+    List<ClientRequest> asked = connection.received();
+    int batches = connection.batches.size();
 
-    talk.reply(
+    connection.reply(
         asked.subList(asked.size() - 3, asked.size()).stream()
             .map(request -> new ClientReply.Done(request.id(), 10, payload("")))
             .toArray(ClientReply[]::new));
     time.settle();
 
-    assertThat(talk.batches).hasSize(batches + 1);
-    assertThat(talk.lastBatch()).hasSize(3);
+    assertThat(connection.batches).hasSize(batches + 1);
+    assertThat(connection.lastBatch()).hasSize(3);
   }
 
   @Test
-  void whatWaitsForTheConnectionLeavesAsOneBatchOnceItsNodeIsSeenToLead() {
+  void sendsQueuedRequestsAsOneBatchOnceLeaderIsConfirmed() {
     outcomes.add(client.submit("1"));
     outcomes.add(client.submit("2"));
     outcomes.add(client.query("3"));
-    Talk talk = nodes.last().open();
-    assertThat(talk.received()).hasSize(1);
+    ScriptedConnection connection = nodes.last().open();
+    assertThat(connection.received()).hasSize(1);
 
-    talk.openSession(5);
+    connection.openSession(5);
 
-    List<ClientRequest> batch = talk.lastBatch();
+    List<ClientRequest> batch = connection.lastBatch();
     assertThat(batch).hasSize(3);
     assertThat(batch.get(0)).isInstanceOf(ClientRequest.Query.class);
     assertThat(batch.subList(1, 3))
@@ -59,17 +59,17 @@ class RaftClientCallsTest extends ClientUnderTest {
   }
 
   @Test
-  void fullConnectionIsSentToWhenItHasRoomAgain() {
-    Talk talk = connected();
-    talk.full = true;
+  void resumesSendingWhenConnectionBecomesWritable() {
+    ScriptedConnection connection = connected();
+    connection.full = true;
     outcomes.add(client.submit("1"));
     outcomes.add(client.submit("2"));
-    int before = talk.received().size();
+    int before = connection.received().size();
 
-    talk.roomAgain();
+    connection.becomeWritable();
 
-    assertThat(talk.received()).hasSize(before + 2);
-    assertThat(talk.lastCommand().session()).isEqualTo(nodes.header(7, 3, 2));
+    assertThat(connection.received()).hasSize(before + 2);
+    assertThat(connection.lastCommand().session()).isEqualTo(nodes.header(7, 3, 2));
   }
 
   @Test
@@ -78,11 +78,11 @@ class RaftClientCallsTest extends ClientUnderTest {
 
     time.advance(TIMEOUT);
 
-    assertThat(time.waiting()).isZero();
+    assertThat(time.pendingTaskCount()).isZero();
   }
 
   @Test
-  void throwingCodecEndsInAnOutcomeThatSaysSo() {
+  void codecExceptionIsReportedInOutcome() {
     Codec<String> thrower =
         new Codec<>() {
           @Override
@@ -101,10 +101,10 @@ class RaftClientCallsTest extends ClientUnderTest {
     RaftClient<String, String> decoder = builder().replies(thrower).open();
     CompletableFuture<Outcome<String>> command = decoder.submit("x");
     CompletableFuture<Outcome<String>> query = decoder.query("x");
-    Talk talk = nodes.last().open();
-    talk.openSession(7);
-    talk.done(talk.lastBatch().get(0), 7, "");
-    talk.done(talk.lastBatch().get(1), 8, "");
+    ScriptedConnection connection = nodes.last().open();
+    connection.openSession(7);
+    connection.done(connection.lastBatch().get(0), 7, "");
+    connection.done(connection.lastBatch().get(1), 8, "");
     time.settle();
 
     assertThat(command.join()).isInstanceOf(Outcome.Unknown.class);
@@ -113,7 +113,7 @@ class RaftClientCallsTest extends ClientUnderTest {
   }
 
   @Test
-  void replyThatDoesNotDecodeEndsOnlyItsOwnCall() {
+  void undecodableReplyFailsOnlyItsOwnCall() {
     RaftClient<String, String> fragile =
         builder()
             .replies(
@@ -129,16 +129,16 @@ class RaftClientCallsTest extends ClientUnderTest {
             .open();
     List<CompletableFuture<Outcome<String>>> calls = new ArrayList<>();
     calls.add(fragile.submit("0"));
-    Talk talk = nodes.last().open();
-    talk.openSession(7);
-    talk.done(talk.lastRequest(), 8, "0");
+    ScriptedConnection connection = nodes.last().open();
+    connection.openSession(7);
+    connection.done(connection.lastRequest(), 8, "0");
     for (String text : List.of("1", "2", "3")) {
       calls.add(fragile.submit(text));
     }
-    List<ClientRequest> asked = talk.received();
+    List<ClientRequest> asked = connection.received();
     int first = asked.size() - 3;
 
-    talk.reply(
+    connection.reply(
         new ClientReply.Done(asked.get(first).id(), 9, payload("ok")),
         new ClientReply.Done(asked.get(first + 1).id(), 10, payload("bad")),
         new ClientReply.Done(asked.get(first + 2).id(), 11, payload("fine")));
@@ -153,7 +153,7 @@ class RaftClientCallsTest extends ClientUnderTest {
   }
 
   @Test
-  void outcomeIsNotLostWithTheExecutorOfItsCallbacks() {
+  void deliversOutcomeWhenCallbackExecutorRejects() {
     RaftClient<String, String> refusing =
         builder()
             .callbackExecutor(
@@ -163,23 +163,25 @@ class RaftClientCallsTest extends ClientUnderTest {
             .open();
 
     CompletableFuture<Outcome<String>> outcome = refusing.query("x");
-    Talk talk = nodes.last().open();
-    talk.done(talk.lastRequest(), 5, "y");
+    ScriptedConnection connection = nodes.last().open();
+    connection.done(connection.lastRequest(), 5, "y");
 
     assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 5, "y"));
   }
 
   @Test
-  void callbackThatWaitsForItsOwnClientIsToldAtOnce() {
-    Talk talk = connected();
+  void joiningOwnClientsFutureInCallbackThrows() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> waits =
         client.submit("1").thenApply(done -> client.submit("2").join());
     CompletableFuture<Outcome<String>> chained =
         client.submit("3").thenApply(done -> client.query("4").thenApply(o -> o).join());
     CompletableFuture<Outcome<String>> other = client.submit("5");
-    List<ClientRequest> asked = talk.received();
+    List<ClientRequest> asked = connection.received();
 
-    asked.subList(asked.size() - 3, asked.size()).forEach(request -> talk.done(request, 9, "x"));
+    asked
+        .subList(asked.size() - 3, asked.size())
+        .forEach(request -> connection.done(request, 9, "x"));
     time.settle();
 
     assertThat(waits).isCompletedExceptionally();
@@ -190,23 +192,23 @@ class RaftClientCallsTest extends ClientUnderTest {
 
   @Test
   void clientCanBeClosedInACallback() {
-    Talk talk = connected();
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("1"));
     CompletableFuture<Void> closes = outcomes.get(0).thenRun(client::close);
-    CompletableFuture<Outcome<String>> under = client.submit("2");
-    List<ClientRequest> asked = talk.received();
+    CompletableFuture<Outcome<String>> pending = client.submit("2");
+    List<ClientRequest> asked = connection.received();
 
-    talk.done(asked.get(asked.size() - 2), 9, "x");
+    connection.done(asked.get(asked.size() - 2), 9, "x");
     time.settle();
 
     assertThat(closes).isCompleted();
-    assertThat(under.join()).isInstanceOf(Outcome.Unknown.class);
-    assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.CloseSession.class);
+    assertThat(pending.join()).isInstanceOf(Outcome.Unknown.class);
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.CloseSession.class);
   }
 
   @Test
-  void waitingInACallbackIsRefused() {
-    Talk talk = connected();
+  void submitAndWaitInCallbackThrows() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome =
         client
             .submit("x")
@@ -219,7 +221,7 @@ class RaftClientCallsTest extends ClientUnderTest {
                   }
                 });
 
-    talk.done(talk.lastRequest(), 9, "");
+    connection.done(connection.lastRequest(), 9, "");
     time.settle();
 
     assertThat(outcome).isCompletedExceptionally();

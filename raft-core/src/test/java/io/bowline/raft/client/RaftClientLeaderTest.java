@@ -2,7 +2,7 @@ package io.bowline.raft.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
@@ -19,93 +19,93 @@ import org.junit.jupiter.api.Test;
  * unresponsive, closed or have a different bootstrap ID.
  */
 class RaftClientLeaderTest extends ClientUnderTest {
-  private static final FoundingId HERE = new FoundingId(1, 2);
-  private static final FoundingId THERE = new FoundingId(3, 4);
-  private static final Refusal OTHER = new Refusal.OtherFounding(HERE, THERE);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
+  private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
+  private static final Refusal OTHER = new Refusal.OtherFounding(BOOTSTRAP_ID, OTHER_BOOTSTRAP_ID);
 
   /** Makes each of the three nodes refuse the client. */
-  private void turnAwayAll(Refusal refusal) {
+  private void refuseOnAllNodes(Refusal refusal) {
     for (int i = 0; i < 3; i++) {
       time.advance(Duration.ofMillis(400));
-      Talk next = nodes.last().open();
+      ScriptedConnection next = nodes.last().open();
       next.refuse(next.lastRequest(), refusal);
     }
     time.settle();
   }
 
   @Test
-  void hintIsFollowedWithoutAPause() {
-    Talk talk = connected();
+  void followsLeaderHintWithoutBackoff() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
-    ClientRequest.Command before = talk.lastCommand();
+    ClientRequest.Command before = connection.lastCommand();
 
-    talk.notLeader(before, "d");
+    connection.notLeader(before, "d");
     assertThat(nodes.last().address).isEqualTo("d");
-    Talk leader = nodes.last().open();
+    ScriptedConnection leader = nodes.last().open();
 
     assertThat(leader.lastCommand().session()).isEqualTo(before.session());
     assertThat(time.elapsed()).isZero();
-    assertThat(talk.closedByClient).isTrue();
+    assertThat(connection.closedByClient).isTrue();
     assertThat(client.stats().redirects()).isEqualTo(1);
   }
 
   @Test
-  void withoutAHintTheNextAddressIsAskedAfterAPause() {
-    Talk talk = connected();
+  void triesNextAddressAfterBackoffWhenThereIsNoHint() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
 
-    talk.notLeader(talk.lastRequest(), null);
-    assertThat(nodes.last()).isSameAs(talk);
+    connection.notLeader(connection.lastRequest(), null);
+    assertThat(nodes.last()).isSameAs(connection);
     time.advance(Duration.ofMillis(10));
 
-    assertThat(nodes.last().address).isNotEqualTo(talk.address);
+    assertThat(nodes.last().address).isNotEqualTo(connection.address);
     nodes.last().open();
     assertThat(nodes.last().lastCommand().session().sequence()).isEqualTo(2);
   }
 
   @Test
-  void failuresThatAreLongOverLengthenNoPause() {
-    Talk talk = connected();
+  void backoffResetsAfterIdlePeriod() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> inTrouble = client.query("x");
     while (!inTrouble.isDone()) {
-      talk.notLeader(talk.lastRequest(), talk.address);
+      connection.notLeader(connection.lastRequest(), connection.address);
       time.advance(Duration.ofMillis(200));
     }
-    talk.notLeader(talk.lastRequest(), talk.address);
+    connection.notLeader(connection.lastRequest(), connection.address);
     time.advance(Duration.ofSeconds(1));
     outcomes.add(client.query("y"));
-    ClientRequest asked = talk.lastRequest();
+    ClientRequest asked = connection.lastRequest();
 
-    talk.notLeader(asked, talk.address);
+    connection.notLeader(asked, connection.address);
     time.advance(Duration.ofMillis(10));
 
-    assertThat(talk.lastRequest().id()).isGreaterThan(asked.id());
+    assertThat(connection.lastRequest().id()).isGreaterThan(asked.id());
   }
 
   @Test
-  void leaderThatIsNotReadyYetIsAskedAgainAfterAPause() {
-    Talk talk = connected();
+  void retriesUnreadyLeaderAfterBackoff() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
-    ClientRequest.Command asked = talk.lastCommand();
+    ClientRequest.Command asked = connection.lastCommand();
 
-    talk.notLeader(asked, talk.address);
-    assertThat(talk.lastCommand()).isEqualTo(asked);
+    connection.notLeader(asked, connection.address);
+    assertThat(connection.lastCommand()).isEqualTo(asked);
     time.advance(Duration.ofMillis(10));
 
-    assertThat(talk.lastCommand().session()).isEqualTo(asked.session());
-    assertThat(talk.lastCommand().id()).isNotEqualTo(asked.id());
-    assertThat(nodes.last()).isSameAs(talk);
+    assertThat(connection.lastCommand().session()).isEqualTo(asked.session());
+    assertThat(connection.lastCommand().id()).isNotEqualTo(asked.id());
+    assertThat(nodes.last()).isSameAs(connection);
   }
 
   /** The leader is healthy, so the other nodes still redirect to it. */
   @Test
-  void aConnectionThatBreaksCostsOnePause() {
-    Talk leader = connected();
+  void returnsToLeaderAfterOneBackoffWhenConnectionBreaks() {
+    ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
 
-    leader.lose("reset");
+    leader.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk other = nodes.last().open();
+    ScriptedConnection other = nodes.last().open();
     assertThat(other.address).isNotEqualTo(leader.address);
     other.notLeader(other.lastRequest(), leader.address);
 
@@ -114,17 +114,17 @@ class RaftClientLeaderTest extends ClientUnderTest {
 
   /** The nodes that redirect to the failed leader have not noticed its failure yet. */
   @Test
-  void aNodeThatBreaksTwiceIsNotAskedAgainAtOnce() {
-    Talk leader = connected();
+  void ignoresHintToNodeThatDisconnectedTwice() {
+    ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
-    leader.lose("reset");
+    leader.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk other = nodes.last().open();
+    ScriptedConnection other = nodes.last().open();
     other.notLeader(other.lastRequest(), leader.address);
 
-    nodes.last().lose("reset");
+    nodes.last().disconnect("reset");
     time.advance(Duration.ofMillis(20));
-    Talk third = nodes.last().open();
+    ScriptedConnection third = nodes.last().open();
     third.notLeader(third.lastRequest(), leader.address);
     time.advance(Duration.ofMillis(40));
 
@@ -132,12 +132,12 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void aLeaderThatWasSilentIsAskedAgainWhenItSpeaks() {
-    Talk leader = connected();
+  void returnsToTimedOutLeaderAfterLateReply() {
+    ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
     ClientRequest late = leader.lastRequest();
     time.advance(ATTEMPT.plusMillis(10));
-    Talk other = nodes.last();
+    ScriptedConnection other = nodes.last();
     assertThat(other.address).isNotEqualTo(leader.address);
 
     leader.done(late, 7, "x");
@@ -149,24 +149,24 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void nodeThatIsClosedIsLeftForTheNext() {
-    Talk talk = connected();
+  void triesNextAddressWhenNodeIsClosed() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
 
-    talk.refuse(talk.lastRequest(), new Refusal.Closed("halted"));
+    connection.refuse(connection.lastRequest(), new Refusal.Closed("halted"));
     time.advance(Duration.ofMillis(10));
 
-    assertThat(nodes.last().address).isNotEqualTo(talk.address);
+    assertThat(nodes.last().address).isNotEqualTo(connection.address);
   }
 
   @Test
-  void aLeaderThatClosesIsBelievedWhomItHasHandedOverTo() {
-    Talk leader = connected();
+  void followsHintFromClosedNodeOnlyIfItWasLeader() {
+    ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
     Refusal closed = new Refusal.Closed("closing");
 
     leader.reply(new ClientReply.Refused(leader.lastRequest().id(), closed, NodeId.of("d"), "d"));
-    Talk next = nodes.last().open();
+    ScriptedConnection next = nodes.last().open();
     next.reply(new ClientReply.Refused(next.lastRequest().id(), closed, NodeId.of("e"), "e"));
     time.advance(Duration.ofMillis(10));
 
@@ -181,23 +181,23 @@ class RaftClientLeaderTest extends ClientUnderTest {
    * connections.
    */
   @Test
-  void aLeaderThatIsElectedSoonIsFoundSoon() {
+  void findsNewLeaderSoonAfterShortElection() {
     for (int electedAt = 20; electedAt <= 100; electedAt += 5) {
       Duration lost = time.elapsed();
       RaftClient<String, String> asker = builder().open();
       outcomes.add(asker.query("x"));
-      Talk dead = nodes.last().open();
+      ScriptedConnection dead = nodes.last().open();
       dead.done(dead.lastRequest(), 8, "");
       CompletableFuture<Outcome<String>> outcome = asker.query("x");
-      dead.lose("reset");
+      dead.disconnect("reset");
 
-      for (Talk seen = dead; !outcome.isDone(); time.advance(Duration.ofMillis(1))) {
+      for (ScriptedConnection seen = dead; !outcome.isDone(); time.advance(Duration.ofMillis(1))) {
         if (nodes.last().equals(seen)) {
           continue;
         }
         seen = nodes.last();
         if (seen.address.equals(dead.address)) {
-          seen.lose("refused");
+          seen.disconnect("refused");
         } else if (time.elapsed().minus(lost).toMillis() < electedAt) {
           seen.open().notLeader(seen.lastRequest(), dead.address);
         } else {
@@ -210,18 +210,18 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void nodeThatMayNotLeadIsAskedOneThingOnly() {
-    Talk talk = connected();
+  void sendsOneRequestUntilLeaderIsConfirmed() {
+    ScriptedConnection connection = connected();
     for (int i = 0; i < 5; i++) {
       outcomes.add(client.submit("x"));
     }
 
-    talk.lose("reset");
+    connection.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk guessed = nodes.last().open();
+    ScriptedConnection guessed = nodes.last().open();
     assertThat(guessed.received()).hasSize(1);
     guessed.notLeader(guessed.lastRequest(), "d");
-    Talk hinted = nodes.last().open();
+    ScriptedConnection hinted = nodes.last().open();
 
     assertThat(hinted.received()).hasSize(1);
     hinted.done(hinted.lastRequest(), 9, "");
@@ -234,11 +234,11 @@ class RaftClientLeaderTest extends ClientUnderTest {
    * calls.
    */
   @Test
-  void aSilentNodeIsLeftAlthoughNoCallWaitsForSoLong() {
+  void abandonsUnresponsiveNodeEvenIfCallsTimeOutFirst() {
     Duration timeout = ATTEMPT.multipliedBy(3).dividedBy(4);
     RaftClient<String, String> hasty = builder().timeout(timeout).open();
     outcomes.add(hasty.query("x"));
-    Talk silent = nodes.last().open();
+    ScriptedConnection silent = nodes.last().open();
     silent.done(silent.lastRequest(), 8, "");
 
     for (int call = 0; call < 3; call++) {
@@ -250,132 +250,133 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void silentNodeIsLeftAndHintsToItAreNotBelieved() {
-    Talk talk = connected();
+  void abandonsUnresponsiveNodeAndIgnoresHintsToIt() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
-    SessionHeader header = talk.lastCommand().session();
+    SessionHeader header = connection.lastCommand().session();
 
     time.advance(ATTEMPT.plusMillis(10));
-    Talk other = nodes.last().open();
+    ScriptedConnection other = nodes.last().open();
     assertThat(other.lastCommand().session()).isEqualTo(header);
-    other.notLeader(other.lastCommand(), talk.address);
+    other.notLeader(other.lastCommand(), connection.address);
     time.advance(Duration.ofMillis(30));
 
-    Talk third = nodes.last();
-    assertThat(third.address).isNotIn(talk.address, other.address);
+    ScriptedConnection third = nodes.last();
+    assertThat(third.address).isNotIn(connection.address, other.address);
   }
 
   @Test
-  void addressThatCannotBeConnectedToIsLikeALostConnection() {
-    Talk talk = connected();
+  void treatsInvalidHintAddressAsLostConnection() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
 
-    talk.notLeader(talk.lastRequest(), "bad");
+    connection.notLeader(connection.lastRequest(), "bad");
     time.advance(Duration.ofMillis(10));
 
-    assertThat(nodes.last()).isNotSameAs(talk);
+    assertThat(nodes.last()).isNotSameAs(connection);
     assertThat(nodes.last().address).isIn("a", "b", "c");
   }
 
   @Test
-  void nodesThatPointAtEachOtherAreAskedAtAPace() {
+  void backsOffInRedirectLoop() {
     outcomes.add(client.query("x"));
-    int talks = 0;
+    int connectionCount = 0;
     for (int i = 0; i < 1_000; i++) {
-      if (nodes.talks.size() > talks) {
-        talks = nodes.talks.size();
-        Talk talk = nodes.last().open();
-        talk.notLeader(talk.lastRequest(), talk.address.equals("a") ? "b" : "a");
+      if (nodes.connections.size() > connectionCount) {
+        connectionCount = nodes.connections.size();
+        ScriptedConnection connection = nodes.last().open();
+        connection.notLeader(connection.lastRequest(), connection.address.equals("a") ? "b" : "a");
       } else {
         time.advance(Duration.ofMillis(1));
       }
     }
 
-    assertThat(talks).isLessThan(30);
+    assertThat(connectionCount).isLessThan(30);
   }
 
   @Test
-  void nothingIsAskedBeforeTheNodeHasSaidWhichGroupItServes() {
-    nodes.founding = null;
+  void sendsNoRequestBeforeHandshakeCompletes() {
+    nodes.bootstrapId = null;
     outcomes.add(client.query("x"));
-    Talk talk = nodes.last().open();
+    ScriptedConnection connection = nodes.last().open();
 
-    ClientRequest.Greet greet = (ClientRequest.Greet) talk.lastRequest();
-    assertThat(talk.received()).hasSize(1);
+    ClientRequest.Greet greet = (ClientRequest.Greet) connection.lastRequest();
+    assertThat(connection.received()).hasSize(1);
     assertThat(greet.pinned()).isNull();
-    talk.reply(new ClientReply.Founded(greet.id(), HERE));
+    connection.reply(new ClientReply.Founded(greet.id(), BOOTSTRAP_ID));
 
-    assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.Query.class);
-    talk.lose("reset");
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.Query.class);
+    connection.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk next = nodes.last().open();
-    assertThat(((ClientRequest.Greet) next.lastRequest()).pinned()).isEqualTo(HERE);
+    ScriptedConnection next = nodes.last().open();
+    assertThat(((ClientRequest.Greet) next.lastRequest()).pinned()).isEqualTo(BOOTSTRAP_ID);
     assertThat(next.received()).hasSize(1);
   }
 
   @Test
-  void nodeOfAnotherFoundingIsLeftAndTheCallIsAnsweredByTheNext() {
-    Talk talk = connected();
-    nodes.founding = null;
+  void skipsNodeWithDifferentBootstrapId() {
+    ScriptedConnection connection = connected();
+    nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    talk.lose("reset");
+    connection.disconnect("reset");
     time.advance(Duration.ofMillis(100));
-    Talk stranger = nodes.last().open();
-    stranger.refuse(stranger.lastRequest(), OTHER);
+    ScriptedConnection wrongGroup = nodes.last().open();
+    wrongGroup.refuse(wrongGroup.lastRequest(), OTHER);
     time.advance(Duration.ofMillis(300));
-    Talk good = nodes.last().open();
-    good.reply(new ClientReply.Founded(good.lastRequest().id(), HERE));
+    ScriptedConnection good = nodes.last().open();
+    good.reply(new ClientReply.Founded(good.lastRequest().id(), BOOTSTRAP_ID));
 
     good.done(good.lastRequest(), 9, "y");
     time.settle();
 
-    assertThat(stranger.received()).hasSize(1);
-    assertThat(stranger.closedByClient).isTrue();
+    assertThat(wrongGroup.received()).hasSize(1);
+    assertThat(wrongGroup.closedByClient).isTrue();
     assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
   }
 
   @Test
-  void whereAllNodesAreOfAnotherFoundingCallsEndByWhatIsCertain() {
-    Talk talk = connected();
-    nodes.founding = null;
+  void failsCallsWhenAllNodesHaveDifferentBootstrapId() {
+    ScriptedConnection connection = connected();
+    nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> sent = client.submit("sent");
-    talk.full = true;
+    connection.full = true;
     CompletableFuture<Outcome<String>> kept = client.submit("kept");
-    talk.lose("reset");
+    connection.disconnect("reset");
 
-    turnAwayAll(OTHER);
+    refuseOnAllNodes(OTHER);
 
     assertThat(sent.join()).isInstanceOf(Outcome.Unknown.class);
-    assertThat(sent.join().toString()).contains(HERE.toString(), THERE.toString());
+    assertThat(sent.join().toString())
+        .contains(BOOTSTRAP_ID.toString(), OTHER_BOOTSTRAP_ID.toString());
     assertThat(refusal(kept)).isEqualTo(OTHER);
     CompletableFuture<Outcome<String>> later = client.submit("later");
-    turnAwayAll(OTHER);
+    refuseOnAllNodes(OTHER);
     assertThat(refusal(later)).isEqualTo(OTHER);
   }
 
   @Test
-  void groupThatIsServedNowhereEndsACallLongBeforeItsDeadline() {
-    nodes.founding = null;
+  void failsFastWhenNoNodeServesTheGroup() {
+    nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
 
-    turnAwayAll(new Refusal.NotServed("no such group"));
+    refuseOnAllNodes(new Refusal.NotServed("no such group"));
 
     assertThat(refusal(outcome)).isEqualTo(new Refusal.NotServed("no such group"));
   }
 
   @Test
-  void groupThatWasServedBeforeIsWaitedFor() {
-    Talk talk = connected();
-    nodes.founding = null;
+  void keepsRetryingWhenKnownGroupIsTemporarilyNotServed() {
+    ScriptedConnection connection = connected();
+    nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> outcome = client.query("x");
-    talk.lose("reset");
+    connection.disconnect("reset");
 
-    turnAwayAll(new Refusal.NotServed("restarting"));
+    refuseOnAllNodes(new Refusal.NotServed("restarting"));
 
     assertThat(outcome).isNotDone();
-    nodes.founding = HERE;
+    nodes.bootstrapId = BOOTSTRAP_ID;
     time.advance(Duration.ofMillis(400));
-    Talk back = nodes.last().open();
+    ScriptedConnection back = nodes.last().open();
     back.done(back.lastRequest(), 9, "y");
     time.settle();
     assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));

@@ -3,7 +3,7 @@ package io.bowline.raft.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.FoundingId;
@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
  */
 class RaftClientOutcomeTest extends ClientUnderTest {
   @Test
-  void lateAnswerOfANodeThatWasLeftStillCounts() {
-    Talk talk = connected();
+  void lateReplyFromAbandonedNodeCompletesCall() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    ClientRequest.Command asked = talk.lastCommand();
+    ClientRequest.Command asked = connection.lastCommand();
     time.advance(ATTEMPT.plusMillis(10));
     nodes.last().open();
 
-    talk.done(asked, 9, "late");
+    connection.done(asked, 9, "late");
     time.settle();
 
     assertThat(outcome)
@@ -36,38 +36,38 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void lateRefusalOfANodeThatWasLeftMakesTheAttemptCertain() {
-    Talk talk = connected();
+  void lateRefusalFromAbandonedNodeAvoidsUnknownOutcome() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    ClientRequest.Command asked = talk.lastCommand();
+    ClientRequest.Command asked = connection.lastCommand();
     time.advance(ATTEMPT.plusMillis(10));
 
-    talk.notLeader(asked, null);
+    connection.notLeader(asked, null);
     time.advance(TIMEOUT);
 
     assertThat(refusal(outcome)).isInstanceOf(Refusal.TimedOut.class);
   }
 
   @Test
-  void unansweredAttemptIsAskedAgainEverMoreRarelyWhereItsNodeAnswersOthers() {
-    Talk talk = connected();
+  void resendsUnansweredRequestToResponsiveNodeWithBackoff() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("lost"));
     List<Long> repeatedAfterMillis = new ArrayList<>();
     for (int millis = 0; millis < TIMEOUT.toMillis(); millis += 250) {
-      if (talk.lastRequest() instanceof ClientRequest.Command) {
+      if (connection.lastRequest() instanceof ClientRequest.Command) {
         repeatedAfterMillis.add(time.elapsed().toMillis());
       }
       outcomes.add(client.query("other"));
-      talk.done(talk.lastRequest(), 10, "");
+      connection.done(connection.lastRequest(), 10, "");
       time.advance(Duration.ofMillis(250));
     }
 
     assertThat(repeatedAfterMillis).containsExactly(0L, 2_000L, 6_000L);
-    assertThat(talk.closedByClient).isFalse();
+    assertThat(connection.closedByClient).isFalse();
   }
 
   @Test
-  void commandThatNeverLeftIsNotCommittedAtItsDeadline() {
+  void unsentCommandIsNotCommittedAtItsDeadline() {
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
 
     time.advance(TIMEOUT.minusNanos(1));
@@ -75,7 +75,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
     time.advance(Duration.ofNanos(1));
 
     assertThat(refusal(outcome)).isInstanceOf(Refusal.TimedOut.class);
-    assertThat(time.waiting()).isZero();
+    assertThat(time.pendingTaskCount()).isZero();
   }
 
   @Test
@@ -90,22 +90,22 @@ class RaftClientOutcomeTest extends ClientUnderTest {
 
   @Test
   void commandThatWasAlwaysRefusedIsNotCommittedAtItsDeadline() {
-    Talk talk = connected();
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
     Refusal overloaded = new Refusal.Overloaded("uncommittedBytes", 10, 20);
 
     int answered = 0;
     while (!outcome.isDone()) {
-      if (talk.received().size() > answered) {
-        answered = talk.received().size();
-        talk.refuse(talk.lastRequest(), overloaded);
+      if (connection.received().size() > answered) {
+        answered = connection.received().size();
+        connection.refuse(connection.lastRequest(), overloaded);
       }
       time.advance(Duration.ofMillis(1));
     }
 
     assertThat(refusal(outcome)).isInstanceOf(Refusal.TimedOut.class);
     assertThat(refusal(outcome).toString()).contains("uncommittedBytes");
-    assertThat(talk.received().size()).as("retries are limited by backoff").isLessThan(150);
+    assertThat(connection.received().size()).as("retries are limited by backoff").isLessThan(150);
   }
 
   @Test
@@ -119,22 +119,22 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void refusalThatNoRetryHealsEndsTheCallAtOnce() {
-    Talk talk = connected();
+  void nonRetryableRefusalCompletesCallImmediately() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.query("x");
     Refusal invalid = new Refusal.Invalid("the query threw");
 
-    talk.refuse(talk.lastRequest(), invalid);
+    connection.refuse(connection.lastRequest(), invalid);
     time.settle();
 
     assertThat(refusal(outcome)).isEqualTo(invalid);
   }
 
   @Test
-  void closeEndsWhatIsUnderWayByWhatIsCertain() {
-    Talk talk = connected();
+  void closeReportsSentCommandsAsUnknownAndRefusesOtherCalls() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> sent = client.submit("sent");
-    talk.full = true;
+    connection.full = true;
     CompletableFuture<Outcome<String>> kept = client.submit("kept");
     CompletableFuture<Outcome<String>> query = client.query("query");
 
@@ -144,17 +144,17 @@ class RaftClientOutcomeTest extends ClientUnderTest {
     assertThat(sent.join()).isInstanceOf(Outcome.Unknown.class);
     assertThat(refusal(kept)).isInstanceOf(Refusal.Closed.class);
     assertThat(refusal(query)).isInstanceOf(Refusal.Closed.class);
-    assertThat(talk.closedByClient).isTrue();
+    assertThat(connection.closedByClient).isTrue();
     CompletableFuture<Outcome<String>> late = client.submit("late");
     time.settle();
     assertThat(refusal(late)).isInstanceOf(Refusal.Closed.class);
-    assertThat(time.waiting()).isZero();
+    assertThat(time.pendingTaskCount()).isZero();
   }
 
   @Test
   void transportThatThrowsEndsTheCallsInsteadOfHangingThem() {
-    Talk talk = connected();
-    talk.broken = true;
+    ScriptedConnection connection = connected();
+    connection.broken = true;
 
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
     time.settle();
@@ -180,11 +180,11 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void commandOverTheLimitIsThrownBackAndNeverSent() {
+  void oversizedCommandThrowsAndIsNotSent() {
     assertThatThrownBy(() -> client.submit("x".repeat(51)))
         .isInstanceOf(CommandTooLargeException.class)
         .hasMessageContaining("51")
         .hasMessageContaining("50");
-    assertThat(nodes.talks).isEmpty();
+    assertThat(nodes.connections).isEmpty();
   }
 }

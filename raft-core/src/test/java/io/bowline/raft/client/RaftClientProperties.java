@@ -23,7 +23,7 @@ class RaftClientProperties {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE)
-  void everyOutcomeIsTrueOfWhatTheGroupApplied(
+  void outcomesAgreeWithAppliedHistory(
       @ForAll long seed, @ForAll @IntRange(max = 40) int faultPercent) {
     Run run = new Run(seed, faultPercent);
 

@@ -3,7 +3,7 @@ package io.bowline.raft.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ConfigException;
@@ -20,26 +20,26 @@ import org.junit.jupiter.api.Test;
 
 /** Tests routing and failover for each read mode. */
 class RaftClientReadModesTest extends ClientUnderTest {
-  private static final FoundingId HERE = new FoundingId(1, 2);
-  private static final FoundingId THERE = new FoundingId(3, 4);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
+  private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
   private static final ReadMode ANY = ReadMode.anyMember();
-  private static final ReadMode AT_LEAST_20 = new ReadMode.AtLeast(HERE, 20);
+  private static final ReadMode AT_LEAST_20 = new ReadMode.AtLeast(BOOTSTRAP_ID, 20);
   private static final Refusal UNCONFIRMED = new Refusal.Unconfirmed("no leader answers");
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   private final RaftClient<String, String> near = builder().readFrom("near").open();
 
-  private static void refuse(Talk talk, Refusal refusal, String leader) {
-    talk.reply(
-        new ClientReply.Refused(talk.lastRequest().id(), refusal, NodeId.of(leader), leader));
+  private static void refuse(ScriptedConnection connection, Refusal refusal, String leader) {
+    connection.reply(
+        new ClientReply.Refused(connection.lastRequest().id(), refusal, NodeId.of(leader), leader));
   }
 
-  private void serve(Talk talk) {
-    talk.done(talk.lastRequest(), 9, "y");
+  private void serve(ScriptedConnection connection) {
+    connection.done(connection.lastRequest(), 9, "y");
     time.settle();
   }
 
-  private Talk readNear(ReadMode mode) {
+  private ScriptedConnection readNear(ReadMode mode) {
     outcomes.add(near.query("x", mode));
     return nodes.last();
   }
@@ -48,16 +48,16 @@ class RaftClientReadModesTest extends ClientUnderTest {
    * Makes reads fail over from the preferred node to the leader, and returns the leader's
    * connection.
    */
-  private Talk away() {
+  private ScriptedConnection failOverToLeader() {
     refuse(readNear(ANY).open(), UNCONFIRMED, "b");
-    Talk leader = nodes.last().open();
+    ScriptedConnection leader = nodes.last().open();
     serve(leader);
     return leader;
   }
 
   @Test
-  void theModeIsSentAndTheOutcomeNamesTheFounding() {
-    Talk leader = connected();
+  void sendsReadModeAndReturnsBootstrapId() {
+    ScriptedConnection leader = connected();
     for (ReadMode mode :
         List.of(
             ReadMode.linearizable(),
@@ -69,15 +69,15 @@ class RaftClientReadModesTest extends ClientUnderTest {
 
       assertThat(((ClientRequest.Query) leader.lastRequest()).mode()).isEqualTo(mode);
       serve(leader);
-      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(HERE, 9, "y"));
+      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(BOOTSTRAP_ID, 9, "y"));
     }
   }
 
   @Test
-  void anAnswerThatAnyMemberGivesIsNoProofOfALeader() {
+  void followerReadDoesNotConfirmLeader() {
     outcomes.add(client.query("x", ANY));
     outcomes.add(client.query("x", ANY));
-    Talk guessed = nodes.last().open();
+    ScriptedConnection guessed = nodes.last().open();
     assertThat(guessed.received()).hasSize(2);
     serve(guessed);
 
@@ -92,33 +92,33 @@ class RaftClientReadModesTest extends ClientUnderTest {
 
   @Test
   void onlyReadsThatNeedNoLeaderGoToTheNearestNode() {
-    Talk home = readNear(ANY).open();
-    Talk other = readNear(ReadMode.lease()).open();
+    ScriptedConnection preferred = readNear(ANY).open();
+    ScriptedConnection other = readNear(ReadMode.lease()).open();
     outcomes.add(near.query("x", AT_LEAST_20));
 
-    assertThat(home.address).isEqualTo("near");
-    assertThat(home.received()).hasSize(2);
+    assertThat(preferred.address).isEqualTo("near");
+    assertThat(preferred.received()).hasSize(2);
     assertThat(other.address).isIn("a", "b", "c");
     assertThat(other.received()).hasSize(1);
   }
 
   @Test
-  void bothConversationsShareTheFoundingAndTheBudget() {
+  void dispatchersShareBootstrapIdAndInFlightLimit() {
     readNear(ANY).open();
-    nodes.founding = THERE;
+    nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
 
-    Talk stranger = readNear(ReadMode.linearizable()).open();
+    ScriptedConnection wrongGroup = readNear(ReadMode.linearizable()).open();
     for (int i = 0; i < 6; i++) {
       readNear(ANY);
     }
 
-    assertThat(stranger.greetings.get(0).pinned()).isEqualTo(HERE);
-    assertThat(stranger.received()).isEmpty();
+    assertThat(wrongGroup.handshakes.get(0).pinned()).isEqualTo(BOOTSTRAP_ID);
+    assertThat(wrongGroup.received()).isEmpty();
     assertThat(refusal(near.query("x", ANY))).isInstanceOf(Refusal.Overloaded.class);
   }
 
   @Test
-  void aNodeThatIsCutOffOrBehindIsLeftForTheLeaderThatItNames() {
+  void readFailsOverToLeaderWhenNodeIsPartitionedOrLagging() {
     for (Refusal refusal : List.of(UNCONFIRMED, new Refusal.NotYet(20, 5))) {
       CompletableFuture<Outcome<String>> read =
           builder().readFrom("near").open().query("x", AT_LEAST_20);
@@ -127,18 +127,18 @@ class RaftClientReadModesTest extends ClientUnderTest {
       serve(nodes.last().open());
 
       assertThat(nodes.last().address).isEqualTo("d");
-      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(HERE, 9, "y"));
+      assertThat(read).isCompletedWithValue(new Outcome.Committed<>(BOOTSTRAP_ID, 9, "y"));
     }
   }
 
   @Test
-  void aNearestNodeThatIsDownOrSilentIsLeft() {
-    readNear(ANY).lose("refused");
+  void readFailsOverWhenPreferredNodeIsDownOrUnresponsive() {
+    readNear(ANY).disconnect("refused");
     time.advance(PAUSE);
     assertThat(nodes.last().address).isEqualTo("a");
 
     outcomes.add(builder().readFrom("b").open().query("x", ANY));
-    serve(nodes.talks.get(1).open());
+    serve(nodes.connections.get(1).open());
     assertThat(nodes.last().open().address).isEqualTo("b");
     time.advance(ATTEMPT.plus(PAUSE));
     assertThat(nodes.last().open().received()).hasSize(1);
@@ -146,50 +146,52 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void readsComeBackWhenTheNearestNodeGreetsAgain() {
-    Talk leader = away();
+  void readsReturnToPreferredNodeAfterHandshake() {
+    ScriptedConnection leader = failOverToLeader();
     time.advance(ATTEMPT);
     assertThat(readNear(ANY)).isSameAs(leader);
     serve(leader);
     time.advance(ATTEMPT);
 
-    Talk scout = readNear(ANY);
-    assertThat(scout.address).isEqualTo("near");
+    ScriptedConnection probe = readNear(ANY);
+    assertThat(probe.address).isEqualTo("near");
     assertThat(leader.received()).as("reads do not wait for the probe connection").hasSize(3);
-    serve(scout.open());
+    serve(probe.open());
     readNear(ANY);
     time.advance(ATTEMPT.dividedBy(2));
-    serve(scout);
+    serve(probe);
     time.advance(ATTEMPT);
 
-    assertThat(scout.received()).hasSize(2);
+    assertThat(probe.received()).hasSize(2);
     assertThat(outcomes).allMatch(read -> read.getNow(null) instanceof Outcome.Committed);
     assertThat(leader.closedByClient).isTrue();
   }
 
   @Test
-  void aNearestNodeThatStaysSilentIsTriedEverMoreRarelyAndDelaysNoRead() {
-    Talk leader = away();
+  void probesPreferredNodeWithBackoffWithoutDelayingReads() {
+    ScriptedConnection leader = failOverToLeader();
     List<Integer> triedAt = new ArrayList<>();
 
     for (int second = 1; second <= 120; second++) {
       time.advance(ATTEMPT);
-      int talks = nodes.talks.size();
+      int connectionCount = nodes.connections.size();
       CompletableFuture<Outcome<String>> read = near.query("x", ANY);
       serve(leader);
       assertThat(read).isDone();
-      if (nodes.talks.size() > talks) {
+      if (nodes.connections.size() > connectionCount) {
         triedAt.add(second);
       }
     }
 
     assertThat(triedAt).containsExactly(2, 7, 16, 33, 66, 99);
-    assertThat(nodes.talks).filteredOn(talk -> !talk.closedByClient).containsExactly(leader);
+    assertThat(nodes.connections)
+        .filteredOn(connection -> !connection.closedByClient)
+        .containsExactly(leader);
   }
 
   @Test
-  void closingEndsTheReadsAndLinksOfBothConversations() {
-    away();
+  void closeEndsCallsAndConnectionsOfBothDispatchers() {
+    failOverToLeader();
     time.advance(ATTEMPT.multipliedBy(2));
     CompletableFuture<Outcome<String>> read = near.query("x", ANY);
     CompletableFuture<Outcome<String>> write = near.submit("x");
@@ -198,13 +200,13 @@ class RaftClientReadModesTest extends ClientUnderTest {
     time.settle();
 
     assertThat(List.of(refusal(read), refusal(write))).allMatch(Refusal.Closed.class::isInstance);
-    assertThat(nodes.talks).hasSize(4).allMatch(talk -> talk.closedByClient);
-    assertThat(time.waiting()).isZero();
+    assertThat(nodes.connections).hasSize(4).allMatch(connection -> connection.closedByClient);
+    assertThat(time.pendingTaskCount()).isZero();
   }
 
   @Test
-  void anIndexThatIsNotReachedIsAskedForWithoutARestAndEndsWithTheLastWord() {
-    Talk leader = connected();
+  void atLeastReadRetriesWithoutBackoffAndReportsLastAppliedIndex() {
+    ScriptedConnection leader = connected();
     CompletableFuture<Outcome<String>> read = client.query("x", AT_LEAST_20);
     assertThat(leader.lastRequest().timeoutNanos()).isEqualTo(ATTEMPT.toNanos() / 2);
     long applied = 0;
@@ -222,28 +224,28 @@ class RaftClientReadModesTest extends ClientUnderTest {
     assertThat(refusal(read)).isEqualTo(new Refusal.NotYet(20, applied % 20));
     assertThat(time.elapsed()).isBetween(TIMEOUT, TIMEOUT.plusMillis(1));
     assertThat(applied).isLessThan(30);
-    assertThat(nodes.talks).containsExactly(leader);
+    assertThat(nodes.connections).containsExactly(leader);
   }
 
   @Test
-  void anIndexOfAnotherFoundingEndsAtOnce() {
-    ReadMode foreign = new ReadMode.AtLeast(THERE, 20);
-    Refusal other = new Refusal.OtherFounding(THERE, HERE);
+  void atLeastReadWithDifferentBootstrapIdFailsImmediately() {
+    ReadMode foreign = new ReadMode.AtLeast(OTHER_BOOTSTRAP_ID, 20);
+    Refusal other = new Refusal.OtherFounding(OTHER_BOOTSTRAP_ID, BOOTSTRAP_ID);
 
     CompletableFuture<Outcome<String>> beforeThePin = client.query("x", foreign);
-    Talk talk = nodes.last().open();
-    talk.refuse(talk.lastRequest(), other);
-    CompletableFuture<Outcome<String>> behindIt = client.query("x", foreign);
+    ScriptedConnection connection = nodes.last().open();
+    connection.refuse(connection.lastRequest(), other);
+    CompletableFuture<Outcome<String>> afterThePin = client.query("x", foreign);
     time.settle();
 
-    assertThat(List.of(refusal(beforeThePin), refusal(behindIt))).containsOnly(other);
-    assertThat(talk.received()).hasSize(1);
-    assertThat(talk.closedByClient).isFalse();
+    assertThat(List.of(refusal(beforeThePin), refusal(afterThePin))).containsOnly(other);
+    assertThat(connection.received()).hasSize(1);
+    assertThat(connection.closedByClient).isFalse();
   }
 
   @Test
-  void aLeaseInAGroupWithoutLeasesEndsAtOnce() {
-    Talk leader = connected();
+  void leaseReadFailsImmediatelyWhenLeasesAreDisabled() {
+    ScriptedConnection leader = connected();
     CompletableFuture<Outcome<String>> read = client.query("x", ReadMode.lease());
 
     leader.refuse(leader.lastRequest(), new Refusal.Invalid("leaseBound is 0"));
@@ -253,7 +255,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void aBlankNearestNodeIsRefused() {
+  void rejectsBlankReadFromAddress() {
     assertThatThrownBy(() -> builder().readFrom(" ").open())
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("readFrom");

@@ -3,7 +3,7 @@ package io.bowline.raft.client;
 import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
@@ -22,31 +22,31 @@ class RaftClientSessionTest extends ClientUnderTest {
   @Test
   void firstCommandOpensASessionAndIsAnswered() {
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    Talk talk = nodes.last().open();
-    assertThat(talk.received()).singleElement().isInstanceOf(ClientRequest.OpenSession.class);
+    ScriptedConnection connection = nodes.last().open();
+    assertThat(connection.received()).singleElement().isInstanceOf(ClientRequest.OpenSession.class);
 
-    talk.openSession(7);
+    connection.openSession(7);
 
-    ClientRequest.Command command = talk.lastCommand();
+    ClientRequest.Command command = connection.lastCommand();
     assertThat(command.session()).isEqualTo(nodes.header(7, 1, 1));
     assertThat(command.command()).isEqualTo(payload("x"));
     assertThat(command.timeoutNanos()).isEqualTo(TIMEOUT.toNanos());
-    talk.done(command, 9, "y");
+    connection.done(command, 9, "y");
     time.settle();
     assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
   }
 
   @Test
-  void lostConnectionMakesACommandGoElsewhereWithTheSameSequence() {
-    Talk talk = connected();
+  void retriesOnAnotherNodeWithSameSequenceAfterDisconnect() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    SessionHeader header = talk.lastCommand().session();
+    SessionHeader header = connection.lastCommand().session();
 
-    talk.lose("reset");
+    connection.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk other = nodes.last().open();
+    ScriptedConnection other = nodes.last().open();
 
-    assertThat(other.address).isNotEqualTo(talk.address);
+    assertThat(other.address).isNotEqualTo(connection.address);
     assertThat(other.lastCommand().session()).isEqualTo(header);
     other.done(other.lastCommand(), 12, "y");
     time.settle();
@@ -56,35 +56,35 @@ class RaftClientSessionTest extends ClientUnderTest {
   }
 
   @Test
-  void unknownIsAskedAgainWithTheSameSequence() {
-    Talk talk = connected();
+  void retriesWithSameSequenceAfterUnknownReply() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
-    ClientRequest.Command asked = talk.lastCommand();
+    ClientRequest.Command asked = connection.lastCommand();
 
-    talk.reply(new ClientReply.Unknown(asked.id(), "stepped down"));
+    connection.reply(new ClientReply.Unknown(asked.id(), "stepped down"));
     time.advance(Duration.ofMillis(10));
 
-    assertThat(talk.lastCommand().id()).isNotEqualTo(asked.id());
-    assertThat(talk.lastCommand().session()).isEqualTo(asked.session());
+    assertThat(connection.lastCommand().id()).isNotEqualTo(asked.id());
+    assertThat(connection.lastCommand().session()).isEqualTo(asked.session());
   }
 
   @Test
-  void expiredSessionCostsACommandNothingThatHadNoOtherAttempt() {
-    Talk talk = connected();
+  void unappliedCommandMovesToNewSessionAfterExpiry() {
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> one = client.submit("x");
     CompletableFuture<Outcome<String>> two = client.submit("y");
-    List<ClientRequest> asked = talk.received();
+    List<ClientRequest> asked = connection.received();
 
     for (ClientRequest request : asked.subList(asked.size() - 2, asked.size())) {
-      talk.refuse(request, new Refusal.SessionExpired(7));
+      connection.refuse(request, new Refusal.SessionExpired(7));
     }
     time.advance(Duration.ofMillis(100));
-    talk.openSession(20);
+    connection.openSession(20);
 
-    assertThat(talk.lastBatch())
+    assertThat(connection.lastBatch())
         .extracting(request -> ((ClientRequest.Command) request).session())
         .containsExactly(nodes.header(20, 1, 1), nodes.header(20, 2, 1));
-    talk.lastBatch().forEach(request -> talk.done(request, 21, "z"));
+    connection.lastBatch().forEach(request -> connection.done(request, 21, "z"));
     time.settle();
     assertThat(one).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 21, "z"));
     assertThat(two).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 21, "z"));
@@ -92,11 +92,11 @@ class RaftClientSessionTest extends ClientUnderTest {
 
   @Test
   void expiredSessionLeavesACommandUnknownIfAnAttemptWasNotAnswered() {
-    Talk talk = connected();
+    ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
-    talk.lose("reset");
+    connection.disconnect("reset");
     time.advance(Duration.ofMillis(10));
-    Talk other = nodes.last().open();
+    ScriptedConnection other = nodes.last().open();
 
     other.refuse(other.lastRequest(), new Refusal.SessionExpired(7));
     time.settle();
@@ -109,33 +109,33 @@ class RaftClientSessionTest extends ClientUnderTest {
    * expired.
    */
   @Test
-  void aLateWordThatTheSessionHasExpiredIsHeard() {
-    Talk talk = connected();
+  void lateSessionExpiredReplyInvalidatesSession() {
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
-    ClientRequest.Command first = talk.lastCommand();
-    talk.reply(new ClientReply.Unknown(first.id(), "stepped down"));
+    ClientRequest.Command first = connection.lastCommand();
+    connection.reply(new ClientReply.Unknown(first.id(), "stepped down"));
     time.advance(Duration.ofMillis(10));
-    talk.done(talk.lastCommand(), 12, "x");
+    connection.done(connection.lastCommand(), 12, "x");
 
-    talk.refuse(first, new Refusal.SessionExpired(7));
+    connection.refuse(first, new Refusal.SessionExpired(7));
     outcomes.add(client.submit("y"));
     time.settle();
 
-    assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.OpenSession.class);
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.OpenSession.class);
   }
 
   @Test
-  void eachSessionHasAnotherKeyAndARetryOfItsOpeningTheSame() {
+  void sessionKeyIsReusedOnRetryButNotForNewSession() {
     outcomes.add(client.submit("x"));
-    Talk talk = nodes.last().open();
-    ClientRequest.OpenSession first = (ClientRequest.OpenSession) talk.lastRequest();
-    talk.refuse(first, new Refusal.Overloaded("maxSessions", 3, 3));
+    ScriptedConnection connection = nodes.last().open();
+    ClientRequest.OpenSession first = (ClientRequest.OpenSession) connection.lastRequest();
+    connection.refuse(first, new Refusal.Overloaded("maxSessions", 3, 3));
     time.advance(Duration.ofMillis(100));
-    ClientRequest.OpenSession again = (ClientRequest.OpenSession) talk.lastRequest();
-    talk.openSession(7);
-    talk.refuse(talk.lastRequest(), new Refusal.SessionExpired(7));
+    ClientRequest.OpenSession again = (ClientRequest.OpenSession) connection.lastRequest();
+    connection.openSession(7);
+    connection.refuse(connection.lastRequest(), new Refusal.SessionExpired(7));
     time.advance(Duration.ofMillis(100));
-    ClientRequest.OpenSession other = (ClientRequest.OpenSession) talk.lastRequest();
+    ClientRequest.OpenSession other = (ClientRequest.OpenSession) connection.lastRequest();
 
     assertThat(again.id()).isNotEqualTo(first.id());
     assertThat(again.key()).isEqualTo(first.key());
@@ -143,63 +143,63 @@ class RaftClientSessionTest extends ClientUnderTest {
   }
 
   @Test
-  void queriesDoNotWaitUntilThereIsRoomForASession() {
+  void queriesProceedWhileSessionTableIsFull() {
     outcomes.add(client.submit("x"));
-    Talk talk = nodes.last().open();
+    ScriptedConnection connection = nodes.last().open();
     CompletableFuture<Outcome<String>> read = client.query("q");
-    talk.refuse(talk.lastRequest(), new Refusal.Overloaded("maxSessions", 3, 3));
+    connection.refuse(connection.lastRequest(), new Refusal.Overloaded("maxSessions", 3, 3));
     time.advance(Duration.ofMillis(100));
 
-    assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.Query.class);
-    talk.done(talk.lastRequest(), 9, "a");
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.Query.class);
+    connection.done(connection.lastRequest(), 9, "a");
     time.settle();
 
     assertThat(read).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "a"));
-    assertThat(talk.lastRequest()).isInstanceOf(ClientRequest.OpenSession.class);
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.OpenSession.class);
   }
 
   @Test
   void sequencesDoNotRunAheadOfTheLowestUnansweredByMoreThanTheWindow() {
-    Talk talk = connected();
+    ScriptedConnection connection = connected();
     outcomes.add(client.submit("stuck"));
-    ClientRequest.Command stuck = talk.lastCommand();
+    ClientRequest.Command stuck = connection.lastCommand();
     for (int i = 0; i < 7; i++) {
       outcomes.add(client.submit("x"));
-      talk.done(talk.lastRequest(), 10 + i, "");
+      connection.done(connection.lastRequest(), 10 + i, "");
     }
-    int before = talk.received().size();
+    int before = connection.received().size();
 
     outcomes.add(client.submit("waits"));
-    assertThat(talk.received()).hasSize(before);
-    talk.done(stuck, 20, "");
+    assertThat(connection.received()).hasSize(before);
+    connection.done(stuck, 20, "");
 
-    assertThat(talk.lastCommand().session())
+    assertThat(connection.lastCommand().session())
         .isEqualTo(nodes.header(7, stuck.session().sequence() + 8, stuck.session().sequence() + 8));
   }
 
   @Test
-  void closeTellsTheLeaderThatTheSessionIsDoneWith() {
-    Talk talk = connected();
+  void closeSendsCloseSessionToLeader() {
+    ScriptedConnection connection = connected();
 
     client.close();
-    ClientRequest.CloseSession last = (ClientRequest.CloseSession) talk.lastRequest();
+    ClientRequest.CloseSession last = (ClientRequest.CloseSession) connection.lastRequest();
     assertThat(last.session()).isEqualTo(nodes.header(7, 2, 2));
-    assertThat(talk.closedByClient).isFalse();
-    talk.done(last, 9, "");
+    assertThat(connection.closedByClient).isFalse();
+    connection.done(last, 9, "");
 
-    assertThat(talk.closedByClient).isTrue();
+    assertThat(connection.closedByClient).isTrue();
     time.settle();
-    assertThat(time.waiting()).isZero();
+    assertThat(time.pendingTaskCount()).isZero();
   }
 
   @Test
   void closeDoesNotWaitLongForTheLeader() {
-    Talk talk = connected();
+    ScriptedConnection connection = connected();
 
     client.close();
     time.advance(ATTEMPT);
 
-    assertThat(talk.closedByClient).isTrue();
-    assertThat(time.waiting()).isZero();
+    assertThat(connection.closedByClient).isTrue();
+    assertThat(time.pendingTaskCount()).isZero();
   }
 }

@@ -2,7 +2,7 @@ package io.bowline.raft.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.client.ScriptedNodes.Talk;
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
@@ -14,43 +14,43 @@ import org.junit.jupiter.api.Test;
 
 /** A client that stays connected to all members finds a new leader without connecting. */
 class RaftClientStandbyTest extends ClientUnderTest {
-  private static final FoundingId HERE = new FoundingId(1, 2);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
 
   private final RaftClient<String, String> ready =
       builder().addresses(List.of("a")).standby(true).open();
-  private Talk leader;
+  private ScriptedConnection leader;
 
   @BeforeEach
   void findTheLeader() {
     outcomes.add(ready.query("x"));
     leader = nodes.last().open();
-    leader.reply(new ClientReply.Members(HERE, 1, List.of("a", "b", "c")));
+    leader.reply(new ClientReply.Members(BOOTSTRAP_ID, 1, List.of("a", "b", "c")));
     leader.done(leader.lastRequest(), 9, "");
-    useItLater();
+    queryAfterRefreshInterval();
   }
 
-  private void useItLater() {
+  private void queryAfterRefreshInterval() {
     time.advance(ATTEMPT.multipliedBy(2));
     outcomes.add(ready.query("x"));
     leader.done(leader.lastRequest(), 9, "");
     time.settle();
   }
 
-  private Talk to(String address) {
-    return nodes.talks.stream()
-        .filter(talk -> talk.address.equals(address))
+  private ScriptedConnection connectionTo(String address) {
+    return nodes.connections.stream()
+        .filter(connection -> connection.address.equals(address))
         .reduce((older, newer) -> newer)
         .orElseThrow();
   }
 
   private List<String> dialled() {
-    return nodes.talks.stream().map(talk -> talk.address).toList();
+    return nodes.connections.stream().map(connection -> connection.address).toList();
   }
 
   @Test
-  void aHintIsFollowedOverTheIdleLinkAndTheOldOneIsKeptForTheWayBack() {
-    Talk next = to("b").open();
-    assertThat(next.greetings).hasSize(1);
+  void redirectUsesStandbyAndKeepsPreviousConnection() {
+    ScriptedConnection next = connectionTo("b").open();
+    assertThat(next.handshakes).hasSize(1);
     assertThat(next.received()).isEmpty();
 
     CompletableFuture<Outcome<String>> read = ready.query("x");
@@ -59,12 +59,12 @@ class RaftClientStandbyTest extends ClientUnderTest {
     leader.done(leader.lastRequest(), 10, "y");
     time.settle();
 
-    assertThat(read).isCompletedWithValue(new Outcome.Committed<>(HERE, 10, "y"));
+    assertThat(read).isCompletedWithValue(new Outcome.Committed<>(BOOTSTRAP_ID, 10, "y"));
     assertThat(dialled()).containsExactly("a", "b", "c");
   }
 
   @Test
-  void aNodeThatDoesNotServeTheGroupIsNotKept() {
+  void connectionToClosedNodeIsNotKeptAsStandby() {
     outcomes.add(ready.query("x"));
     leader.refuse(leader.lastRequest(), new Refusal.Closed("stopping"));
 
@@ -72,30 +72,32 @@ class RaftClientStandbyTest extends ClientUnderTest {
   }
 
   @Test
-  void aLinkThatIsLostOrNeverOpensIsMadeAnewLaterAndOnlyInUse() {
-    to("b").open().lose("reset");
-    Talk silent = to("c");
+  void failedStandbyReconnectsOnlyWhileClientIsActive() {
+    connectionTo("b").open().disconnect("reset");
+    ScriptedConnection silent = connectionTo("c");
     outcomes.add(ready.query("x"));
     leader.done(leader.lastRequest(), 9, "");
     time.advance(TIMEOUT);
     assertThat(dialled()).containsExactly("a", "b", "c");
 
-    useItLater();
+    queryAfterRefreshInterval();
 
     assertThat(silent.closedByClient).isTrue();
     assertThat(dialled()).containsExactly("a", "b", "c", "b", "c");
   }
 
   @Test
-  void theLinkToARemovedMemberIsClosedAndAllAreWithTheClient() {
-    to("b").open();
-    to("c").open();
-    leader.reply(new ClientReply.Members(HERE, 2, List.of("a", "b")));
-    useItLater();
-    assertThat(nodes.talks).filteredOn(talk -> talk.closedByClient).containsExactly(to("c"));
+  void standbyClosesWhenMemberIsRemovedOrClientCloses() {
+    connectionTo("b").open();
+    connectionTo("c").open();
+    leader.reply(new ClientReply.Members(BOOTSTRAP_ID, 2, List.of("a", "b")));
+    queryAfterRefreshInterval();
+    assertThat(nodes.connections)
+        .filteredOn(connection -> connection.closedByClient)
+        .containsExactly(connectionTo("c"));
 
     ready.close();
 
-    assertThat(nodes.talks).hasSize(3).allMatch(talk -> talk.closedByClient);
+    assertThat(nodes.connections).hasSize(3).allMatch(connection -> connection.closedByClient);
   }
 }

@@ -36,7 +36,7 @@ class RaftClientThreadsTest {
 
   @Test
   @Timeout(60)
-  void manyThreadsThatWaitGetEachItsOwnAnswer() throws Exception {
+  void concurrentBlockingCallersEachGetTheirOwnReply() throws Exception {
     EchoNode node = new EchoNode();
     ExecutorService callers = Executors.newFixedThreadPool(THREADS);
     try (RaftClient<String, String> client = builder(node).open()) {
@@ -63,7 +63,7 @@ class RaftClientThreadsTest {
 
   @Test
   @Timeout(60)
-  void callbacksThatSubmitKeepAStreamGoingOnEitherExecutor() throws Exception {
+  void chainedSubmissionsCompleteOnInlineAndPooledExecutors() throws Exception {
     for (boolean inline : List.of(true, false)) {
       EchoNode node = new EchoNode();
       RaftClientBuilder<String, String> builder = builder(node);
@@ -88,7 +88,7 @@ class RaftClientThreadsTest {
 
   @Test
   @Timeout(60)
-  void callbackThatBlocksHoldsUpNoOtherCallAndNoneThatItMadeItself() throws Exception {
+  void blockedCallbackDoesNotBlockOtherCalls() throws Exception {
     EchoNode node = new EchoNode();
     CountDownLatch released = new CountDownLatch(1);
     try (RaftClient<String, String> client = builder(node).open()) {
@@ -146,19 +146,20 @@ class RaftClientThreadsTest {
   @Test
   @Timeout(60)
   @Tag("slow")
-  void callersWithoutStackLeaveTheClientWhole() throws Exception {
+  void clientSurvivesStackOverflowInCaller() throws Exception {
     EchoNode node = new EchoNode();
     try (RaftClient<String, String> client = builder(node).open()) {
       assertThat(reply(client.submitAndWait("before"))).isEqualTo("before");
       for (int round = 0; round < 100; round++) {
         AtomicInteger left = new AtomicInteger(60);
-        Thread caller = new Thread(null, () -> submitAtTheEnd(client, left), "deep", 256 << 10);
+        Thread caller =
+            new Thread(null, () -> submitNearStackLimit(client, left), "deep", 256 << 10);
         caller.setUncaughtExceptionHandler((thread, overflow) -> {});
         caller.start();
         caller.join();
       }
-      Outcome<String> behind = client.submit("x").get(10, TimeUnit.SECONDS);
-      assertThat(behind).isInstanceOf(Outcome.Committed.class);
+      Outcome<String> after = client.submit("x").get(10, TimeUnit.SECONDS);
+      assertThat(after).isInstanceOf(Outcome.Committed.class);
     }
     node.close();
   }
@@ -166,9 +167,9 @@ class RaftClientThreadsTest {
   /** Calls itself until the stack is full, and then submits from each frame on the way back. */
   // deliberately imitates faulty user code
   @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"})
-  private static void submitAtTheEnd(RaftClient<String, String> client, AtomicInteger left) {
+  private static void submitNearStackLimit(RaftClient<String, String> client, AtomicInteger left) {
     try {
-      submitAtTheEnd(client, left);
+      submitNearStackLimit(client, left);
     } catch (StackOverflowError overflow) {
       if (left.getAndDecrement() > 0) {
         client.submit("y");

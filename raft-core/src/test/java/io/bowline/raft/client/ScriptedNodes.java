@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A fake transport on which the test controls every connection event and reply. */
 final class ScriptedNodes implements ClientTransport {
-  final List<Talk> talks = new ArrayList<>();
+  final List<ScriptedConnection> connections = new ArrayList<>();
 
   /** Session keys by session ID. */
   private final Map<Long, SessionKey> keys = new HashMap<>();
@@ -27,16 +27,16 @@ final class ScriptedNodes implements ClientTransport {
   /**
    * The bootstrap ID in automatic handshake replies, or null if the test answers handshakes itself.
    */
-  @Nullable FoundingId founding = new FoundingId(1, 2);
+  @Nullable FoundingId bootstrapId = new FoundingId(1, 2);
 
   @Override
   public Connection connect(String address, Listener listener) {
     if (address.equals("bad")) {
       throw new IllegalArgumentException("no host:port: " + address);
     }
-    Talk talk = new Talk(address, listener);
-    talks.add(talk);
-    return talk;
+    ScriptedConnection connection = new ScriptedConnection(address, listener);
+    connections.add(connection);
+    return connection;
   }
 
   SessionHeader header(long session, long sequence, long lowestWanted) {
@@ -44,20 +44,20 @@ final class ScriptedNodes implements ClientTransport {
   }
 
   /** The latest connection. */
-  Talk last() {
-    return talks.get(talks.size() - 1);
+  ScriptedConnection last() {
+    return connections.get(connections.size() - 1);
   }
 
   @Override
   public void close() {}
 
   /** One connection, seen from the node. */
-  final class Talk implements Connection {
+  final class ScriptedConnection implements Connection {
     final String address;
     final List<List<ClientRequest>> batches = new ArrayList<>();
 
     /** The handshakes that were answered automatically. */
-    final List<ClientRequest.Greet> greetings = new ArrayList<>();
+    final List<ClientRequest.Greet> handshakes = new ArrayList<>();
 
     boolean closedByClient;
     boolean full;
@@ -65,7 +65,7 @@ final class ScriptedNodes implements ClientTransport {
     private final Listener listener;
     private boolean open;
 
-    Talk(String address, Listener listener) {
+    ScriptedConnection(String address, Listener listener) {
       this.address = address;
       this.listener = listener;
     }
@@ -79,9 +79,9 @@ final class ScriptedNodes implements ClientTransport {
       if (!open || full) {
         return false;
       }
-      FoundingId known = founding;
+      FoundingId known = bootstrapId;
       if (known != null && batch.get(0) instanceof ClientRequest.Greet greet) {
-        greetings.add(greet);
+        handshakes.add(greet);
         reply(new ClientReply.Founded(greet.id(), known));
       } else {
         batches.add(batch);
@@ -98,18 +98,18 @@ final class ScriptedNodes implements ClientTransport {
       }
     }
 
-    Talk open() {
+    ScriptedConnection open() {
       open = true;
       listener.opened();
       return this;
     }
 
-    void lose(String reason) {
+    void disconnect(String reason) {
       open = false;
       listener.closed(reason);
     }
 
-    void roomAgain() {
+    void becomeWritable() {
       full = false;
       listener.writable();
     }

@@ -65,7 +65,7 @@ final class VirtualTime implements ClientEnvironment {
     nowNanos = startNanos + until;
   }
 
-  int waiting() {
+  int pendingTaskCount() {
     return tasks.size();
   }
 

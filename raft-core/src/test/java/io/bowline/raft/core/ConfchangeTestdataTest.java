@@ -30,12 +30,12 @@ import org.junit.jupiter.api.Test;
 class ConfchangeTestdataTest {
   /** The state of one test file: its membership and the latest incarnation of each node ID. */
   private static final class Group {
-    private final Map<Integer, Integer> directories = new TreeMap<>();
+    private final Map<Integer, Integer> incarnations = new TreeMap<>();
     private @Nullable Membership now;
 
     private Peer peer(int id) {
-      int directory = directories.getOrDefault(id, 0);
-      return new Peer(NodeId.of("n" + id), new Incarnation(id, directory));
+      int incarnation = incarnations.getOrDefault(id, 0);
+      return new Peer(NodeId.of("n" + id), new Incarnation(id, incarnation));
     }
 
     /**
@@ -58,12 +58,13 @@ class ConfchangeTestdataTest {
       }
       last.forEach((id, what) -> add(what, id, changes));
       Membership before = Objects.requireNonNull(now);
-      ReconfigurationPlanner next = ReconfigurationPlanner.of(before, changes, this::met);
+      ReconfigurationPlanner next =
+          ReconfigurationPlanner.of(before, changes, this::connectedReplica);
       if (next.refused() != null) {
         assertThat(next.refused().reason()).isEqualTo(Reason.LAST_VOTER);
         return "removed all voters";
       }
-      List<Membership> steps = Steps.of(before, changes, this::met);
+      List<Membership> steps = MembershipSteps.of(before, changes, this::connectedReplica);
       Membership after = steps.get(steps.size() - 1);
       List<Peer> changed = new ArrayList<>(voters(before));
       changed.removeAll(voters(after));
@@ -78,7 +79,7 @@ class ConfchangeTestdataTest {
       return text(after);
     }
 
-    private ReplicaInfo met(NodeId id) {
+    private ReplicaInfo connectedReplica(NodeId id) {
       return new ReplicaInfo(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
     }
 
@@ -90,7 +91,7 @@ class ConfchangeTestdataTest {
       NodeId name = peer(id).id();
       Member member = Objects.requireNonNull(now).member(name);
       if (member == null) {
-        directories.merge(id, 1, Integer::sum); // a removed incarnation cannot return
+        incarnations.merge(id, 1, Integer::sum); // a removed incarnation cannot return
       }
       boolean votes = member != null && member.role() == Role.VOTER;
       switch (what) {
@@ -136,7 +137,7 @@ class ConfchangeTestdataTest {
   }
 
   @Test
-  void changesOfOthersHold() throws IOException {
+  void externalMembershipCasesPass() throws IOException {
     for (Path file : Testdata.files("confchange")) {
       List<String> lines = Files.readAllLines(file);
       Group group = new Group();

@@ -41,7 +41,7 @@ class ElectionBackoffTest {
   private long now;
   private long wakeAt;
 
-  private static RaftCore core(long restAfterNanos) {
+  private static RaftCore core(long quiesceAfterNanos) {
     Member[] members =
         Stream.of(SELF, OTHER, NodeId.of("n3"))
             .map(id -> Member.voter(id, "").named(ScenarioWorld.incarnationOf(id)))
@@ -59,7 +59,7 @@ class ElectionBackoffTest {
             100,
             true,
             true,
-            restAfterNanos);
+            quiesceAfterNanos);
     return new RaftCore(config, Ballot.NONE, LogShape.EMPTY, Membership.of(members), LONGEST);
   }
 
@@ -82,7 +82,7 @@ class ElectionBackoffTest {
     step(new Input.Receive(message, ScenarioWorld.incarnationOf(OTHER)));
   }
 
-  private long secondsUntilItAsks() {
+  private long secondsUntilCampaign() {
     long began = now;
     while (core.status().role() == NodeRole.FOLLOWER) {
       now = Math.max(now, wakeAt);
@@ -92,48 +92,48 @@ class ElectionBackoffTest {
   }
 
   /** Votes in an election that has no winner, and returns the seconds until this node campaigns. */
-  private long waitBehindAVote(boolean transfer) {
+  private long timeoutAfterVote(boolean transfer) {
     receive(new Message.RequestVote(OTHER, core.status().term() + 1, EntryId.ZERO, transfer));
-    return secondsUntilItAsks();
+    return secondsUntilCampaign();
   }
 
   private List<Long> fiveVotes(boolean transfer) {
-    return Stream.generate(() -> waitBehindAVote(transfer)).limit(5).toList();
+    return Stream.generate(() -> timeoutAfterVote(transfer)).limit(5).toList();
   }
 
-  private long waitBehindAHeartbeat() {
+  private long timeoutAfterHeartbeat() {
     receive(new Message.Heartbeat(OTHER, core.status().term(), 1, 1, 0, 0));
-    return secondsUntilItAsks();
+    return secondsUntilCampaign();
   }
 
   @Test
-  void eachElectionInARowDoublesTheLongestWaitThreeTimesAtMost() {
+  void consecutiveElectionsDoubleTheTimeoutUpToThreeTimes() {
     assertThat(fiveVotes(false)).containsExactly(2L, 4L, 8L, 16L, 16L);
   }
 
   @Test
-  void handOversAreNoSuchElections() {
+  void leadershipTransfersCauseNoBackoff() {
     assertThat(fiveVotes(true)).containsOnly(2L);
   }
 
   @Test
-  void aGroupThatNeverRestsWaitsAsEver() {
+  void groupWithoutQuiescenceHasNoBackoff() {
     core = core(0);
 
     assertThat(fiveVotes(false)).containsOnly(2L);
   }
 
   @Test
-  void aTermThatLastsTwentyTimeoutsEndsIt() {
+  void backoffResetsAfterTwentyTimeouts() {
     fiveVotes(false);
 
-    assertThat(waitBehindAHeartbeat()).as("16 s into the term").isEqualTo(16);
-    assertThat(waitBehindAHeartbeat()).as("32 s into the term").isEqualTo(2);
-    assertThat(waitBehindAVote(false)).isEqualTo(2);
+    assertThat(timeoutAfterHeartbeat()).as("16 s into the term").isEqualTo(16);
+    assertThat(timeoutAfterHeartbeat()).as("32 s into the term").isEqualTo(2);
+    assertThat(timeoutAfterVote(false)).isEqualTo(2);
   }
 
   @Test
-  void aCandidateWaitsLongerForEachOfItsOwnElections() {
+  void candidateBacksOffAfterEachFailedElection() {
     step(new Input.Wake());
     List<Long> began = new ArrayList<>();
     while (began.size() < 5) {

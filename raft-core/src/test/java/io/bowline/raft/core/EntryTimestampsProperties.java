@@ -16,28 +16,30 @@ import net.jqwik.api.Property;
  */
 class EntryTimestampsProperties {
   @Property(tries = 50)
-  void eachTimeIsKnownUntilItIsSettled(@ForAll long seed) {
+  void timesOfUncommittedEntriesAreRetained(@ForAll long seed) {
     Random random = new Random(seed);
     EntryTimestamps runs = new EntryTimestamps();
     List<Long> times = new ArrayList<>(List.of(0L));
-    int settled = 0;
+    int commitIndex = 0;
     for (int step = 0; step < 200; step++) {
       if (random.nextInt(20) == 0) {
-        settled = random.nextInt(settled, times.size());
+        commitIndex = random.nextInt(commitIndex, times.size());
       } else if (random.nextInt(30) == 0) {
-        int first = random.nextInt(settled, times.size()) + 1;
+        int first = random.nextInt(commitIndex, times.size()) + 1;
         runs.truncate(first);
         times.subList(first, times.size()).clear();
       } else {
-        append(runs, times, settled, random);
+        append(runs, times, commitIndex, random);
       }
-      long[] known = LongStream.range(settled, times.size()).map(runs::timeAt).toArray();
-      assertThat(known).isEqualTo(times.stream().skip(settled).mapToLong(time -> time).toArray());
+      long[] known = LongStream.range(commitIndex, times.size()).map(runs::timeAt).toArray();
+      assertThat(known)
+          .isEqualTo(times.stream().skip(commitIndex).mapToLong(time -> time).toArray());
     }
   }
 
   /** Appends a random batch that overlaps the log by up to two entries. */
-  private static void append(EntryTimestamps runs, List<Long> times, int settled, Random random) {
+  private static void append(
+      EntryTimestamps runs, List<Long> times, int commitIndex, Random random) {
     int first = times.size();
     for (int more = random.nextInt(3); more >= 0; more--) {
       times.add(times.get(times.size() - 1) + random.nextInt(2));
@@ -46,6 +48,6 @@ class EntryTimestampsProperties {
     for (int index = Math.max(1, first - random.nextInt(3)); index < times.size(); index++) {
       entries.add(TestNode.command(new EntryId(index, 1), 0, times.get(index)));
     }
-    runs.append(EntryBatch.join(entries), first, settled);
+    runs.append(EntryBatch.join(entries), first, commitIndex);
   }
 }

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 
 class FailoverWarmupTest {
   @Test
-  void itsNodeIsElectedCommitsAndHandsOver() {
-    CoreStatus end = FailoverWarmup.play();
+  void warmupCoversElectionCommitAndTransfer() {
+    CoreStatus end = FailoverWarmup.run();
 
     assertThat(end.commitIndex()).as("the no-op and one proposal").isEqualTo(2);
     assertThat(end.term()).isEqualTo(3);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class HostileNumbersTest {
   private static final NodeId N3 = NodeId.of("n3");
-  private static final long[] ENDS = {
+  private static final long[] BOUNDARY_VALUES = {
     Long.MIN_VALUE, -1, 0, 1, 2, 3, Message.MAX_NUMBER, Message.MAX_NUMBER + 1, Long.MAX_VALUE
   };
   private static final long[] TERMS = {1, 2, 3};
@@ -29,16 +29,16 @@ class HostileNumbersTest {
   /** Returns messages that combine extreme fields with ordinary terms, and the reverse. */
   private static List<Message> messages() {
     List<Message> all = new ArrayList<>();
-    for (long n : ENDS) {
+    for (long n : BOUNDARY_VALUES) {
       for (long term : TERMS) {
-        ofNumber(n, term, all);
+        addMessages(n, term, all);
       }
-      ofNumber(2, n, all);
+      addMessages(2, n, all);
     }
     return all;
   }
 
-  private static void ofNumber(long n, long term, List<Message> all) {
+  private static void addMessages(long n, long term, List<Message> all) {
     int small = (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, n));
     TermRun run = new TermRun(1, 1, 1);
     all.add(new Message.PreVoteReply(N3, term, true));
@@ -82,17 +82,17 @@ class HostileNumbersTest {
         "n1 candidate of n1 n2 n3, term 2, log 1@1, ballot pending",
         "n1 leader of n1 n2 n3, term 2, log 1@1 2@2, match n2=2",
       })
-  void noNumberHaltsANodeOrBurnsATerm(String beginning) {
+  void extremeValuesNeitherHaltNodeNorExhaustTerms(String initialState) {
     for (Message message : messages()) {
       assertThat(message.toString()).isNotEmpty();
       for (Incarnation sender : List.of(new Incarnation(0, 3), new Incarnation(0, 9))) {
-        takes(beginning, sender, message);
+        assertSurvives(initialState, sender, message);
       }
     }
   }
 
-  private static void takes(String beginning, Incarnation sender, Message message) {
-    ScenarioWorld world = ScenarioSetup.world(beginning);
+  private static void assertSurvives(String initialState, Incarnation sender, Message message) {
+    ScenarioWorld world = ScenarioSetup.world(initialState);
     long term = world.status().term();
     long commit = world.status().commitIndex();
 
@@ -102,14 +102,14 @@ class HostileNumbersTest {
     world.step(new Input.Wake());
 
     CoreStatus now = world.status();
-    assertThat(now.term()).as("%s at %s", message, beginning).isBetween(term, term + 2);
+    assertThat(now.term()).as("%s at %s", message, initialState).isBetween(term, term + 2);
     assertThat(now.commitIndex()).isGreaterThanOrEqualTo(commit);
     assertThat(now.last().index()).isLessThan(10);
-    wins(world, message);
+    assertCanStillVote(world, message);
   }
 
   /** Asserts that the node can still vote in the next term. */
-  private static void wins(ScenarioWorld world, Message before) {
+  private static void assertCanStillVote(ScenarioWorld world, Message before) {
     NodeId other = NodeId.of("n2");
     long next = world.status().term() + 1;
     EntryId last = new EntryId(world.status().last().index() + 1, next);

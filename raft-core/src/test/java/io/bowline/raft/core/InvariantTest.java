@@ -39,17 +39,17 @@ class InvariantTest {
   private static final Peer N3 = ScenarioWorld.peerOf(NodeId.of("n3"));
 
   @TestFactory
-  Stream<DynamicTest> itIsReportedWhenBroken() {
-    Map<Invariant, ThrowingCallable> breaks = breaks();
-    assertThat(breaks.keySet()).isEqualTo(EnumSet.allOf(Invariant.class));
-    return breaks.entrySet().stream()
+  Stream<DynamicTest> everyViolationIsReported() {
+    Map<Invariant, ThrowingCallable> violations = violations();
+    assertThat(violations.keySet()).isEqualTo(EnumSet.allOf(Invariant.class));
+    return violations.entrySet().stream()
         .map(
             e ->
                 DynamicTest.dynamicTest(
-                    e.getKey().name(), () -> reports(e.getKey(), e.getValue())));
+                    e.getKey().name(), () -> assertReported(e.getKey(), e.getValue())));
   }
 
-  private static void reports(Invariant invariant, ThrowingCallable breaking) {
+  private static void assertReported(Invariant invariant, ThrowingCallable breaking) {
     Throwable thrown = catchThrowable(breaking);
 
     assertThat(thrown)
@@ -58,121 +58,122 @@ class InvariantTest {
     assertThat(((InvariantViolation) thrown).invariant()).isEqualTo(invariant.name());
   }
 
-  private static Map<Invariant, ThrowingCallable> breaks() {
-    Map<Invariant, ThrowingCallable> breaks = new EnumMap<>(Invariant.class);
-    breaks.put(Invariant.TERM_GROWS, () -> state(3).enterTerm(3));
-    breaks.put(
+  private static Map<Invariant, ThrowingCallable> violations() {
+    Map<Invariant, ThrowingCallable> violations = new EnumMap<>(Invariant.class);
+    violations.put(Invariant.TERM_GROWS, () -> state(3).enterTerm(3));
+    violations.put(
         Invariant.ONE_VOTE_PER_TERM,
         () -> {
           CoreState state = state(3);
-          state.current().voteFor(N1);
-          state.current().voteFor(N2);
+          state.termState().voteFor(N1);
+          state.termState().voteFor(N2);
         });
-    breaks.put(
+    violations.put(
         Invariant.ONE_LEADER_PER_TERM,
         () -> {
           CoreState state = state(3);
-          state.current().leads(N1);
-          state.current().leads(N2);
+          state.termState().setLeader(N1);
+          state.termState().setLeader(N2);
         });
-    breaks.put(Invariant.COMMIT_GROWS, () -> state(3).commitTo(0));
-    breaks.put(Invariant.COMMIT_WITHIN_LOG, () -> state(3).commitTo(3));
-    breaks.put(
+    violations.put(Invariant.COMMIT_GROWS, () -> state(3).commitTo(0));
+    violations.put(Invariant.COMMIT_WITHIN_LOG, () -> state(3).commitTo(3));
+    violations.put(
         Invariant.COMMITTED_STAYS,
         () -> {
           CoreState state = state(3);
           state.commitTo(2);
           append(state, 2, 3);
         });
-    breaks.put(Invariant.COMMIT_OF_OWN_TERM, () -> state(3).commitCounted(2));
-    breaks.put(
+    violations.put(Invariant.COMMIT_OF_OWN_TERM, () -> state(3).commitAsLeader(2));
+    violations.put(
         Invariant.LEADER_APPENDS_ONLY,
         () -> {
           CoreState state = state(3);
-          state.tell(NodeRole.LEADER, N1.id());
+          state.notifyRole(NodeRole.LEADER, N1.id());
           append(state, 3, 3);
         });
-    breaks.put(Invariant.LOG_WITHOUT_GAP, () -> append(state(3), 4, 3));
-    breaks.put(Invariant.TERMS_ALONG_LOG, () -> append(state(3), 3, 1));
-    breaks.put(Invariant.WRITES_IN_ORDER, () -> state(3).durable(1));
-    breaks.put(
+    violations.put(Invariant.LOG_WITHOUT_GAP, () -> append(state(3), 4, 3));
+    violations.put(Invariant.TERMS_ALONG_LOG, () -> append(state(3), 3, 1));
+    violations.put(Invariant.WRITES_IN_ORDER, () -> state(3).onDurable(1));
+    violations.put(
         Invariant.DURABLE_WITHIN_LOG,
         () -> {
           CoreState state = state(3);
           append(state, 3, 3);
           state.log.truncate(3); // bypasses the durable index tracker
-          state.durable(1);
+          state.onDurable(1);
         });
-    breaks.put(
+    violations.put(
         Invariant.POISONED_IS_SILENT,
         () -> {
           CoreState state = state(3);
           state.disk.fail();
           state.sendWhenDurable(N2, new Message.VoteReply(N1.id(), 3, true));
         });
-    breaks.put(
+    violations.put(
         Invariant.SENT_WITHIN_LOG,
         () ->
             ScenarioSetup.world("n1 leader of n1 n2, term 2, log 1@2")
                 .step(new Input.Sent(N2, 1, 2, 0)));
-    breaks.put(
+    violations.put(
         Invariant.NEXT_ABOVE_MATCH,
-        () -> new FollowerProgress(N2, 1, 1, 0).matched(Long.MAX_VALUE, 0));
-    breaks.put(Invariant.READS_AFTER_OWN_COMMIT, () -> state(3).readsReady(1, 2));
-    breaks.putAll(breaksOfNumbers());
-    breaks.putAll(breaksOfMemberships());
-    return breaks;
+        () -> new FollowerProgress(N2, 1, 1, 0).onMatched(Long.MAX_VALUE, 0));
+    violations.put(Invariant.READS_AFTER_OWN_COMMIT, () -> state(3).readsReady(1, 2));
+    violations.putAll(counterViolations());
+    violations.putAll(membershipViolations());
+    return violations;
   }
 
-  private static Map<Invariant, ThrowingCallable> breaksOfNumbers() {
-    Map<Invariant, ThrowingCallable> breaks = new EnumMap<>(Invariant.class);
-    breaks.put(
+  private static Map<Invariant, ThrowingCallable> counterViolations() {
+    Map<Invariant, ThrowingCallable> violations = new EnumMap<>(Invariant.class);
+    violations.put(
         Invariant.ROUNDS_GROW,
         () -> {
           ReadQueue reads = new ReadQueue(state(3));
-          reads.roundBegins(2);
-          reads.roundBegins(2);
+          reads.onRoundStarted(2);
+          reads.onRoundStarted(2);
         });
-    breaks.put(
+    violations.put(
         Invariant.ONE_RANGE_ASKED,
         () -> {
           FollowerProgress peer = new FollowerProgress(N2, 1, 1, 0);
-          peer.ask();
-          peer.ask();
+          peer.onSendRequested();
+          peer.onSendRequested();
         });
-    breaks.put(
+    violations.put(
         Invariant.IN_FLIGHT_NOT_NEGATIVE,
         () -> {
           UnackedBatches backlog = new UnackedBatches();
           backlog.add(1, -1);
           backlog.add(2, 0);
-          backlog.answered(0);
+          backlog.acknowledgeUpTo(0);
         });
-    breaks.put(
-        Invariant.REPLICATION_NUMBERS_GROW, () -> new FollowerProgress(N2, 2, 1, 0).open(2, 1, 0));
-    breaks.put(
+    violations.put(
+        Invariant.REPLICATION_NUMBERS_GROW,
+        () -> new FollowerProgress(N2, 2, 1, 0).startStream(2, 1, 0));
+    violations.put(
         Invariant.WRITE_NUMBERS_GROW,
         () -> {
-          DurableIndexTracker claims = new DurableIndexTracker(0);
-          claims.claim(2, 1, 1);
-          claims.claim(2, 2, 2);
+          DurableIndexTracker tracker = new DurableIndexTracker(0);
+          tracker.onWriteIssued(2, 1, 1);
+          tracker.onWriteIssued(2, 2, 2);
         });
-    breaks.put(
+    violations.put(
         Invariant.TIME_ALONG_LOG,
         () -> {
           CoreState state = state(3);
           state.appendNoOp(7);
           state.appendNoOp(6);
         });
-    return breaks;
+    return violations;
   }
 
-  private static Map<Invariant, ThrowingCallable> breaksOfMemberships() {
-    Map<Invariant, ThrowingCallable> breaks = new EnumMap<>(Invariant.class);
+  private static Map<Invariant, ThrowingCallable> membershipViolations() {
+    Map<Invariant, ThrowingCallable> violations = new EnumMap<>(Invariant.class);
     Membership both = Membership.of(member(N1), member(N2));
-    breaks.put(Invariant.CANDIDATE_IS_A_VOTER, () -> new Candidate(stateOf(N3, 3)).begin());
-    breaks.put(Invariant.VOTES_OF_MEMBERS, () -> Quorum.vote(both, new byte[3]));
-    breaks.put(
+    violations.put(Invariant.CANDIDATE_IS_A_VOTER, () -> new Candidate(stateOf(N3, 3)).begin());
+    violations.put(Invariant.VOTES_OF_MEMBERS, () -> Quorum.vote(both, new byte[3]));
+    violations.put(
         Invariant.COMMITTED_MEMBERSHIP_STAYS,
         () -> {
           EntryBatch.MembershipAt later = new EntryBatch.MembershipAt(new EntryId(2, 2), both);
@@ -180,14 +181,14 @@ class InvariantTest {
           members.committed(2);
           members.truncate(2);
         });
-    breaks.put(
+    violations.put(
         Invariant.MEMBERSHIP_WITHIN_LOG,
         () -> {
           CoreState state = state(3);
           state.members.append(new EntryBatch.MembershipAt(new EntryId(9, 2), both));
           append(state, 3, 3);
         });
-    return breaks;
+    return violations;
   }
 
   /** Returns the state of n1 in a group of two, with the log 1@1 2@2 (index@term). */
@@ -207,7 +208,7 @@ class InvariantTest {
             Membership.of(member(N1), member(N2)),
             null,
             () -> 0);
-    state.begin(0, new ArrayList<>());
+    state.beginStep(0, new ArrayList<>());
     return state;
   }
 

@@ -49,9 +49,9 @@ class LeaseAfterRestartTest {
   @Test
   void waitsOnlyForTheRealBoundAfterReceivingASnapshot() {
     CoreState state = restart(null);
-    state.begin(SECOND, new ArrayList<>());
+    state.beginStep(SECOND, new ArrayList<>());
 
-    state.learnMembers(snapshot(COMPACTED, 5 * SECOND));
+    state.recoverMembership(snapshot(COMPACTED, 5 * SECOND));
 
     assertWithholdsVoteUntil(state, 5 * SECOND);
   }
@@ -60,9 +60,9 @@ class LeaseAfterRestartTest {
   void stopsWaitingWhenTheLeaderReleasesItsLease() {
     CoreState state = restart(null);
 
-    state.promise.release();
+    state.leaseGrant.release();
 
-    assertThat(state.promise.binds()).isFalse();
+    assertThat(state.leaseGrant.isActive()).isFalse();
   }
 
   @Test
@@ -75,10 +75,10 @@ class LeaseAfterRestartTest {
   }
 
   private static void assertWithholdsVoteUntil(CoreState state, long nanos) {
-    state.begin(nanos - 1, new ArrayList<>());
-    assertThat(state.promise.binds()).isTrue();
-    state.begin(nanos, new ArrayList<>());
-    assertThat(state.promise.binds()).isFalse();
+    state.beginStep(nanos - 1, new ArrayList<>());
+    assertThat(state.leaseGrant.isActive()).isTrue();
+    state.beginStep(nanos, new ArrayList<>());
+    assertThat(state.leaseGrant.isActive()).isFalse();
   }
 
   private static CoreState restart(@Nullable SnapshotMeta snapshot) {
@@ -88,8 +88,8 @@ class LeaseAfterRestartTest {
     LogShape log = new LogShape(COMPACTED, List.of(), List.of(), 0);
     CoreState state =
         new CoreState(config, new Ballot(1, null), log, membership(0), snapshot, new Random(1));
-    state.begin(0, new ArrayList<>());
-    state.promise.afterStart();
+    state.beginStep(0, new ArrayList<>());
+    state.leaseGrant.afterStart();
     return state;
   }
 

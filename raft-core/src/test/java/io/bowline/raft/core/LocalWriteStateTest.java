@@ -9,29 +9,29 @@ class LocalWriteStateTest {
   private final LocalWriteState disk = new LocalWriteState(100, 0);
 
   @Test
-  void aStallCountsFromTheOldestWriteThatWaitsOrFromTheLastThatCameBack() {
-    assertThat(disk.stalls(5_000)).as("no write is pending").isFalse();
-    long first = disk.writeBallot(5_000);
+  void stallIsTimedFromOldestPendingWriteOrLastCompletion() {
+    assertThat(disk.isStalled(5_000)).as("no write is pending").isFalse();
+    long first = disk.writeTermAndVote(5_000);
     disk.writeEntries(1, 1, 5_150);
-    assertThat(disk.stalls(5_199)).isFalse();
-    assertThat(disk.stalls(5_200)).isTrue();
+    assertThat(disk.isStalled(5_199)).isFalse();
+    assertThat(disk.isStalled(5_200)).isTrue();
 
-    disk.durable(first, 5_200);
-    disk.durable(first, 5_300); // a duplicate is not progress
+    disk.onDurable(first, 5_200);
+    disk.onDurable(first, 5_300); // a duplicate is not progress
 
-    assertThat(disk.stalls(5_399)).isFalse();
-    assertThat(disk.stalls(5_400)).isTrue();
+    assertThat(disk.isStalled(5_399)).isFalse();
+    assertThat(disk.isStalled(5_400)).isTrue();
   }
 
   @Test
-  void aFullDiskCountsFromTheFirstWordOfIt() {
-    disk.room(false, 5_000);
-    disk.room(false, 5_050);
-    assertThat(disk.staysFull(5_099)).isFalse();
-    assertThat(disk.staysFull(5_100)).isTrue();
+  void fullDiskIsTimedFromFirstReport() {
+    disk.setSpaceAvailable(false, 5_000);
+    disk.setSpaceAvailable(false, 5_050);
+    assertThat(disk.isFullTooLong(5_099)).isFalse();
+    assertThat(disk.isFullTooLong(5_100)).isTrue();
 
-    disk.room(true, 5_100);
+    disk.setSpaceAvailable(true, 5_100);
 
-    assertThat(disk.staysFull(9_000)).isFalse();
+    assertThat(disk.isFullTooLong(9_000)).isFalse();
   }
 }

@@ -39,7 +39,7 @@ class LogProperties {
   }
 
   /** Returns an empty log that is compacted up to the index. */
-  private static LogMetadata behind(long index) {
+  private static LogMetadata compactedTo(long index) {
     EntryId before = index == 0 ? EntryId.ZERO : new EntryId(index, 1);
     return new LogMetadata(new LogShape(before, List.of(), List.of(), 0));
   }
@@ -62,9 +62,9 @@ class LogProperties {
   }
 
   @Property(tries = 300)
-  void termsAreThoseOfTheEntries(
+  void termsMatchTheModel(
       @ForAll("changes") List<Change> changes, @ForAll @IntRange(max = 9) int before) {
-    LogMetadata log = behind(before);
+    LogMetadata log = compactedTo(before);
 
     List<Long> terms = build(changes, log);
 
@@ -79,9 +79,9 @@ class LogProperties {
   }
 
   @Property(tries = 300)
-  void runsTellTheWholeLogAndGiveItBack(
+  void logRoundTripsThroughTermRuns(
       @ForAll("changes") List<Change> changes, @ForAll @IntRange(max = 9) int before) {
-    LogMetadata log = behind(before);
+    LogMetadata log = compactedTo(before);
     build(changes, log);
     List<TermRun> runs = log.terms().all();
 
@@ -133,9 +133,8 @@ class LogProperties {
    * (durability O3).
    */
   @Property(tries = 500)
-  void durableIndexIsWhatTheLastWritesOfEachIndexProve(
-      @ForAll("changes") List<Change> changes, @ForAll int when) {
-    DurableIndexTracker claims = new DurableIndexTracker(0);
+  void durableIndexMatchesTheModel(@ForAll("changes") List<Change> changes, @ForAll int when) {
+    DurableIndexTracker tracker = new DurableIndexTracker(0);
     List<Long> writeOf = new ArrayList<>();
     long write = 0;
     long durable = 0;
@@ -146,16 +145,16 @@ class LogProperties {
       for (int i = 0; i < change.count(); i++) {
         writeOf.add(write);
       }
-      claims.claim(write, kept + 1, writeOf.size());
+      tracker.onWriteIssued(write, kept + 1, writeOf.size());
       if ((when >>> (write % 31) & 1) == 1) {
         durable += (write - durable + 1) / 2;
-        claims.durable(durable);
+        tracker.onDurable(durable);
       }
       long proven = 0;
       while (proven < writeOf.size() && writeOf.get((int) proven) <= durable) {
         proven++;
       }
-      assertThat(claims.durableIndex()).isEqualTo(proven);
+      assertThat(tracker.durableIndex()).isEqualTo(proven);
     }
   }
 }

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a leader performs, delays or refuses each step of a membership change (§6). */
 class MembershipChangeDriverTest {
-  private static final String ASK = "ChangeMembers withinNanos=5s withinBytes=1000 changes=";
-  private static final String PROMOTE = ASK + "[Promote{id=n3}]";
-  private static final String ADD = ASK + "[AddVoter{id=n4 address=d}]";
-  private static final String MEET =
-      "Met id=n4 directory=ReplicaInfo{incarnation=4 featureLevel=1 applicationLevel=1}";
+  private static final String REQUEST = "ChangeMembers withinNanos=5s withinBytes=1000 changes=";
+  private static final String PROMOTE = REQUEST + "[Promote{id=n3}]";
+  private static final String ADD = REQUEST + "[AddVoter{id=n4 address=d}]";
+  private static final String CONNECT_N4 =
+      "ReplicaIdentified id=n4 directory=ReplicaInfo{incarnation=4 featureLevel=1 applicationLevel=1}";
 
   private ScenarioWorld world =
       ScenarioSetup.world("n1 leader of n1 n2 n3:learner, term 2, log 1@2, match n2=1");
@@ -37,31 +37,31 @@ class MembershipChangeDriverTest {
     effects.addAll(world.step(world.input(input)));
   }
 
-  private <T> List<T> taken(Class<T> kind) {
+  private <T> List<T> takeEffects(Class<T> kind) {
     List<T> found = effects.stream().filter(kind::isInstance).map(kind::cast).toList();
     effects.removeIf(kind::isInstance);
     return found;
   }
 
   private List<MembershipOutcome> answers() {
-    return taken(Effect.MembersAnswered.class).stream()
+    return takeEffects(Effect.MembersAnswered.class).stream()
         .map(Effect.MembersAnswered::outcome)
         .toList();
   }
 
-  private String isRefused(Reason reason) {
+  private String assertRefused(Reason reason) {
     List<MembershipOutcome> answers = answers();
     assertThat(answers).extracting("reason").containsExactly(reason);
     return ((Refused) answers.get(0)).message();
   }
 
-  private Membership hasAppended() {
-    List<Effect.AppendOwn> appended = taken(Effect.AppendOwn.class);
+  private Membership assertAppended() {
+    List<Effect.AppendOwn> appended = takeEffects(Effect.AppendOwn.class);
     assertThat(appended).hasSize(1);
     return Objects.requireNonNull(appended.get(0).membership());
   }
 
-  private void waits() {
+  private void assertStillWaiting() {
     assertThat(effects)
         .doesNotHaveAnyElementsOfTypes(Effect.AppendOwn.class, Effect.MembersAnswered.class);
   }
@@ -74,7 +74,7 @@ class MembershipChangeDriverTest {
         .replication();
   }
 
-  private void matches(String peer, long index) {
+  private void acknowledge(String peer, long index) {
     step(
         "AppendReply from=%s term=2 replication=%d matched=true matchIndex=%d lastIndex=%d"
             .formatted(peer, replication(peer), index, index));
@@ -83,75 +83,75 @@ class MembershipChangeDriverTest {
   /**
    * Makes the log durable on the leader and the peers. Each entry after the first took one write.
    */
-  private void commits(String... peers) {
+  private void replicateTo(String... peers) {
     long last = world.status().last().index();
     step("Durable write=" + (last - 1));
-    Stream.of(peers).forEach(peer -> matches(peer, last));
+    Stream.of(peers).forEach(peer -> acknowledge(peer, last));
   }
 
-  private void answersRound(String peer, String more) {
+  private void replyToHeartbeat(String peer, String more) {
     step(
         "HeartbeatReply from=%s term=2 replication=%d round=%d %s"
             .formatted(peer, replication(peer), round, more));
   }
 
   /** Runs the given number of heartbeat rounds, each acknowledged by n2. */
-  private void beats(int count) {
+  private void runHeartbeats(int count) {
     for (int i = 0; i < count; i++) {
       world.advance(100_000_000);
       step("Wake");
       round++;
-      answersRound("n2", "");
+      replyToHeartbeat("n2", "");
     }
   }
 
   @Test
-  void notBeforeACommitOfItsOwnTerm() {
+  void changeWaitsForCommitInLeadersTerm() {
     world = ScenarioSetup.world("n1 leader of n1 n2 n3:learner, term 2, log 1@2");
     step(PROMOTE + " force=true withinNanos=200ms");
-    beats(2);
-    isRefused(Reason.NOT_READY);
+    runHeartbeats(2);
+    assertRefused(Reason.NOT_READY);
     step(PROMOTE + " force=true");
-    waits();
+    assertStillWaiting();
 
-    matches("n2", 1);
+    acknowledge("n2", 1);
 
-    assertThat(hasAppended().isJoint()).isTrue();
+    assertThat(assertAppended().isJoint()).isTrue();
   }
 
   @Test
-  void notWithoutRoom() {
+  void changeIsRefusedOnFullDisk() {
     step("DiskSpace available=false");
     step(PROMOTE + " force=true");
 
-    isRefused(Reason.DISK_FULL);
+    assertRefused(Reason.DISK_FULL);
   }
 
   @Test
-  void aLearnerIsPromotedWhenItHasAppliedAllAndHasRoom() {
+  void promotionRequiresAppliedLogAndDiskSpace() {
     step(PROMOTE);
-    matches("n3", 1);
-    answersRound("n3", "applied=0");
-    answersRound("n3", "applied=1 full=true");
-    waits();
+    acknowledge("n3", 1);
+    replyToHeartbeat("n3", "applied=0");
+    replyToHeartbeat("n3", "applied=1 full=true");
+    assertStillWaiting();
 
-    answersRound("n3", "applied=1");
+    replyToHeartbeat("n3", "applied=1");
 
-    assertThat(hasAppended().isJoint()).isTrue();
+    assertThat(assertAppended().isJoint()).isTrue();
   }
 
   @Test
-  void aLearnerThatHasAllAndIsSilentIsNotPromoted() {
-    matches("n3", 1);
-    answersRound("n3", "applied=1");
-    beats(10);
+  void unresponsiveLearnerIsNotPromoted() {
+    acknowledge("n3", 1);
+    replyToHeartbeat("n3", "applied=1");
+    runHeartbeats(10);
 
     step(PROMOTE);
-    beats(49);
-    waits();
-    beats(1);
+    runHeartbeats(49);
+    assertStillWaiting();
+    runHeartbeats(1);
 
-    assertThat(isRefused(Reason.NOT_CAUGHT_UP))
+    assertThat(assertRefused(Reason.NOT_CAUGHT_UP))
         .contains("n3 does not answer")
         .doesNotContain("left as a learner");
   }
@@ -160,18 +160,18 @@ class MembershipChangeDriverTest {
   void aMajorityOfTheNewVotersMustHaveAnswered() {
     world = ScenarioSetup.world("n1 leader of n1 n2 n3, term 2, log 1@2, probing, match n2=1");
 
-    step(ASK + "[Demote{id=n2}]");
-    beats(9);
-    waits();
-    beats(1);
-    assertThat(isRefused(Reason.NO_QUORUM)).contains("[n3]");
+    step(REQUEST + "[Demote{id=n2}]");
+    runHeartbeats(9);
+    assertStillWaiting();
+    runHeartbeats(1);
+    assertThat(assertRefused(Reason.NO_QUORUM)).contains("[n3]");
 
-    step(ASK + "[Demote{id=n3}]");
-    hasAppended();
+    step(REQUEST + "[Demote{id=n3}]");
+    assertAppended();
   }
 
   @Test
-  void aCallerThatHasReadAnotherMembershipIsToldSo() {
+  void wrongMembershipIndexCausesConflict() {
     step(PROMOTE + " readIndex=7");
 
     assertThat(answers()).containsExactly(new Conflict(0, world.status().effective()));
@@ -182,137 +182,139 @@ class MembershipChangeDriverTest {
    * changed.
    */
   @Test
-  void aWishThatIsTrueIsDoneWhenARoundHasConfirmedTheLeader() {
-    step(ASK + "[Demote{id=n3}] readIndex=7");
-    answersRound("n2", "");
-    waits();
+  void satisfiedChangeCompletesAfterLeadershipIsConfirmed() {
+    step(REQUEST + "[Demote{id=n3}] readIndex=7");
+    replyToHeartbeat("n2", "");
+    assertStillWaiting();
 
-    beats(1);
+    runHeartbeats(1);
 
     assertThat(answers()).containsExactly(new Done(0, world.status().effective()));
-    step(ASK + "[Demote{id=n3}]");
-    isRefused(Reason.WRONG_ROLE);
+    step(REQUEST + "[Demote{id=n3}]");
+    assertRefused(Reason.WRONG_ROLE);
   }
 
   @Test
-  void aSecondWishIsToldOfTheFirstOneAndTheSameOneWaitsWithIt() {
+  void concurrentChangeIsRefusedButRetrySharesTheOutcome() {
     step(PROMOTE + " ticket=1");
     step(ADD + " ticket=2");
-    assertThat(isRefused(Reason.RUNNING)).contains("Promote[id=n3]");
+    assertThat(assertRefused(Reason.RUNNING)).contains("Promote[id=n3]");
     step(PROMOTE + " ticket=3 readIndex=9");
-    isRefused(Reason.RUNNING);
+    assertRefused(Reason.RUNNING);
     step(PROMOTE + " ticket=4");
 
-    matches("n3", 1);
-    answersRound("n3", "applied=1");
-    commits("n2");
-    commits("n2");
+    acknowledge("n3", 1);
+    replyToHeartbeat("n3", "applied=1");
+    replicateTo("n2");
+    replicateTo("n2");
 
-    assertThat(taken(Effect.MembersAnswered.class))
+    assertThat(takeEffects(Effect.MembersAnswered.class))
         .extracting("ticket", "outcome.index")
         .containsExactly(tuple(1L, 3L), tuple(4L, 3L));
   }
 
   @Test
-  void aNodeIsLookedForUntilTheWishEnds() {
+  void newNodeIsDialledUntilTheChangeEnds() {
     step(ADD);
-    beats(50);
+    runHeartbeats(50);
 
-    assertThat(isRefused(Reason.NOT_REACHED)).contains("'n4' at d");
-    assertThat(taken(Effect.LookFor.class))
-        .extracting(Effect.LookFor::nodes)
+    assertThat(assertRefused(Reason.NOT_REACHED)).contains("'n4' at d");
+    assertThat(takeEffects(Effect.ConnectTo.class))
+        .extracting(Effect.ConnectTo::nodes)
         .containsExactly(List.of(new ProspectiveMember(NodeId.of("n4"), "d")), List.of());
   }
 
-  private void addsALearner() {
+  private void addLearner() {
     step(ADD);
-    step(MEET);
-    assertThat(hasAppended().origin()).extracting("readIndex", "done").containsExactly(0L, false);
-    commits("n2");
+    step(CONNECT_N4);
+    assertThat(assertAppended().origin())
+        .extracting("readIndex", "done")
+        .containsExactly(0L, false);
+    replicateTo("n2");
   }
 
   @Test
-  void aCatchUpIsToldAndBoundedInBytes() {
-    addsALearner();
-    matches("n4", 0);
+  void catchUpReportsProgressAndEnforcesByteLimit() {
+    addLearner();
+    acknowledge("n4", 0);
     step("Sent to=n4 replication=2 lastIndex=1 bytes=500");
-    beats(1);
-    assertThat(taken(Effect.CatchingUp.class))
+    runHeartbeats(1);
+    assertThat(takeEffects(Effect.CatchingUp.class))
         .extracting(Effect.CatchingUp::progress)
         .containsExactly(new CatchUp(NodeId.of("n4"), 500, 0, 2, 5_000));
-    waits();
+    assertStillWaiting();
 
     step("Sent to=n4 replication=2 lastIndex=2 bytes=501");
-    beats(1);
+    runHeartbeats(1);
 
-    assertThat(isRefused(Reason.NOT_CAUGHT_UP))
+    assertThat(assertRefused(Reason.NOT_CAUGHT_UP))
         .contains("1001 bytes", "1000 were allowed", "left as a learner");
   }
 
   @Test
-  void aWishThatWasCancelledGoesOnFromItsLearnerUnlessAnotherOneCameBetween() {
-    addsALearner();
+  void cancelledChangeResumesUnlessAnotherChangeIntervened() {
+    addLearner();
     step("CancelChange");
-    assertThat(isRefused(Reason.CANCELLED)).contains("left as a learner");
+    assertThat(assertRefused(Reason.CANCELLED)).contains("left as a learner");
 
     step(ADD + " force=true");
-    assertThat(hasAppended().isJoint()).isTrue();
+    assertThat(assertAppended().isJoint()).isTrue();
     step("CancelChange");
-    commits("n2");
-    assertThat(hasAppended().origin()).extracting("readIndex", "done").containsExactly(0L, true);
-    commits("n2");
+    replicateTo("n2");
+    assertThat(assertAppended().origin()).extracting("readIndex", "done").containsExactly(0L, true);
+    replicateTo("n2");
     assertThat(answers()).extracting("index").containsExactly(4L);
 
     step(ADD);
-    beats(1);
+    runHeartbeats(1);
     assertThat(answers()).as("repeated request").extracting("index").containsExactly(4L);
-    step(ASK + "[Demote{id=n4}] readIndex=4");
-    commits("n2");
-    commits("n2");
+    step(REQUEST + "[Demote{id=n4}] readIndex=4");
+    replicateTo("n2");
+    replicateTo("n2");
     answers();
     step(ADD + " force=true");
     assertThat(answers()).singleElement().isInstanceOf(Conflict.class);
   }
 
   @Test
-  void whatIsNotCommittedInTimeIsUnknownAndIsEndedAllTheSame() {
+  void timedOutChangeReportsUnknownAndStillCompletes() {
     step(PROMOTE + " force=true");
-    hasAppended();
-    commits();
-    beats(50);
+    assertAppended();
+    replicateTo();
+    runHeartbeats(50);
     assertThat(answers()).singleElement().isInstanceOf(Unknown.class);
     step(ADD + " readIndex=2");
-    assertThat(isRefused(Reason.RUNNING)).contains("index 2", "n3 JOINING");
+    assertThat(assertRefused(Reason.RUNNING)).contains("index 2", "n3 JOINING");
     step(PROMOTE);
-    waits();
+    assertStillWaiting();
 
-    commits("n2");
-    commits("n2");
-    beats(1);
+    replicateTo("n2");
+    replicateTo("n2");
+    runHeartbeats(1);
 
     assertThat(answers()).singleElement().isInstanceOf(Done.class);
   }
 
   @Test
-  void aJointConfigurationThatCannotBeEndedForLackOfRoomIsEndedWhenThereIsSome() {
+  void jointConfigurationEndsOnceDiskSpaceReturns() {
     step(PROMOTE + " force=true");
-    hasAppended();
+    assertAppended();
     step("DiskSpace available=false");
-    commits("n2");
-    waits();
+    replicateTo("n2");
+    assertStillWaiting();
 
     step("DiskSpace available=true");
-    beats(1);
+    runHeartbeats(1);
 
-    assertThat(hasAppended().isJoint()).isFalse();
+    assertThat(assertAppended().isJoint()).isFalse();
   }
 
   @Test
-  void aCallerOfALeaderThatIsDeposedHearsWhetherAnythingWasAppended() {
+  void deposedLeaderReportsUnknownOnlyAfterAppending() {
     String later = "Heartbeat from=n2 term=3 replication=1 round=1";
     step(PROMOTE);
     step(later);
-    isRefused(Reason.NOT_LEADER);
+    assertRefused(Reason.NOT_LEADER);
     step(PROMOTE);
     assertThat(answers()).extracting("leader").containsExactly(NodeId.of("n2"));
 
@@ -330,11 +332,11 @@ class MembershipChangeDriverTest {
       strings = {
         "SendFailed to=n4 replication=1",
         "Sent to=n4 replication=1 lastIndex=1",
-        "PartSent to=n4 replication=1",
+        "ChunkSent to=n4 replication=1",
         "Connected peer=n4",
         "SendFailed to=n2 replication=7"
       })
-  void lateNewsOfAMemberOrAReplicationThatIsGoneMovesNothing(String input) {
+  void lateInputForRemovedMemberOrOldStreamIsIgnored(String input) {
     CoreStatus before = world.status();
 
     step(input);

@@ -43,18 +43,18 @@ class MembershipLogTest {
   }
 
   @Test
-  void onlyTheDirectoryThatIsNamedCounts() {
-    Membership founding = Membership.of(member(N1), member(N2), Member.voter(N3.id(), ""));
-    MembershipLog log = new MembershipLog(N1, founding, List.of());
+  void onlyTheListedIncarnationIsAMember() {
+    Membership initial = Membership.of(member(N1), member(N2), Member.voter(N3.id(), ""));
+    MembershipLog log = new MembershipLog(N1, initial, List.of());
 
-    assertThat(log.counts(N2)).isTrue();
-    assertThat(log.counts(new Peer(N2.id(), new Incarnation(0, 9)))).isFalse();
-    assertThat(log.counts(new Peer(N3.id(), N2.incarnation()))).isFalse();
-    assertThat(log.counts(N3)).as("the member has no incarnation").isFalse();
+    assertThat(log.isMember(N2)).isTrue();
+    assertThat(log.isMember(new Peer(N2.id(), new Incarnation(0, 9)))).isFalse();
+    assertThat(log.isMember(new Peer(N3.id(), N2.incarnation()))).isFalse();
+    assertThat(log.isMember(N3)).as("the member has no incarnation").isFalse();
   }
 
   @Test
-  void theLotFallsOnEachVoterOfTheHighestPriorityInTurn() {
+  void startupCandidateRotatesAmongHighestPriorityVoters() {
     Peer learner = ScenarioWorld.peerOf(NodeId.of("n4"));
     Membership members =
         Membership.of(
@@ -63,21 +63,21 @@ class MembershipLogTest {
             member(N3).described(1, List.of()),
             member(learner).as(Member.Role.LEARNER).described(2, List.of()));
 
-    for (int lot = -4; lot < 4; lot++) {
-      int drawn = lot;
+    for (int hash = -4; hash < 4; hash++) {
+      int drawn = hash;
       assertThat(Stream.of(N1, N2, N3, learner))
-          .filteredOn(self -> new MembershipLog(self, members, List.of()).fallsOnSelf(drawn))
-          .containsExactly(lot % 2 == 0 ? N1 : N3);
+          .filteredOn(self -> new MembershipLog(self, members, List.of()).isStartupCandidate(drawn))
+          .containsExactly(hash % 2 == 0 ? N1 : N3);
     }
   }
 
   @Test
-  void whoWasNamedAndIsNotAnyMoreIsRemovedWhenThatIsCommitted() {
+  void replicaCountsAsRemovedOnlyAfterCommit() {
     MembershipLog log = new MembershipLog(N1, at(0, N1, N2, N3).membership(), List.of());
     log.append(without(at(5, N1, N2), N3));
     log.append(without(at(7, N1), N3, N2));
 
-    assertThat(log.counts(N2)).isFalse();
+    assertThat(log.isMember(N2)).isFalse();
     assertThat(log.isRemoved(N3)).isFalse();
     log.committed(4);
     assertThat(log.isRemoved(N3)).isFalse();
@@ -85,7 +85,7 @@ class MembershipLogTest {
     assertThat(log.isRemoved(N3)).isTrue();
     assertThat(log.isRemoved(N2)).isFalse();
     log.truncate(7);
-    assertThat(log.counts(N2)).isTrue();
+    assertThat(log.isMember(N2)).isTrue();
     log.append(without(at(7, N1), N3, N2));
     log.committed(7);
     assertThat(log.isRemoved(N2)).isTrue();
@@ -93,33 +93,33 @@ class MembershipLogTest {
   }
 
   @Test
-  void whoVotedUntilAMembershipThatMayNotBeCommittedStillCampaigns() {
+  void departingVoterCampaignsUntilRemovalCommits() {
     MembershipLog log = new MembershipLog(N1, at(0, N1, N2).membership(), List.of(at(5, N2)));
-    assertThat(List.of(log.selfVotes(), log.selfCampaigns(), log.selfDecidesAlone()))
+    assertThat(List.of(log.selfIsVoter(), log.selfMayCampaign(), log.selfIsOnlyVoter()))
         .containsExactly(false, true, false);
 
     log.committed(5);
 
-    assertThat(log.selfCampaigns()).isFalse();
+    assertThat(log.selfMayCampaign()).isFalse();
   }
 
   @Test
-  void aMembershipThatWasLostWithTheSnapshotsIsNotGoneByUntilOneHasCome() {
+  void lostMembershipPreventsCampaignUntilSnapshotArrives() {
     MembershipLog log = new MembershipLog(N1, at(0, N1).membership(), List.of(at(9, N1, N2, N3)));
-    log.guessed();
+    log.markCommittedMembershipLost();
     log.truncate(9);
-    assertThat(log.selfCampaigns()).isFalse();
+    assertThat(log.selfMayCampaign()).isFalse();
 
-    log.learn(at(5, N1, N2));
+    log.recoverLost(at(5, N1, N2));
 
     assertThat(log.effectiveIndex()).isEqualTo(5);
-    assertThat(log.selfCampaigns()).isTrue();
-    log.learn(at(3, N1));
+    assertThat(log.selfMayCampaign()).isTrue();
+    log.recoverLost(at(3, N1));
     assertThat(log.effectiveIndex()).as("an older snapshot is ignored").isEqualTo(5);
   }
 
   @Test
-  void anotherDirectoryOfARemovedOnesIdIsNotRemoved() {
+  void removalDoesNotAffectOtherIncarnations() {
     MembershipLog log =
         new MembershipLog(N1, at(0, N1, N2, N3).membership(), List.of(without(at(1, N1, N2), N3)));
     log.committed(1);

@@ -23,7 +23,7 @@ class MessageGuardTest {
     "2, 2, 3, 1, a falling term",
     "2, 2, 3, 4, a later term"
   })
-  void nothingOfThemIsStoredOrAnswered(
+  void malformedEntriesOnlyResetTheSendersStreams(
       long prevIndex, long prevTerm, long index, long term, String why) {
     ScenarioWorld world =
         ScenarioSetup.world("n1 follower of n1 n2 n3, term 3, log 1@1 2@2, leader n2");

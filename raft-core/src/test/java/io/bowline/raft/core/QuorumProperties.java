@@ -68,34 +68,34 @@ class QuorumProperties {
   }
 
   /** The reference model: returns whether more than half of a voter set satisfy the predicate. */
-  private static boolean majority(Case c, Predicate<Member.Role> inSet, LongPredicate does) {
+  private static boolean majority(Case c, Predicate<Member.Role> inSet, LongPredicate condition) {
     int voters = 0;
-    int doing = 0;
+    int matching = 0;
     for (int i = 0; i < c.values.length; i++) {
       if (inSet.test(c.membership.members().get(i).role())) {
         voters++;
-        doing += does.test(i) ? 1 : 0;
+        matching += condition.test(i) ? 1 : 0;
       }
     }
-    return 2 * doing > voters || voters == 0;
+    return 2 * matching > voters || voters == 0;
   }
 
-  private static boolean quorum(Case c, LongPredicate does) {
+  private static boolean quorum(Case c, LongPredicate condition) {
     boolean joint = c.membership.isJoint();
-    return majority(c, Member.Role::votesIncoming, does)
-        && (!joint || majority(c, Member.Role::votesOutgoing, does));
+    return majority(c, Member.Role::votesIncoming, condition)
+        && (!joint || majority(c, Member.Role::votesOutgoing, condition));
   }
 
   @Property(tries = 1000, edgeCases = EdgeCasesMode.NONE)
-  void agreedIndexIsHeldByAQuorumAndTheNextOneIsNot(@ForAll("cases") Case c) {
-    long agreed = Quorum.agreedIndex(c.membership, c.values);
+  void quorumValueIsTheHighestThatAQuorumReached(@ForAll("cases") Case c) {
+    long agreed = Quorum.quorumValue(c.membership, c.values);
 
     assertThat(quorum(c, i -> c.values[(int) i] >= agreed)).isTrue();
     assertThat(quorum(c, i -> c.values[(int) i] >= agreed + 1)).isFalse();
   }
 
   @Property(tries = 1000, edgeCases = EdgeCasesMode.NONE)
-  void electionIsWonByAQuorumAndLostWhenNoneIsLeft(@ForAll("cases") Case c) {
+  void electionIsWonWithQuorumAndLostWhenQuorumIsImpossible(@ForAll("cases") Case c) {
     boolean won = quorum(c, i -> c.votes[(int) i] == Quorum.YES);
     boolean winnable = quorum(c, i -> c.votes[(int) i] != Quorum.NO);
 
@@ -106,7 +106,7 @@ class QuorumProperties {
   }
 
   @Property(tries = 1000, edgeCases = EdgeCasesMode.NONE)
-  void twoQuorumsMeet(@ForAll("cases") Case c) {
+  void anyTwoQuorumsIntersect(@ForAll("cases") Case c) {
     boolean yes = quorum(c, i -> c.votes[(int) i] == Quorum.YES);
     boolean no = quorum(c, i -> c.votes[(int) i] == Quorum.NO);
 

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 class QuorumTestdataTest {
   private static final Pattern CFG = Pattern.compile("cfg=\\(([^)]*)\\)");
   private static final Pattern OTHER_CFG = Pattern.compile("cfgj=\\(([^)]*)\\)");
-  private static final Pattern OF_EACH = Pattern.compile("(?:idx|votes)=\\(([^)]*)\\)");
+  private static final Pattern MEMBER_VALUES = Pattern.compile("(?:idx|votes)=\\(([^)]*)\\)");
 
   @Test
-  void quorumCasesOfOthersHold() throws IOException {
+  void externalQuorumCasesPass() throws IOException {
     for (Path file : Testdata.files("quorum")) {
       assertThat(runAll(Files.readAllLines(file))).as("cases in " + file).isPositive();
     }
@@ -33,23 +33,23 @@ class QuorumTestdataTest {
     int cases = 0;
     for (int i = 0; i + 1 < lines.size(); i++) {
       if (lines.get(i + 1).equals("----")) {
-        String asked = lines.get(i);
+        String command = lines.get(i);
         int end = i + 2;
         while (end < lines.size() && !lines.get(end).isBlank()) {
           end++;
         }
         String expected = lines.get(end - 1);
-        assertThat(answer(asked, expected)).as(asked).isEqualTo(expected);
+        assertThat(evaluate(command, expected)).as(command).isEqualTo(expected);
         cases++;
       }
     }
     return cases;
   }
 
-  private static String answer(String asked, String expected) {
-    List<String> first = words(CFG, asked);
-    List<String> second = words(OTHER_CFG, asked);
-    boolean joint = asked.contains("cfgj=");
+  private static String evaluate(String command, String expected) {
+    List<String> first = words(CFG, command);
+    List<String> second = words(OTHER_CFG, command);
+    boolean joint = command.contains("cfgj=");
     Set<String> ids = new LinkedHashSet<>(first);
     ids.addAll(second);
     List<Member> members = new ArrayList<>();
@@ -58,15 +58,15 @@ class QuorumTestdataTest {
       boolean both = !joint || (first.contains(id) && second.contains(id));
       members.add(new Member(NodeId.of("n" + id), null, "", both ? Member.Role.VOTER : role, 0, 1));
     }
-    List<String> values = words(OF_EACH, asked);
-    if (asked.startsWith("vote")) {
+    List<String> values = words(MEMBER_VALUES, command);
+    if (command.startsWith("vote")) {
       return vote(members, values);
     }
     long[] indexes = new long[members.size()];
     for (int i = 0; i < indexes.length && i < values.size(); i++) {
       indexes[i] = values.get(i).equals("_") ? 0 : Long.parseLong(values.get(i));
     }
-    long agreed = Quorum.agreedIndex(members, indexes);
+    long agreed = Quorum.quorumValue(members, indexes);
     boolean anything = agreed == Long.MAX_VALUE && expected.endsWith("∞");
     return anything ? expected : String.valueOf(agreed);
   }

@@ -35,7 +35,7 @@ final class RandomCluster {
   private record Event(long time, long order, Runnable run) {}
 
   final Map<NodeId, TestNode> nodes = new LinkedHashMap<>();
-  final Promises promises;
+  final RaftSafetyChecker checker;
   final RandomSnapshots snapshots;
   private final RandomGenerator random;
   private final PriorityQueue<Event> events =
@@ -44,13 +44,13 @@ final class RandomCluster {
               a.time() != b.time()
                   ? Long.compare(a.time(), b.time())
                   : Long.compare(a.order(), b.order()));
-  private final Set<String> cut = new HashSet<>();
+  private final Set<String> blockedLinks = new HashSet<>();
   private final Map<String, Long> reads = new LinkedHashMap<>();
-  private final double loss;
-  private final double copies;
+  private final double lossRate;
+  private final double duplicateRate;
   private final long meanDelay;
   private final long meanWrite;
-  private boolean calm;
+  private boolean faultFree;
   private boolean wiped;
   private long now = 1;
   private long order;
@@ -59,8 +59,8 @@ final class RandomCluster {
 
   RandomCluster(long seed) {
     random = new SplittableRandom(seed);
-    loss = random.nextInt(3) == 0 ? 0 : random.nextDouble(0.2);
-    copies = random.nextInt(3) == 0 ? 0 : random.nextDouble(0.2);
+    lossRate = random.nextInt(3) == 0 ? 0 : random.nextDouble(0.2);
+    duplicateRate = random.nextInt(3) == 0 ? 0 : random.nextDouble(0.2);
     meanDelay = MS * (1 + random.nextInt(60));
     meanWrite = MS * (1 + random.nextInt(40));
     int size = new int[] {1, 2, 3, 3, 3, 4, 5, 5}[random.nextInt(8)];
@@ -70,8 +70,8 @@ final class RandomCluster {
             IntStream.rangeClosed(1, size)
                 .mapToObj(i -> member("n" + i, learner && i == size))
                 .toArray(Member[]::new));
-    promises = new Promises(initial, nodes);
-    snapshots = new RandomSnapshots(initial, promises, random);
+    checker = new RaftSafetyChecker(initial, nodes);
+    snapshots = new RandomSnapshots(initial, checker, random);
     for (Member member : initial.members()) {
       TestNode node = new TestNode(member, initial, new SplittableRandom(random.nextLong()));
       node.skew = random.nextInt(1_000_000);
@@ -88,8 +88,8 @@ final class RandomCluster {
   // ---- the run
 
   void run(int steps) {
-    after(exponential(300 * MS), this::mischief);
-    after(exponential(50 * MS), this::clients);
+    after(exponential(300 * MS), this::injectFault);
+    after(exponential(50 * MS), this::issueClientRequest);
     for (int i = 0; i < steps && !events.isEmpty(); i++) {
       next();
     }
@@ -99,8 +99,8 @@ final class RandomCluster {
    * Runs a fault-free phase, in which the nodes must elect a leader and all commit a new proposal.
    */
   void settle() {
-    calm = true;
-    cut.clear();
+    faultFree = true;
+    blockedLinks.clear();
     nodes.values().stream().filter(n -> !n.up).forEach(this::start);
     nodes.values().forEach(this::connect);
     long until = now + 15_000 * MS;
@@ -130,7 +130,7 @@ final class RandomCluster {
 
   private boolean allAgreeWith(TestNode leader) {
     return nodes.values().stream()
-        .allMatch(n -> !promises.counts(n) || n.commitIndex == leader.log.size());
+        .allMatch(n -> !checker.isMember(n) || n.commitIndex == leader.log.size());
   }
 
   /** Describes all nodes, for a failure message. */
@@ -156,8 +156,8 @@ final class RandomCluster {
 
   // ---- faults and clients
 
-  private void mischief() {
-    if (calm) {
+  private void injectFault() {
+    if (faultFree) {
       return;
     }
     TestNode node = pick();
@@ -175,16 +175,16 @@ final class RandomCluster {
     } else if (kind == 8 && mayLoseState()) {
       stop(node, true);
       if (random.nextBoolean()) {
-        snapshots.rot(node);
+        snapshots.corrupt(node);
       } else {
         wiped = true;
         node.wipe();
       }
     } else {
-      cut.clear();
+      blockedLinks.clear();
       nodes.values().forEach(this::connect);
     }
-    after(exponential(700 * MS), this::mischief);
+    after(exponential(700 * MS), this::injectFault);
   }
 
   /**
@@ -193,7 +193,7 @@ final class RandomCluster {
    */
   private boolean mayLoseState() {
     return !wiped
-        && promises.mayForget()
+        && checker.toleratesWipe()
         && nodes.values().stream().noneMatch(node -> node.hasLostState);
   }
 
@@ -210,7 +210,7 @@ final class RandomCluster {
     }
     snapshots.recover(node);
     node.start();
-    promises.restarted(node);
+    checker.restarted(node);
     if (node.hasLostState) {
       step(node, new Input.StateLost(true));
     }
@@ -223,10 +223,10 @@ final class RandomCluster {
     int ways = 1 + random.nextInt(3);
     for (NodeId other : nodes.keySet()) {
       if ((ways & 1) != 0) {
-        cut.add(node.id + ">" + other);
+        blockedLinks.add(node.id + ">" + other);
       }
       if ((ways & 2) != 0) {
-        cut.add(other + ">" + node.id);
+        blockedLinks.add(other + ">" + node.id);
       }
     }
   }
@@ -241,13 +241,13 @@ final class RandomCluster {
   }
 
   private void connected(TestNode from, TestNode to) {
-    if (from.up && to.up && !cut.contains(from.id + ">" + to.id)) {
+    if (from.up && to.up && !blockedLinks.contains(from.id + ">" + to.id)) {
       step(from, new Input.Connected(to.peer()));
     }
   }
 
-  private void clients() {
-    if (calm) {
+  private void issueClientRequest() {
+    if (faultFree) {
       return;
     }
     TestNode node = pick();
@@ -257,10 +257,10 @@ final class RandomCluster {
       propose(node);
     } else if (node.up) {
       long ticket = ++node.tickets;
-      reads.put(node.id + "/" + node.life + "/" + ticket, promises.committed());
+      reads.put(node.id + "/" + node.bootCount + "/" + ticket, checker.committed());
       step(node, new Input.Read(ticket, 1));
     }
-    after(exponential(20 * MS), this::clients);
+    after(exponential(20 * MS), this::issueClientRequest);
   }
 
   private void propose(TestNode node) {
@@ -286,12 +286,12 @@ final class RandomCluster {
       List<Effect> effects = new ArrayList<>();
       node.core.step(node.followUps.remove(), now + node.skew, effects);
       for (Effect effect : effects) {
-        obey(node, effect);
+        runEffect(node, effect);
       }
     }
   }
 
-  private void obey(TestNode node, Effect effect) {
+  private void runEffect(TestNode node, Effect effect) {
     if (effect instanceof Effect.SaveBallot e) {
       Peer vote = e.votedFor();
       node.writes.add(new TestNode.Write(e.write(), new Ballot(e.term(), vote), 0, List.of()));
@@ -299,11 +299,11 @@ final class RandomCluster {
     } else if (effect instanceof Effect.Append e) {
       append(node, e);
     } else if (effect instanceof Effect.AppendOwn e) {
-      List<EntryBatch> own = List.of(TestNode.own(e));
-      promises.appended(node, node.append(e.write(), e.id().index(), own));
+      List<EntryBatch> own = List.of(TestNode.entryFor(e));
+      checker.appended(node, node.append(e.write(), e.id().index(), own));
       writeLater(node);
     } else if (effect instanceof Effect.SendEntries e) {
-      cutAndSend(node, e);
+      sendEntries(node, e);
     } else if (effect instanceof Effect.Send e) {
       if (e.afterWrite() <= node.durableWrite) {
         transmit(node, e.to(), e.message());
@@ -320,16 +320,16 @@ final class RandomCluster {
         transmit(node, e.to(), chunk);
         sent = chunk.id();
       }
-      node.followUps.add(new Input.PartSent(e.to(), e.replication(), sent));
+      node.followUps.add(new Input.ChunkSent(e.to(), e.replication(), sent));
     } else if (effect instanceof Effect.StoreSnapshot e) {
       Message.SnapshotChunk chunk = Objects.requireNonNull(node.chunk);
-      int life = node.life;
+      int bootCount = node.bootCount;
       after(
           exponential(meanWrite),
           () -> {
-            if (node.up && node.life == life) {
+            if (node.up && node.bootCount == bootCount) {
               step(node, snapshots.received(node, e, chunk));
-              if (snapshots.isFound(node)) {
+              if (snapshots.tryRestoreState(node)) {
                 step(node, new Input.StateLost(false));
               }
             }
@@ -338,22 +338,22 @@ final class RandomCluster {
       snapshots.install(node, e);
       writeLater(node);
     } else if (effect instanceof Effect.Commit e) {
-      promises.committed(node, e.index());
+      checker.committed(node, e.index());
     } else if (effect instanceof Effect.ReadsReady e) {
-      Long seen = reads.remove(node.id + "/" + node.life + "/" + e.ticket());
-      promises.require(
+      Long seen = reads.remove(node.id + "/" + node.bootCount + "/" + e.ticket());
+      checker.require(
           seen != null && e.index() >= seen,
           () -> "stale read at index " + e.index() + "; already committed: " + seen);
       readsServed++;
     } else if (effect instanceof Effect.RoleChanged e) {
-      promises.roleChanged(node, e);
+      checker.roleChanged(node, e);
     } else if (effect instanceof Effect.WakeAt e) {
       node.wakeAt = e.deadlineNanos();
-      int life = node.life;
+      int bootCount = node.bootCount;
       after(
           Math.max(0, e.deadlineNanos() - node.skew - now),
           () -> {
-            if (node.life == life && node.wakeAt == e.deadlineNanos()) {
+            if (node.bootCount == bootCount && node.wakeAt == e.deadlineNanos()) {
               step(node, new Input.Wake());
             }
           });
@@ -364,7 +364,7 @@ final class RandomCluster {
     List<EntryBatch> entries;
     EntryBatch batch = node.received;
     if (batch != null) {
-      entries = TestNode.single(batch, e.first().index(), e.count());
+      entries = TestNode.splitEntries(batch, e.first().index(), e.count());
     } else {
       entries = new ArrayList<>();
       for (int i = 0; i < e.count(); i++) {
@@ -372,22 +372,22 @@ final class RandomCluster {
         entries.add(TestNode.command(id, ++values, e.replicatedTime()));
       }
     }
-    promises.appended(node, node.append(e.write(), e.first().index(), entries));
+    checker.appended(node, node.append(e.write(), e.first().index(), entries));
     writeLater(node);
   }
 
   private void writeLater(TestNode node) {
-    int life = node.life;
-    long delay = !calm && random.nextInt(100) == 0 ? 2_000 * MS : exponential(meanWrite);
+    int bootCount = node.bootCount;
+    long delay = !faultFree && random.nextInt(100) == 0 ? 2_000 * MS : exponential(meanWrite);
     after(
         delay,
         () -> {
-          if (node.up && node.life == life && !node.writes.isEmpty()) {
+          if (node.up && node.bootCount == bootCount && !node.writes.isEmpty()) {
             node.makeDurable(node.writes.remove());
-            promises.durableBallotCovers(node);
+            checker.checkDurableTerm(node);
             step(node, new Input.Durable(node.durableWrite));
             List<Peer> to = new ArrayList<>();
-            List<Message> messages = node.released(to);
+            List<Message> messages = node.releaseHeldMessages(to);
             for (int i = 0; i < messages.size(); i++) {
               transmit(node, to.get(i), messages.get(i));
             }
@@ -395,7 +395,7 @@ final class RandomCluster {
         });
   }
 
-  private void cutAndSend(TestNode node, Effect.SendEntries e) {
+  private void sendEntries(TestNode node, Effect.SendEntries e) {
     List<EntryBatch> entries = new ArrayList<>();
     long bytes = 0;
     for (long i = e.firstIndex(); i <= node.log.size() && bytes < e.maxBytes(); i++) {
@@ -403,8 +403,8 @@ final class RandomCluster {
       bytes += node.entry(i).byteLength();
     }
     EntryBatch batch = EntryBatch.join(entries);
-    int luck = random.nextInt(50);
-    if (luck == 0) {
+    int roll = random.nextInt(50);
+    if (roll == 0) {
       node.followUps.add(new Input.SendFailed(e.to(), e.replication()));
       return;
     }
@@ -413,12 +413,12 @@ final class RandomCluster {
         e.to(),
         new Message.AppendEntries(node.id, e.term(), e.replication(), e.prev(), batch, e.commit()));
     Input sent = new Input.Sent(e.to(), e.replication(), batch.lastIndex(), bytes);
-    if (luck < 5) {
-      int life = node.life;
+    if (roll < 5) {
+      int bootCount = node.bootCount;
       after(
           exponential(meanDelay),
           () -> {
-            if (node.life == life) {
+            if (node.bootCount == bootCount) {
               step(node, sent);
             }
           });
@@ -428,19 +428,21 @@ final class RandomCluster {
   }
 
   private void transmit(TestNode from, Peer to, Message message) {
-    promises.speaks(from, message);
+    checker.checkSend(from, message);
     TestNode receiver = Objects.requireNonNull(nodes.get(to.id()));
-    for (int i = random.nextDouble() < copies ? 2 : 1; i > 0; i--) {
-      if (calm || random.nextDouble() >= loss) {
+    for (int i = random.nextDouble() < duplicateRate ? 2 : 1; i > 0; i--) {
+      if (faultFree || random.nextDouble() >= lossRate) {
         Incarnation sender = from.incarnation;
         after(
-            exponential(calm ? MS : meanDelay), () -> arrive(from, receiver, to, message, sender));
+            exponential(faultFree ? MS : meanDelay),
+            () -> arrive(from, receiver, to, message, sender));
       }
     }
   }
 
-  private void arrive(TestNode from, TestNode to, Peer meant, Message message, Incarnation sender) {
-    if (!to.up || !to.peer().equals(meant) || cut.contains(from.id + ">" + to.id)) {
+  private void arrive(
+      TestNode from, TestNode to, Peer addressee, Message message, Incarnation sender) {
+    if (!to.up || !to.peer().equals(addressee) || blockedLinks.contains(from.id + ">" + to.id)) {
       return;
     }
     to.received = message instanceof Message.AppendEntries append ? append.entries() : null;

@@ -12,7 +12,7 @@ class RandomScheduleTest {
   private static final int STEPS = 600;
 
   @Test
-  void whatRaftPromisesHoldsInEverySchedule() {
+  void safetyAndLivenessHoldOnRandomSchedules() {
     long first = Long.getLong("firstSchedule", 1);
     int reads = 0;
     long committed = 0;
@@ -27,7 +27,7 @@ class RandomScheduleTest {
             "-DfirstSchedule=" + seed + " -Dschedules=1\n" + cluster.describe(), e);
       }
       reads += cluster.readsServed;
-      committed += cluster.promises.committed();
+      committed += cluster.checker.committed();
     }
 
     assertThat(reads).isGreaterThan(schedules / 10);

@@ -17,30 +17,30 @@ import java.util.random.RandomGenerator;
  */
 final class RandomSnapshots {
   /** The number of chunks in a snapshot. Each has one byte. */
-  private static final int PARTS = 3;
+  private static final int CHUNKS = 3;
 
   private final Membership initial;
-  private final Promises promises;
+  private final RaftSafetyChecker checker;
   private final RandomGenerator random;
 
-  RandomSnapshots(Membership initial, Promises promises, RandomGenerator random) {
+  RandomSnapshots(Membership initial, RaftSafetyChecker checker, RandomGenerator random) {
     this.initial = initial;
-    this.promises = promises;
+    this.checker = checker;
     this.random = random;
   }
 
   /** Takes a snapshot of committed, durable entries, and compacts the log to at most that index. */
   Input take(TestNode node) {
-    long most = Math.min(node.commitIndex, node.core.status().durableIndex());
-    if (most > node.snapshot) {
-      node.snapshot = most - random.nextLong(Math.min(5, most - node.snapshot));
-      node.beginsBehind = Math.max(node.beginsBehind, node.snapshot - random.nextInt(4));
+    long maxIndex = Math.min(node.commitIndex, node.core.status().durableIndex());
+    if (maxIndex > node.snapshot) {
+      node.snapshot = maxIndex - random.nextLong(Math.min(5, maxIndex - node.snapshot));
+      node.compactedIndex = Math.max(node.compactedIndex, node.snapshot - random.nextInt(4));
     }
-    return new Input.Compacted(node.beginsBehind);
+    return new Input.Compacted(node.compactedIndex);
   }
 
   SnapshotMeta meta(long index) {
-    EntryBatch last = promises.agreed(index);
+    EntryBatch last = checker.committedEntry(index);
     return new SnapshotMeta(
         new SnapshotId(0, index),
         last.last(),
@@ -50,33 +50,40 @@ final class RandomSnapshots {
   }
 
   /** Returns the requested chunk of the newest snapshot, with dummy contents. */
-  Message.SnapshotChunk chunk(TestNode node, Effect.SendSnapshot ask) {
-    promises.require(
-        node.snapshot >= ask.atLeast(),
+  Message.SnapshotChunk chunk(TestNode node, Effect.SendSnapshot request) {
+    checker.require(
+        node.snapshot >= request.atLeast(),
         () ->
             "the snapshot must cover index "
-                + ask.atLeast()
+                + request.atLeast()
                 + ", but the newest ends at "
                 + node.snapshot);
     SnapshotMeta meta = meta(node.snapshot);
-    long offset = meta.id().equals(ask.id()) ? ask.offset() : 0;
-    Payload part = Payload.of(new byte[offset == PARTS ? 0 : 1]);
+    long offset = meta.id().equals(request.id()) ? request.offset() : 0;
+    Payload part = Payload.of(new byte[offset == CHUNKS ? 0 : 1]);
     return new Message.SnapshotChunk(
-        node.id, ask.term(), ask.replication(), meta.id(), meta.last(), PARTS, offset, part);
+        node.id,
+        request.term(),
+        request.replication(),
+        meta.id(),
+        meta.last(),
+        CHUNKS,
+        offset,
+        part);
   }
 
   /** Stores a chunk. A complete snapshot is kept whether or not the core installs it. */
   Input received(TestNode node, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     if (!chunk.id().equals(node.partial)) {
       node.partial = chunk.id();
-      node.parts = 0;
+      node.receivedChunks = 0;
     }
-    if (chunk.offset() == node.parts) {
-      node.parts += chunk.bytes().length();
+    if (chunk.offset() == node.receivedChunks) {
+      node.receivedChunks += chunk.bytes().length();
     }
-    if (node.parts < PARTS) {
+    if (node.receivedChunks < CHUNKS) {
       return new Input.SnapshotStored(
-          from.from(), from.term(), from.replication(), chunk.id(), node.parts);
+          from.from(), from.term(), from.replication(), chunk.id(), node.receivedChunks);
     }
     node.snapshot = Math.max(node.snapshot, chunk.last().index());
     return new Input.SnapshotReceived(
@@ -84,43 +91,44 @@ final class RandomSnapshots {
   }
 
   /** Corrupts all of a node's snapshots, leaving only its log, term and vote (durability P6). */
-  void rot(TestNode node) {
-    node.hasLostState = node.beginsBehind > 0;
+  void corrupt(TestNode node) {
+    node.hasLostState = node.compactedIndex > 0;
   }
 
   /**
    * Clears the node's lost-state flag if the received snapshot repairs it, and returns whether it
    * did.
    */
-  boolean isFound(TestNode node) {
-    boolean found = node.hasLostState && node.snapshot >= node.beginsBehind && node.parts == PARTS;
+  boolean tryRestoreState(TestNode node) {
+    boolean found =
+        node.hasLostState && node.snapshot >= node.compactedIndex && node.receivedChunks == CHUNKS;
     node.hasLostState &= !found;
     return found;
   }
 
   void install(TestNode node, Effect.InstallSnapshot install) {
     long index = install.meta().last().index();
-    List<EntryBatch> held = promises.agreedUpTo(index);
+    List<EntryBatch> held = checker.committedUpTo(index);
     node.append(install.write(), 1, held);
-    node.beginsBehind = index;
+    node.compactedIndex = index;
   }
 
   /** Reconciles the log with the newest snapshot before a core restarts (durability D-i). */
   void recover(TestNode node) {
     long index = node.snapshot;
-    node.newest = null;
+    node.newestSnapshot = null;
     if (index == 0 || node.hasLostState) {
       return;
     }
     List<EntryBatch> log = node.durableLog;
     boolean holds =
         log.size() >= index
-            && log.get((int) index - 1).last().equals(promises.agreed(index).last());
+            && log.get((int) index - 1).last().equals(checker.committedEntry(index).last());
     if (!holds) {
       log.clear();
-      log.addAll(promises.agreedUpTo(index));
-      node.beginsBehind = index;
+      log.addAll(checker.committedUpTo(index));
+      node.compactedIndex = index;
     }
-    node.newest = meta(index);
+    node.newestSnapshot = meta(index);
   }
 }

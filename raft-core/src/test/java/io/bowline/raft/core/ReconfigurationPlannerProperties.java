@@ -35,22 +35,22 @@ class ReconfigurationPlannerProperties {
   private static final int ROUNDS = 40;
 
   /** The replica connected under each node ID. */
-  private final Map<NodeId, ReplicaInfo> met = new TreeMap<>();
+  private final Map<NodeId, ReplicaInfo> connected = new TreeMap<>();
 
-  private long directories;
+  private long lastIncarnation;
 
   private static NodeId id(int number) {
     return NodeId.of("n" + number);
   }
 
-  private Incarnation empty(NodeId id) {
-    Incarnation next = new Incarnation(0, ++directories);
-    met.put(id, new ReplicaInfo(next, 1, 3));
+  private Incarnation newIncarnation(NodeId id) {
+    Incarnation next = new Incarnation(0, ++lastIncarnation);
+    connected.put(id, new ReplicaInfo(next, 1, 3));
     return next;
   }
 
-  private static MemberChange draw(Random random, List<NodeId> unnamed) {
-    NodeId id = unnamed.remove(random.nextInt(unnamed.size()));
+  private static MemberChange randomChange(Random random, List<NodeId> unusedIds) {
+    NodeId id = unusedIds.remove(random.nextInt(unusedIds.size()));
     String address = id + ":" + random.nextInt(6) / 5;
     return switch (random.nextInt(12)) {
       case 0 -> new MemberChange.AddLearner(id, address);
@@ -62,7 +62,7 @@ class ReconfigurationPlannerProperties {
       case 6 -> new MemberChange.Move(id, address);
       case 7 -> new MemberChange.Replace(id, id, address);
       case 8 ->
-          new MemberChange.Replace(unnamed.remove(random.nextInt(unnamed.size())), id, address);
+          new MemberChange.Replace(unusedIds.remove(random.nextInt(unusedIds.size())), id, address);
       case 9 ->
           new MemberChange.Describe(id, random.nextInt(3), List.of("zone" + random.nextInt(3)));
       case 10 -> new MemberChange.RaiseApplicationLevel(1 + random.nextInt(3));
@@ -80,27 +80,29 @@ class ReconfigurationPlannerProperties {
   }
 
   @Property(tries = 300)
-  void aChangeTouchesWhatItNamesAndNothingElse(@ForAll long seed) {
+  void changeModifiesOnlyItsTargets(@ForAll long seed) {
     Random random = new Random(seed);
     Membership now =
         Membership.of(
             IntStream.rangeClosed(1, 3)
-                .mapToObj(i -> Member.voter(id(i), id(i) + ":0").named(empty(id(i))))
+                .mapToObj(i -> Member.voter(id(i), id(i) + ":0").named(newIncarnation(id(i))))
                 .toArray(Member[]::new));
     for (int round = 0; round < ROUNDS; round++) {
-      empty(id(1 + random.nextInt(IDS)));
-      List<NodeId> unnamed =
+      newIncarnation(id(1 + random.nextInt(IDS)));
+      List<NodeId> unusedIds =
           new ArrayList<>(IntStream.rangeClosed(1, IDS).mapToObj(i -> id(i)).toList());
       List<MemberChange> changes = new ArrayList<>();
       for (int i = random.nextInt(5) / 2; i >= 0; i--) {
-        changes.add(draw(random, unnamed));
+        changes.add(randomChange(random, unusedIds));
       }
-      ReconfigurationPlanner next = ReconfigurationPlanner.of(now, changes, met::get);
-      if (next.refused() == null && next.doubt() == null && next.sought(true).isEmpty()) {
-        List<Membership> steps = Steps.of(now, changes, met::get);
+      ReconfigurationPlanner next = ReconfigurationPlanner.of(now, changes, connected::get);
+      if (next.refused() == null
+          && next.tentativeRefusal() == null
+          && next.nodesToConnect(true).isEmpty()) {
+        List<Membership> steps = MembershipSteps.of(now, changes, connected::get);
         for (int i = 1; i < steps.size(); i++) {
-          follows(steps.get(i - 1), steps.get(i), i);
-          touchesNothingElse(now, steps.get(i), changes);
+          assertValidStep(steps.get(i - 1), steps.get(i), i);
+          assertOnlyTargetsChanged(now, steps.get(i), changes);
         }
         now = steps.get(steps.size() - 1);
         assertThat(now.isJoint()).isFalse();
@@ -108,7 +110,7 @@ class ReconfigurationPlannerProperties {
     }
   }
 
-  private static void follows(Membership before, Membership after, long index) {
+  private static void assertValidStep(Membership before, Membership after, long index) {
     assertThat(peers(after, Role::votesOutgoing)).isEqualTo(peers(before, Role::votesIncoming));
     assertThat(before.isJoint() && after.isJoint()).isFalse();
     for (Member member : after.members()) {
@@ -124,23 +126,23 @@ class ReconfigurationPlannerProperties {
     assertThat(Membership.decode(ByteBuffer.wrap(after.encode()))).isEqualTo(after);
   }
 
-  private static void touchesNothingElse(
+  private static void assertOnlyTargetsChanged(
       Membership before, Membership after, List<MemberChange> changes) {
     String all = changes.toString();
     for (Member was : before.members()) {
       Member is = after.member(Objects.requireNonNull(was.peer()));
       if (is == null) {
-        assertThat(named(changes, was, "Remove", "Replace")).isTrue();
+        assertThat(isTargeted(changes, was, "Remove", "Replace")).isTrue();
         continue;
       }
       assertThat(
               is.role() == was.role()
-                  || named(changes, was, "Promote", "Demote", "AddVoter", "Remove", "Replace"))
+                  || isTargeted(changes, was, "Promote", "Demote", "AddVoter", "Remove", "Replace"))
           .isTrue();
-      assertThat(is.address().equals(was.address()) || named(changes, was, "Move")).isTrue();
+      assertThat(is.address().equals(was.address()) || isTargeted(changes, was, "Move")).isTrue();
       assertThat(
               (is.priority() == was.priority() && is.attributes().equals(was.attributes()))
-                  || named(changes, was, "Describe"))
+                  || isTargeted(changes, was, "Describe"))
           .isTrue();
       assertThat(is.applicationLevel() == was.applicationLevel() || all.contains("Raise")).isTrue();
     }
@@ -151,7 +153,7 @@ class ReconfigurationPlannerProperties {
     assertThat(is.applicationLevel() == was.applicationLevel() || all.contains("Raise")).isTrue();
   }
 
-  private static boolean named(List<MemberChange> changes, Member member, String... kinds) {
+  private static boolean isTargeted(List<MemberChange> changes, Member member, String... kinds) {
     return changes.stream()
         .map(Object::toString)
         .anyMatch(

@@ -38,19 +38,19 @@ class ReconfigurationPlannerTest {
   private static final NodeId N2 = id(2);
   private static final NodeId N3 = id(3);
 
-  private final Map<NodeId, ReplicaInfo> met = new TreeMap<>();
+  private final Map<NodeId, ReplicaInfo> connected = new TreeMap<>();
   private Membership members = voters(2);
 
   ReconfigurationPlannerTest() {
-    IntStream.rangeClosed(1, 101).forEach(i -> answers(id(i), i));
+    IntStream.rangeClosed(1, 101).forEach(i -> connect(id(i), i));
   }
 
   private static NodeId id(int number) {
     return NodeId.of("n" + number);
   }
 
-  private void answers(NodeId id, long directory) {
-    met.put(id, new ReplicaInfo(new Incarnation(0, directory), 1, 1));
+  private void connect(NodeId id, long incarnation) {
+    connected.put(id, new ReplicaInfo(new Incarnation(0, incarnation), 1, 1));
   }
 
   private static Membership voters(int count) {
@@ -60,8 +60,8 @@ class ReconfigurationPlannerTest {
             .toArray(Member[]::new));
   }
 
-  private ReconfigurationPlanner of(MemberChange... changes) {
-    return ReconfigurationPlanner.of(members, List.of(changes), met::get);
+  private ReconfigurationPlanner plan(MemberChange... changes) {
+    return ReconfigurationPlanner.of(members, List.of(changes), connected::get);
   }
 
   private static @Nullable Reason reason(@Nullable Refused refused) {
@@ -69,12 +69,12 @@ class ReconfigurationPlannerTest {
   }
 
   private @Nullable Reason refusal(MemberChange... changes) {
-    return reason(of(changes).refused());
+    return reason(plan(changes).refused());
   }
 
   /** Applies the changes and returns each resulting membership entry as text. */
   private List<String> change(MemberChange... changes) {
-    List<Membership> steps = Steps.of(members, List.of(changes), met::get);
+    List<Membership> steps = MembershipSteps.of(members, List.of(changes), connected::get);
     members = steps.get(steps.size() - 1);
     return steps.stream()
         .skip(1)
@@ -87,21 +87,21 @@ class ReconfigurationPlannerTest {
   }
 
   private void firstStepOf(MemberChange change) {
-    members = of(change).next(1, Origin.NONE);
+    members = plan(change).next(1, Origin.NONE);
   }
 
   @Test
-  void aVoterIsALearnerFirstAndTakesAPlaceInOneJointStep() {
+  void replacementJoinsAsLearnerThenSwapsInOneJointStep() {
     assertThat(change(new Replace(N2, N3, "n3:1")))
         .containsExactly(
             "{n1#1 n2#2 n3:learner#3}", "{n1#1 n2:leaving#2 n3:joining#3}", "{n1#1 n3#3 -2@3}");
   }
 
   @Test
-  void anIdStandsTwiceWhileItsNewDirectoryComesIn() {
+  void nodeIdAppearsTwiceDuringReplacement() {
     change(new Describe(N2, 5, List.of("zone")));
     assertThat(refusal(new Replace(N2, N2, "n2:1"))).isEqualTo(Reason.SAME_DIRECTORY);
-    answers(N2, 0xb);
+    connect(N2, 0xb);
 
     assertThat(change(new Replace(N2, N2, "n2:1")))
         .containsExactly(
@@ -113,8 +113,8 @@ class ReconfigurationPlannerTest {
 
   /** A failed replacement must not block the next attempt. */
   @Test
-  void aSecondNewDirectoryTakesThePlaceOfOneThatFailed() {
-    answers(N2, 0xb);
+  void secondReplacementSupersedesFailedOne() {
+    connect(N2, 0xb);
     firstStepOf(new Replace(N2, N2, "n2:1"));
     assertThat(
             List.of(
@@ -124,9 +124,9 @@ class ReconfigurationPlannerTest {
                 new AddVoter(N2, "n2:1"),
                 new Replace(N2, N3, "n3:1")))
         .allSatisfy(change -> assertThat(refusal(change)).isEqualTo(Reason.ID_TAKEN));
-    assertThat(of(new RemoveLearner(N2)).next(7, Origin.NONE).members())
+    assertThat(plan(new RemoveLearner(N2)).next(7, Origin.NONE).members())
         .isEqualTo(voters(2).members());
-    answers(N2, 0xc);
+    connect(N2, 0xc);
 
     assertThat(change(new Replace(N2, N2, "n2:1")))
         .startsWith("{n1#1 n2#2 n2:learner#c -b@1}")
@@ -136,7 +136,7 @@ class ReconfigurationPlannerTest {
   @Test
   void aLearnerIsReplacedInOneEntry() {
     change(new AddLearner(N3, "n3:1"));
-    answers(N3, 0xc);
+    connect(N3, 0xc);
 
     assertThat(change(new Replace(N3, N3, "n3:1")))
         .containsExactly("{n1#1 n2#2 n3:learner#c -3@1}");
@@ -145,8 +145,8 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void anIdAndAnAddressHaveOneOwner() {
-    assertThat(of(new AddVoter(N2, "n2:1")).isTrue()).isTrue();
+  void duplicateIdsAndAddressesAreRefused() {
+    assertThat(plan(new AddVoter(N2, "n2:1")).isSatisfied()).isTrue();
     assertThat(refusal(new AddVoter(N2, "n2:2"))).isEqualTo(Reason.ID_TAKEN);
     assertThat(refusal(new Replace(N1, N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
     assertThat(refusal(new Remove(N2), new AddVoter(N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
@@ -154,29 +154,29 @@ class ReconfigurationPlannerTest {
     assertThat(refusal(new Replace(N2, N3, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
     assertThat(refusal(new Remove(N2), new AddVoter(N3, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
     assertThat(refusal(new Move(N1, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
-    answers(N2, 0xb);
+    connect(N2, 0xb);
     assertThat(refusal(new AddVoter(N2, "n2:1"))).isEqualTo(Reason.ID_TAKEN);
 
     assertThat(change(new Move(N1, "n1:2"))).containsExactly("{n1#1/n1:2 n2#2}");
   }
 
   @Test
-  void aNodeIsMetBeforeItIsAdded() {
-    met.clear();
+  void nodeMustBeConnectedBeforeItIsAdded() {
+    connected.clear();
 
-    assertThat(of(new AddVoter(N3, "n3:1")).sought(true))
+    assertThat(plan(new AddVoter(N3, "n3:1")).nodesToConnect(true))
         .containsExactly(new ProspectiveMember(N3, "n3:1"));
-    assertThat(of(new Replace(N2, N2, "n2:2")).sought(true))
+    assertThat(plan(new Replace(N2, N2, "n2:2")).nodesToConnect(true))
         .containsExactly(new ProspectiveMember(N2, "n2:2"));
-    assertThat(of(new AddVoter(N3, "n3:1")).isTrue()).isFalse();
-    assertThat(of(new AddVoter(N2, "n2:1")).sought(false))
+    assertThat(plan(new AddVoter(N3, "n3:1")).isSatisfied()).isFalse();
+    assertThat(plan(new AddVoter(N2, "n2:1")).nodesToConnect(false))
         .as("the caller may mean another incarnation")
         .hasSize(1);
-    assertThat(of(new AddVoter(N2, "n2:1")).sought(true)).isEmpty();
+    assertThat(plan(new AddVoter(N2, "n2:1")).nodesToConnect(true)).isEmpty();
   }
 
   @Test
-  void aLearnerIsNotTakenForAVoterNorTheReverse() {
+  void changeForWrongRoleIsRefused() {
     change(new AddLearner(N3, "n3:1"));
 
     assertThat(List.of(new Remove(N3), new RemoveLearner(N2), new AddLearner(N2, "n2:1")))
@@ -184,9 +184,9 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void whatIsSoAlreadyIsTrueAndAMistakeOfWhoHasSeenIt() {
+  void changeAlreadyInEffectIsSatisfiedAndFlaggedRedundant() {
     change(new AddLearner(N3, "n3:1"));
-    Map<MemberChange, Reason> mistakes =
+    Map<MemberChange, Reason> redundant =
         Map.of(
             new Demote(N3),
             Reason.WRONG_ROLE,
@@ -197,22 +197,22 @@ class ReconfigurationPlannerTest {
             new Replace(id(9), N2, "n2:1"),
             Reason.UNKNOWN_MEMBER);
 
-    mistakes.forEach(
+    redundant.forEach(
         (change, reason) -> {
-          assertThat(of(change).isTrue()).isTrue();
-          assertThat(reason(of(change).mistake())).isEqualTo(reason);
+          assertThat(plan(change).isSatisfied()).isTrue();
+          assertThat(reason(plan(change).redundancyRefusal())).isEqualTo(reason);
         });
-    assertThat(of(new Promote(N2)).mistake()).isNull();
+    assertThat(plan(new Promote(N2)).redundancyRefusal()).isNull();
     assertThat(refusal(new Replace(id(9), N3, "n3:1")))
         .as("n3 is not a voter")
         .isEqualTo(Reason.UNKNOWN_MEMBER);
   }
 
   @Test
-  void aRemovedDirectoryStaysRemoved() {
+  void removedIncarnationCannotBeAddedAgain() {
     change(new Remove(N2));
 
-    assertThat(of(new AddLearner(N2, "n2:1")).refused())
+    assertThat(plan(new AddLearner(N2, "n2:1")).refused())
         .asString()
         .contains("REMOVED", "index 2", "tools renew");
     assertThat(refusal(new Promote(N2))).isEqualTo(Reason.UNKNOWN_MEMBER);
@@ -220,9 +220,9 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void theLast64RemovedOnesAreRemembered() {
+  void last64RemovalsAreRemembered() {
     for (int i = 0; i <= Membership.MAX_REMOVED; i++) {
-      answers(N3, 1000 + i);
+      connect(N3, 1000 + i);
       change(new AddLearner(N3, "n3:1"));
       change(new RemoveLearner(N3));
     }
@@ -232,7 +232,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void aVoterIsLeftAndTheFirstRefusalIsTold() {
+  void lastVoterMustRemainAndFirstRefusalIsReported() {
     MemberChange one = new Demote(N1);
     MemberChange other = new Remove(N2);
 
@@ -253,17 +253,17 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void aLevelIsRaisedWhenAllSayThatTheyCanAndNeverFalls() {
+  void levelRisesOnlyWithSupportOfAllMembersAndNeverDecreases() {
     change(new AddLearner(N3, "n3:1"));
-    met.replaceAll(
+    connected.replaceAll(
         (id, was) ->
             id.equals(N3) || id.equals(id(4)) ? was : new ReplicaInfo(was.incarnation(), 2, 3));
     assertThat(refusal(new RaiseFeatureLevel(2)))
         .as("a learner does not support the level")
         .isEqualTo(Reason.TOO_OLD);
-    met.remove(N3);
-    assertThat(reason(of(new RaiseFeatureLevel(2)).doubt())).isEqualTo(Reason.TOO_OLD);
-    assertThat(of(new RaiseFeatureLevel(2)).isTrue()).isFalse();
+    connected.remove(N3);
+    assertThat(reason(plan(new RaiseFeatureLevel(2)).tentativeRefusal())).isEqualTo(Reason.TOO_OLD);
+    assertThat(plan(new RaiseFeatureLevel(2)).isSatisfied()).isFalse();
     change(new RemoveLearner(N3));
     assertThat(refusal(new RaiseApplicationLevel(4))).isEqualTo(Reason.TOO_OLD);
 

@@ -59,18 +59,18 @@ final class Scenario {
       if (line.startsWith("=")) {
         world = ScenarioSetup.world(line.substring(1).strip());
       } else if (line.startsWith("+")) {
-        begun(world).advance(ScenarioWorld.nanos(line.substring(1).strip()));
+        requireStarted(world).advance(ScenarioWorld.nanos(line.substring(1).strip()));
       } else if (line.startsWith("?")) {
-        check(i, begun(world), line.substring(1).strip());
+        check(i, requireStarted(world), line.substring(1).strip());
       } else if (line.startsWith("<")) {
-        i = step(i, begun(world), line.substring(1).strip());
+        i = step(i, requireStarted(world), line.substring(1).strip());
       } else if (!line.isBlank()) {
         throw new IllegalArgumentException("cannot parse line " + (i + 1) + ": " + line);
       }
     }
   }
 
-  private static ScenarioWorld begun(@Nullable ScenarioWorld world) {
+  private static ScenarioWorld requireStarted(@Nullable ScenarioWorld world) {
     if (world == null) {
       throw new IllegalArgumentException("a scenario must start with a '=' line");
     }
@@ -101,7 +101,7 @@ final class Scenario {
               + ": expected effects are missing; write '> nothing' if there are none");
     }
     List<String> actual = actual(world, input);
-    List<String> wanted = expected.stream().map(line -> normal(world, line)).toList();
+    List<String> wanted = expected.stream().map(line -> normalize(world, line)).toList();
     if (actual.equals(wanted)) {
       rewritten.addAll(lines.subList(at + 1, last + 1));
     } else {
@@ -136,7 +136,7 @@ final class Scenario {
   }
 
   /** Expands an expected line, which may omit default values, to its canonical form. */
-  private String normal(ScenarioWorld world, String line) {
+  private String normalize(ScenarioWorld world, String line) {
     String text = line.substring(1).strip();
     if (line.startsWith("!") || text.equals("nothing")) {
       return line.charAt(0) + " " + text;

@@ -37,9 +37,9 @@ import java.util.regex.Pattern;
  * </ul>
  */
 final class ScenarioSetup {
-  private static final Pattern FIRST =
+  private static final Pattern ROLE_CLAUSE =
       Pattern.compile("(\\S+) (follower|pre-candidate|candidate|leader) of (.+)");
-  private static final String USUAL =
+  private static final String DEFAULT_CONFIG =
       "CoreConfig heartbeatNanos=100ms electionTimeoutNanos=1s maxInflightBytes=1000"
           + " maxInflightMessages=4 maxBatchBytes=400 maxUncommittedBytes=1000 maxWaitingReads=10"
           + " preVote=true checkQuorum=true ";
@@ -59,7 +59,7 @@ final class ScenarioSetup {
 
   private ScenarioSetup(String text) {
     String[] parts = text.split(", *", -1);
-    Matcher first = FIRST.matcher(parts[0]);
+    Matcher first = ROLE_CLAUSE.matcher(parts[0]);
     if (!first.matches()) {
       throw new IllegalArgumentException(
           "cannot parse '" + parts[0] + "'; expected a form like 'n1 leader of n1 n2 n3'");
@@ -78,7 +78,7 @@ final class ScenarioSetup {
 
   static ScenarioWorld world(String text) {
     ScenarioSetup setup = new ScenarioSetup(text);
-    setup.go();
+    setup.reachInitialState();
     long commit = setup.world.status().commitIndex();
     if (commit != setup.number("commit", commit)) {
       throw new IllegalArgumentException(
@@ -119,7 +119,7 @@ final class ScenarioSetup {
 
   private CoreConfig config() {
     String own = "self=" + self + " incarnation=" + ScenarioWorld.incarnationOf(self) + " ";
-    return RecordText.read(USUAL + own + option("with", ""), CoreConfig.class);
+    return RecordText.read(DEFAULT_CONFIG + own + option("with", ""), CoreConfig.class);
   }
 
   private RaftCore core() {
@@ -133,7 +133,7 @@ final class ScenarioSetup {
   }
 
   private LogShape recovered() {
-    long end = role.equals("leader") ? ownFrom() - 1 : number("durable", last());
+    long end = role.equals("leader") ? termStartIndex() - 1 : number("durable", last());
     if (end == 0) {
       return LogShape.EMPTY;
     }
@@ -151,7 +151,7 @@ final class ScenarioSetup {
   }
 
   /** Returns the index of the first entry of the leader's term. */
-  private long ownFrom() {
+  private long termStartIndex() {
     long index = last() + 1;
     while (index > 1 && log.termAt(index - 1) == term) {
       index--;
@@ -161,7 +161,7 @@ final class ScenarioSetup {
 
   // ---- reaching the initial state
 
-  private void go() {
+  private void reachInitialState() {
     step(new Input.Wake());
     if (role.equals("follower")) {
       follow();
@@ -196,7 +196,7 @@ final class ScenarioSetup {
 
   private void campaign() {
     long commit = number("commit", 0);
-    if (commit > 0 && commit < ownFrom()) {
+    if (commit > 0 && commit < termStartIndex()) {
       append(other(0).value(), term - 1, commit, EntryBatch.EMPTY);
     }
     if (world.status().role() == NodeRole.FOLLOWER) {

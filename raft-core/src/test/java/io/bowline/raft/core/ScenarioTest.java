@@ -24,7 +24,7 @@ class ScenarioTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> whatGoesInGivesWhatMustComeOut() throws IOException {
+  Stream<DynamicTest> scenariosProduceExpectedEffects() throws IOException {
     return files().stream()
         .map(file -> DynamicTest.dynamicTest(file.getFileName().toString(), () -> run(file)));
   }

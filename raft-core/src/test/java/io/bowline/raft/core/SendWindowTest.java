@@ -34,9 +34,9 @@ class SendWindowTest {
 
   @ParameterizedTest
   @CsvSource({"250, 1", "1250, 1", "1250, 100", "12500, 50", "125000, 20"})
-  void itFillsTheLineAndKeepsItsQueueShort(long bytesPerMilli, long roundTripMillis) {
+  void windowSaturatesLinkWithoutStarvingHeartbeats(long bytesPerMilli, long roundTripMillis) {
     SendWindow window = new SendWindow();
-    ArrayDeque<Sent> line = new ArrayDeque<>();
+    ArrayDeque<Sent> link = new ArrayDeque<>();
     long freeAt = 0;
     long inflight = 0;
     long carried = 0;
@@ -44,13 +44,13 @@ class SendWindowTest {
     long longest = 0;
 
     for (long now = 0; now < 30_000 * MILLI; now += MILLI) {
-      while (!line.isEmpty() && line.element().answeredAt() <= now) {
-        Sent next = line.remove();
+      while (!link.isEmpty() && link.element().answeredAt() <= now) {
+        Sent next = link.remove();
         if (next.bytes() == 0) {
-          window.roundTrip(next.at(), now, CONFIG);
+          window.onRoundTrip(next.at(), now, CONFIG);
           contact = next.at();
         } else {
-          window.answered(inflight, next.bytes(), now - contact, CONFIG);
+          window.onAcknowledged(inflight, next.bytes(), now - contact, CONFIG);
           inflight -= next.bytes();
           carried += next.bytes();
         }
@@ -58,12 +58,12 @@ class SendWindowTest {
       longest = Math.max(longest, now - contact);
       freeAt = Math.max(freeAt, now);
       if (now % CONFIG.heartbeatNanos() == 0) {
-        line.add(new Sent(now, 0, freeAt + roundTripMillis * MILLI));
+        link.add(new Sent(now, 0, freeAt + roundTripMillis * MILLI));
       }
       while (inflight < Math.min(window.bytes(), CONFIG.maxInflightBytes())) {
-        long bytes = Math.min(CONFIG.maxBatchBytes(), window.room(inflight));
+        long bytes = Math.min(CONFIG.maxBatchBytes(), window.nextBatchLimit(inflight));
         freeAt += bytes * MILLI / bytesPerMilli;
-        line.add(new Sent(now, bytes, freeAt + roundTripMillis * MILLI));
+        link.add(new Sent(now, bytes, freeAt + roundTripMillis * MILLI));
         inflight += bytes;
       }
     }

@@ -12,38 +12,38 @@ class SnapshotSendStateTest {
   private final SnapshotSendState sending = new SnapshotSendState();
 
   @Test
-  void aPartThatDidNotLeaveWaitsForAnAnswerOrForAnotherConnection() {
-    sending.ask();
-    sending.failed(100);
+  void failedChunkIsRetriedAfterReplyOrReconnect() {
+    sending.onSendRequested();
+    sending.onSendFailed(100);
     assertThat(sending.maySend(100)).as("the follower has not replied").isFalse();
 
-    sending.alive(100, 10);
+    sending.onFollowerAlive(100, 10);
     assertThat(sending.maySend(99)).isFalse();
     assertThat(sending.maySend(100)).isTrue();
 
-    sending.ask();
-    sending.failed(200);
-    sending.interrupted();
+    sending.onSendRequested();
+    sending.onSendFailed(200);
+    sending.onReconnected();
     assertThat(sending.maySend(101)).as("the connection is new").isTrue();
   }
 
   /** Models a follower with a full disk. */
   @Test
-  void aPeerThatKeepsNoPartGetsItAgainAfterGrowingPauses() {
+  void unacknowledgedChunkIsResentWithBackoff() {
     SnapshotId snapshot = new SnapshotId(7, 1);
     List<Long> sentAt = new ArrayList<>();
     for (long now = 0; now < 1_000; now += 10) {
-      sending.alive(now, 30);
+      sending.onFollowerAlive(now, 30);
       if (sending.maySend(now)) {
-        sending.sent(snapshot, now);
+        sending.onSent(snapshot, now);
         sentAt.add(now);
       }
     }
     assertThat(sentAt).containsExactly(0L, 30L, 90L, 210L, 450L, 690L, 930L);
 
-    sending.has(snapshot, 100);
-    sending.sent(snapshot, 1_000);
-    sending.alive(1_030, 30);
+    sending.onReply(snapshot, 100);
+    sending.onSent(snapshot, 1_000);
+    sending.onFollowerAlive(1_030, 30);
     assertThat(sending.maySend(1_030)).as("progress resets the backoff").isTrue();
   }
 }

@@ -37,7 +37,7 @@ final class TestNode {
   Incarnation incarnation;
   RaftCore core;
   boolean up;
-  int life;
+  int bootCount;
 
   /** The term and vote that survive a restart. */
   Ballot durableBallot = Ballot.NONE;
@@ -64,13 +64,13 @@ final class TestNode {
   /** The last index of the newest stored snapshot. */
   long snapshot;
 
-  long beginsBehind;
-  @Nullable SnapshotMeta newest;
+  long compactedIndex;
+  @Nullable SnapshotMeta newestSnapshot;
 
   /** The snapshot being received from a leader, or null. */
   @Nullable SnapshotId partial;
 
-  int parts;
+  int receivedChunks;
   boolean hasLostState;
   long wakeAt = Long.MAX_VALUE;
   long commitIndex;
@@ -98,7 +98,7 @@ final class TestNode {
 
   void start() {
     up = true;
-    life++;
+    bootCount++;
     log.clear();
     log.addAll(durableLog);
     writes.clear();
@@ -114,19 +114,20 @@ final class TestNode {
   }
 
   private RaftCore newCore() {
-    return new RaftCore(config(id, incarnation), durableBallot, shape(), initial, newest, random);
+    return new RaftCore(
+        config(id, incarnation), durableBallot, shape(), initial, newestSnapshot, random);
   }
 
   private LogShape shape() {
     if (log.isEmpty()) {
       return LogShape.EMPTY;
     }
-    EntryId before = beginsBehind == 0 ? EntryId.ZERO : entry(beginsBehind).last();
+    EntryId before = compactedIndex == 0 ? EntryId.ZERO : entry(compactedIndex).last();
     long lastTime = log.get(log.size() - 1).lastTime();
-    if (beginsBehind == log.size()) {
+    if (compactedIndex == log.size()) {
       return new LogShape(before, List.of(), List.of(), lastTime);
     }
-    EntryBatch rest = EntryBatch.join(log.subList((int) beginsBehind, log.size()));
+    EntryBatch rest = EntryBatch.join(log.subList((int) compactedIndex, log.size()));
     return new LogShape(before, rest.termRuns(), rest.memberships(), lastTime);
   }
 
@@ -143,8 +144,8 @@ final class TestNode {
     durableLog.clear();
     durableBallot = Ballot.NONE;
     snapshot = 0;
-    beginsBehind = 0;
-    newest = null;
+    compactedIndex = 0;
+    newestSnapshot = null;
     partial = null;
     incarnation = Incarnation.draw(random);
   }
@@ -187,7 +188,7 @@ final class TestNode {
     return entries;
   }
 
-  static List<EntryBatch> single(EntryBatch batch, long first, int count) {
+  static List<EntryBatch> splitEntries(EntryBatch batch, long first, int count) {
     List<EntryBatch> entries = new ArrayList<>();
     for (long i = first; i < first + count; i++) {
       entries.add(batch.range(i, i));
@@ -200,7 +201,7 @@ final class TestNode {
     return EntryBatch.builder(id, 1, 8, time).add(EntryType.COMMAND, payload).build();
   }
 
-  static EntryBatch own(Effect.AppendOwn effect) {
+  static EntryBatch entryFor(Effect.AppendOwn effect) {
     Membership membership = effect.membership();
     byte[] payload = membership == null ? new byte[0] : membership.encode();
     EntryType type = membership == null ? EntryType.NO_OP : EntryType.MEMBERSHIP;
@@ -213,7 +214,7 @@ final class TestNode {
    * Removes and returns the held messages whose write is durable, dropping those of past terms.
    * Adds their recipients to {@code to}.
    */
-  List<Message> released(List<Peer> to) {
+  List<Message> releaseHeldMessages(List<Peer> to) {
     List<Message> messages = new ArrayList<>();
     for (int i = held.size(); i > 0; i--) {
       Held next = held.remove();

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A disk that counts open files and can simulate a file descriptor limit. */
 public final class CountingDisk extends ForwardingDisk {
   private final AtomicInteger open = new AtomicInteger();
-  private volatile int most;
+  private volatile int peakOpen;
   private volatile int limit = Integer.MAX_VALUE;
 
   public CountingDisk(Disk disk) {
@@ -26,11 +26,11 @@ public final class CountingDisk extends ForwardingDisk {
   }
 
   /** Returns the highest number of files that were open at once. */
-  public int most() {
-    return most;
+  public int peakOpen() {
+    return peakOpen;
   }
 
-  private void require(Path file) throws IOException {
+  private void requireDescriptor(Path file) throws IOException {
     if (open.get() >= limit) {
       throw new FileSystemException(file.toString(), null, "Too many open files");
     }
@@ -38,13 +38,13 @@ public final class CountingDisk extends ForwardingDisk {
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    require(file);
+    requireDescriptor(file);
     return super.open(file);
   }
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    require(file);
+    requireDescriptor(file);
     return super.create(file);
   }
 
@@ -59,7 +59,7 @@ public final class CountingDisk extends ForwardingDisk {
 
   @Override
   protected DiskFile wrap(DiskFile file) {
-    most = Math.max(most, open.incrementAndGet());
+    peakOpen = Math.max(peakOpen, open.incrementAndGet());
     return new ForwardingDiskFile(file) {
       private boolean closed;
 

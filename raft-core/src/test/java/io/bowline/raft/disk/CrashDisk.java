@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * test can inject a power cut before any of them.
  */
 public final class CrashDisk implements Disk {
-  private static final int MOST_UNSYNCED = 12;
+  private static final int MAX_UNSYNCED = 12;
   public static final int SECTOR = 512;
 
   /** Thrown at a simulated power cut, to stop the code under test. */
@@ -37,7 +37,7 @@ public final class CrashDisk implements Disk {
   }
 
   /** A file sector or directory change that has not been fsynced. */
-  public record Unsynced(int inode, int sector, int change) {}
+  public record Unsynced(int inode, int sector, int countOperation) {}
 
   private static final class Inode {
     private final int id;
@@ -70,7 +70,7 @@ public final class CrashDisk implements Disk {
       return i < bytes.length ? bytes[i] : 0;
     }
 
-    void carry(int sector) {
+    void flushToDisk(int sector) {
       int from = sector * SECTOR;
       int to = Math.min(from + SECTOR, cache.length);
       if (to > from) {
@@ -118,7 +118,7 @@ public final class CrashDisk implements Disk {
    * Fails the given upcoming fsync (1 is the next). Its pages are marked clean but never reach the
    * disk.
    */
-  public synchronized void failForce(int which) {
+  public synchronized void failFsync(int which) {
     failForceIn = which;
   }
 
@@ -133,7 +133,7 @@ public final class CrashDisk implements Disk {
   }
 
   /** Sets the write unit that files report. */
-  public synchronized CrashDisk inUnitsOf(int bytes) {
+  public synchronized CrashDisk withWriteUnit(int bytes) {
     writeUnit = bytes;
     return this;
   }
@@ -185,7 +185,7 @@ public final class CrashDisk implements Disk {
     for (Inode inode : copy.inodes()) {
       for (Unsynced item : surviving) {
         if (item.inode() == inode.id) {
-          inode.carry(item.sector());
+          inode.flushToDisk(item.sector());
         }
       }
     }
@@ -261,7 +261,7 @@ public final class CrashDisk implements Disk {
   }
 
   /** Replaces a file's content in both the cache and the disk, to simulate corruption. */
-  public synchronized void spoil(Path file, byte[] content) {
+  public synchronized void overwrite(Path file, byte[] content) {
     Inode inode = new Inode(++inodes);
     inode.cache = content.clone();
     inode.disk = content.clone();
@@ -283,9 +283,9 @@ public final class CrashDisk implements Disk {
    * Returns every possible state after a crash: a process crash, and a power cut with each subset
    * of unsynced changes.
    */
-  public List<CrashDisk> survivors() {
+  public List<CrashDisk> crashStates() {
     List<Unsynced> unsynced = unsynced();
-    if (unsynced.size() > MOST_UNSYNCED) {
+    if (unsynced.size() > MAX_UNSYNCED) {
       throw new AssertionError(unsynced.size() + " unsynced changes have too many subsets");
     }
     List<CrashDisk> all = new ArrayList<>();
@@ -306,7 +306,7 @@ public final class CrashDisk implements Disk {
    * Samples the states after a crash: a process crash, loss of all unsynced changes, and random
    * subsets.
    */
-  public List<CrashDisk> someSurvivors(Random random, int mixtures) {
+  public List<CrashDisk> sampleCrashStates(Random random, int mixtures) {
     List<Unsynced> unsynced = unsynced();
     List<CrashDisk> some = new ArrayList<>();
     some.add(afterProcessCrash());
@@ -324,14 +324,14 @@ public final class CrashDisk implements Disk {
 
   // ---- Disk implementation
 
-  private synchronized void change() {
+  private synchronized void countOperation() {
     if (operations >= cutAt) {
       throw new PowerCut();
     }
     operations++;
   }
 
-  private synchronized void name(Path directory, Map<Path, @Nullable Inode> names) {
+  private synchronized void changeDirectory(Path directory, Map<Path, @Nullable Inode> names) {
     Change change = new Change(directory, names);
     apply(change, cached);
     changes.add(change);
@@ -393,36 +393,36 @@ public final class CrashDisk implements Disk {
 
   @Override
   public synchronized DiskFile create(Path file) throws IOException {
-    change();
+    countOperation();
     if (cached.containsKey(file)) {
       throw new FileAlreadyExistsException(file.toString());
     }
     Inode inode = new Inode(++inodes);
-    name(parent(file), Map.of(file, inode));
+    changeDirectory(parent(file), Map.of(file, inode));
     return new OpenFile(inode);
   }
 
   @Override
   public synchronized void rename(Path from, Path to) throws IOException {
-    change();
+    countOperation();
     Map<Path, @Nullable Inode> names = new TreeMap<>();
     names.put(to, inode(from));
     names.put(from, null);
-    name(parent(to), names);
+    changeDirectory(parent(to), names);
   }
 
   @Override
   public synchronized void delete(Path file) throws IOException {
-    change();
+    countOperation();
     inode(file);
     Map<Path, @Nullable Inode> names = new TreeMap<>();
     names.put(file, null);
-    name(parent(file), names);
+    changeDirectory(parent(file), names);
   }
 
   @Override
   public synchronized void syncDirectory(Path directory) {
-    change();
+    countOperation();
     for (Change change : changes) {
       if (change.directory().equals(directory)) {
         apply(change, durable);
@@ -483,7 +483,7 @@ public final class CrashDisk implements Disk {
     }
 
     private void store(ByteBuffer source, long position) throws IOException {
-      change();
+      countOperation();
       int from = (int) position;
       int to = from + source.remaining();
       written += to - from;
@@ -501,12 +501,12 @@ public final class CrashDisk implements Disk {
     @Override
     public void force() throws IOException {
       synchronized (CrashDisk.this) {
-        carry();
+        flushToDisk();
       }
     }
 
-    private void carry() throws IOException {
-      change();
+    private void flushToDisk() throws IOException {
+      countOperation();
       if (--failForceIn == 0) {
         inode.dirty.clear();
         throw new IOException("Input/output error");
@@ -514,7 +514,7 @@ public final class CrashDisk implements Disk {
       if (inode.disk.length < inode.cache.length) {
         inode.disk = Arrays.copyOf(inode.disk, inode.cache.length);
       }
-      inode.dirty.stream().forEach(inode::carry);
+      inode.dirty.stream().forEach(inode::flushToDisk);
       inode.dirty.clear();
     }
 

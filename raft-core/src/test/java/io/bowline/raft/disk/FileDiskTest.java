@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.Fixture;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
@@ -31,7 +31,7 @@ class FileDiskTest {
   private final FileDisk disk = new FileDisk();
 
   @Test
-  void whatIsWrittenAtAPositionIsReadThere() throws Exception {
+  void positionalWritesAreReadBack() throws Exception {
     Path file = directory.resolve("a");
     try (DiskFile open = disk.create(file)) {
       open.write(ByteBuffer.wrap("world".getBytes(UTF_8)), 6);
@@ -51,7 +51,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aLongReadIsFilledPieceByPiece() throws Exception {
+  void readLargerThanInternalBufferIsComplete() throws Exception {
     byte[] bytes = new byte[(3 << 20) + 17];
     new SplittableRandom(1).nextBytes(bytes);
     try (DiskFile open = disk.create(directory.resolve("long"))) {
@@ -63,7 +63,7 @@ class FileDiskTest {
   }
 
   @Test
-  void longReadsGetWhatWasWrittenEitherWayAndWhatTheFileHas() throws Exception {
+  void longReadsSeeDirectAndCachedWritesUpToEndOfFile() throws Exception {
     SplittableRandom random = new SplittableRandom(3);
     for (FileDisk each : List.of(disk, FileDisk.throughPageCache())) {
       for (int odd : new int[] {0, 1, PAGE - 1}) {
@@ -74,7 +74,7 @@ class FileDiskTest {
           open.write(ByteBuffer.wrap(bytes, 1 << 20, (1 << 20) + odd), 1 << 20);
           for (int i = 0; i < 60; i++) {
             int at = random.nextInt(bytes.length);
-            ReadCheck.requireRead(open, bytes, at, random.nextInt(bytes.length));
+            ReadCheck.assertRead(open, bytes, at, random.nextInt(bytes.length));
           }
           assertThat(open.read(ByteBuffer.allocate(1 << 20), bytes.length)).isZero();
           assertThat(open.read(ByteBuffer.allocate(1 << 20), bytes.length + 2 * PAGE)).isZero();
@@ -84,7 +84,7 @@ class FileDiskTest {
   }
 
   @Test
-  void wholeUnitsAndOddPiecesMakeOneFile() throws Exception {
+  void alignedAndUnalignedWritesStayConsistent() throws Exception {
     for (FileDisk each : List.of(disk, FileDisk.throughPageCache())) {
       Path file = directory.resolve("mixed" + (each == disk));
       byte[] expected = new byte[5 * PAGE];
@@ -112,22 +112,22 @@ class FileDiskTest {
   }
 
   @Test
-  void aFileSaysHowItIsWrittenBest() throws Exception {
-    try (DiskFile past = disk.create(directory.resolve("past"));
-        DiskFile through = FileDisk.throughPageCache().create(directory.resolve("through"))) {
-      assertThat(through.writeUnit()).isEqualTo(1);
-      assertThat(through.roomToGrow()).isNegative();
-      assertThat(past.writeUnit()).isIn(1, 512, 1024, 2048, PAGE);
-      if (past.writeUnit() > 1) { // this file system supports direct I/O
-        assertThat(past.roomToGrow()).isPositive();
+  void writeUnitReflectsDirectIoSupport() throws Exception {
+    try (DiskFile direct = disk.create(directory.resolve("past"));
+        DiskFile cached = FileDisk.throughPageCache().create(directory.resolve("through"))) {
+      assertThat(cached.writeUnit()).isEqualTo(1);
+      assertThat(cached.roomToGrow()).isNegative();
+      assertThat(direct.writeUnit()).isIn(1, 512, 1024, 2048, PAGE);
+      if (direct.writeUnit() > 1) { // this file system supports direct I/O
+        assertThat(direct.roomToGrow()).isPositive();
       } else {
-        assertThat(past.roomToGrow()).isNegative();
+        assertThat(direct.roomToGrow()).isNegative();
       }
     }
   }
 
   @Test
-  void namesAreListedSortedAndReplaced() throws Exception {
+  void listIsSortedAndRenameReplacesTarget() throws Exception {
     Path deep = directory.resolve("x/y");
     disk.createDirectories(deep);
     disk.createDirectories(deep);
@@ -143,7 +143,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aLockIsHeldOnceInAProcess() throws Exception {
+  void secondLockInSameProcessFails() throws Exception {
     Path file = directory.resolve("LOCK");
     Closeable lock = disk.lock(file, "node n1");
     assertThatThrownBy(() -> new FileDisk().lock(file, "node n2"))
@@ -157,7 +157,7 @@ class FileDiskTest {
 
   @Test
   @Tag("slow")
-  void anotherProcessIsNamedByWhoIsRefused() throws Exception {
+  void lockErrorNamesTheHoldingProcess() throws Exception {
     Path file = directory.resolve("LOCK");
     Process holder =
         new ProcessBuilder(
@@ -182,7 +182,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeMadeIsSaidWithAWayOut() throws Exception {
+  void directoryCreationErrorSuggestsARemedy() throws Exception {
     Path file = directory.resolve("file");
     Files.writeString(file, "not a directory");
     SegmentedStorage storage =
@@ -191,10 +191,10 @@ class FileDiskTest {
     assertThatThrownBy(
             () ->
                 storage.bootstrap(
-                    Fixture.CLUSTER,
-                    Fixture.GROUP,
-                    Fixture.NODE,
-                    Fixture.INITIAL,
+                    StorageFixture.CLUSTER,
+                    StorageFixture.GROUP,
+                    StorageFixture.NODE,
+                    StorageFixture.INITIAL,
                     new SplittableRandom(1)))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("cannot be created or written: choose another directory");

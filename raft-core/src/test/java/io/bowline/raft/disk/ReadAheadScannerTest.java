@@ -19,15 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a scan of real files returns the right bytes for any read pattern. */
 class ReadAheadScannerTest {
-  private static final int PIECE = ReadAheadScanner.PIECE_BYTES;
+  private static final int CHUNK = ReadAheadScanner.CHUNK_BYTES;
   private static final int PAGE = 4096;
 
   @TempDir Path directory;
   private final SplittableRandom random = new SplittableRandom(11);
 
   @Test
-  void aScanGivesEachFileWholeInTheirOrder() throws Exception {
-    int[] sizes = {PIECE + 1, 0, 1, 4 * PIECE, PAGE, PAGE, 0, 0, PAGE + 1, PIECE, 2 * PIECE - 1};
+  void scanReturnsEveryFileCompletelyAndInOrder() throws Exception {
+    int[] sizes = {CHUNK + 1, 0, 1, 4 * CHUNK, PAGE, PAGE, 0, 0, PAGE + 1, CHUNK, 2 * CHUNK - 1};
     for (FileDisk disk : List.of(new FileDisk(), FileDisk.throughPageCache())) {
       List<byte[]> contents = contents(sizes);
       List<Path> files = write(contents);
@@ -53,8 +53,8 @@ class ReadAheadScannerTest {
   }
 
   @Test
-  void aScanMayBeSentAnywhereAndLeaveAFileWhereItLikes() throws Exception {
-    List<byte[]> contents = contents(2 * PIECE + 17, 5 * PIECE, 3 * PIECE, 0, PIECE + PAGE);
+  void scanSupportsSeeksAndPartialReads() throws Exception {
+    List<byte[]> contents = contents(2 * CHUNK + 17, 5 * CHUNK, 3 * CHUNK, 0, CHUNK + PAGE);
     for (int round = 0; round < 5; round++) {
       List<byte[]> left = new ArrayList<>(contents);
       new FileDisk()
@@ -65,7 +65,7 @@ class ReadAheadScannerTest {
                 int reads = random.nextInt(12);
                 int at = 0;
                 for (int i = 0; i < reads; i++) {
-                  at += ReadCheck.requireRead(open, expected, at, random.nextInt(PIECE / 2));
+                  at += ReadCheck.assertRead(open, expected, at, random.nextInt(CHUNK / 2));
                   at = random.nextInt(4) > 0 ? at : random.nextInt(expected.length + 1);
                 }
               });
@@ -74,9 +74,9 @@ class ReadAheadScannerTest {
   }
 
   @Test
-  void aFileThatHasBecomeShorterIsNamedAndTheNextOneIsReadNevertheless() throws Exception {
-    int size = 5 * PIECE + 17;
-    List<byte[]> contents = contents(size, PIECE + 1);
+  void truncatedFileFailsButNextFileIsReadable() throws Exception {
+    int size = 5 * CHUNK + 17;
+    List<byte[]> contents = contents(size, CHUNK + 1);
     List<Path> files = write(contents);
     ByteBuffer chunk = ByteBuffer.allocate(10);
     List<Path> visited = new ArrayList<>();
@@ -86,15 +86,15 @@ class ReadAheadScannerTest {
             (file, open) -> {
               if (visited.isEmpty()) {
                 truncate(file, PAGE + 1);
-                assertThatThrownBy(() -> open.read(chunk.clear(), 4L * PIECE + PAGE))
+                assertThatThrownBy(() -> open.read(chunk.clear(), 4L * CHUNK + PAGE))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining(
                         file + " is shorter than the expected " + size + " bytes");
                 assertThat(open.read(chunk.clear(), 0)).isEqualTo(10);
                 assertThat(Arrays.equals(chunk.array(), 0, 10, contents.get(0), 0, 10)).isTrue();
               } else {
-                assertThat(open.read(chunk.clear(), PIECE)).isEqualTo(1);
-                assertThat(chunk.get(0)).isEqualTo(contents.get(1)[PIECE]);
+                assertThat(open.read(chunk.clear(), CHUNK)).isEqualTo(1);
+                assertThat(chunk.get(0)).isEqualTo(contents.get(1)[CHUNK]);
               }
               visited.add(file);
             });
@@ -102,14 +102,14 @@ class ReadAheadScannerTest {
   }
 
   @Test
-  void aFileThatIsMissingEndsTheScanByItsNameAndIsNotSkipped() throws Exception {
-    List<Path> files = write(contents(PIECE, PAGE, PAGE));
+  void missingFileAbortsScan() throws Exception {
+    List<Path> files = write(contents(CHUNK, PAGE, PAGE));
     Files.delete(files.get(1));
     List<Path> visited = new ArrayList<>();
     Disk.ScanVisitor visitor =
         (file, open) -> {
           visited.add(file);
-          assertThat(open.read(ByteBuffer.allocate(PIECE), 0)).isEqualTo(PIECE);
+          assertThat(open.read(ByteBuffer.allocate(CHUNK), 0)).isEqualTo(CHUNK);
         };
     assertThatThrownBy(() -> new FileDisk().scan(files, visitor))
         .isInstanceOf(NoSuchFileException.class)
@@ -118,8 +118,8 @@ class ReadAheadScannerTest {
   }
 
   @Test
-  void aScannedFileIsNotWrittenAndWhatAVisitorThrowsEndsTheScan() throws Exception {
-    List<Path> files = write(contents(4 * PIECE, 4 * PIECE));
+  void scannedFileIsReadOnlyAndVisitorExceptionAbortsScan() throws Exception {
+    List<Path> files = write(contents(4 * CHUNK, 4 * CHUNK));
     IOException enough = new IOException("enough");
     Disk.ScanVisitor visitor =
         (file, open) -> {

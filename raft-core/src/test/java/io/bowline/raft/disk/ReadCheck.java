@@ -9,14 +9,14 @@ import java.util.Arrays;
 /** Checks a read against the known content of a file. */
 final class ReadCheck {
   private static final int BEFORE = 5;
-  private static final int BEHIND = 7;
+  private static final int AFTER = 7;
 
   private ReadCheck() {}
 
   /** Reads into the middle of a buffer, checks the result and returns the number of bytes read. */
-  static int requireRead(DiskFile file, byte[] content, int at, int length) throws IOException {
+  static int assertRead(DiskFile file, byte[] content, int at, int length) throws IOException {
     int end = BEFORE + length;
-    ByteBuffer read = ByteBuffer.allocate(end + BEHIND).position(BEFORE).limit(end);
+    ByteBuffer read = ByteBuffer.allocate(end + AFTER).position(BEFORE).limit(end);
     int expected = Math.min(length, content.length - at);
     assertThat(file.read(read, at)).isEqualTo(expected);
     assertThat(read.position()).isEqualTo(BEFORE + expected);

@@ -16,7 +16,7 @@ class GuardedLoggerTest {
   }
 
   @Test
-  void aLoggerThatThrowsCostsItsLine() {
+  void backendErrorAndInterruptDoNotReachCaller() {
     for (Error thrown : List.of(new NoSuchMethodError("atInfo"), new OutOfMemoryError())) {
       Logger logger =
           (Logger)
@@ -28,17 +28,17 @@ class GuardedLoggerTest {
                     throw thrown;
                   });
 
-      GuardedLogger.over(logger).error(thrown, "node halted", "group", "g", "leader", null);
+      GuardedLogger.wrap(logger).error(thrown, "node halted", "group", "g", "leader", null);
 
       assertThat(Thread.currentThread().isInterrupted()).isFalse();
     }
   }
 
   @Test
-  void anOldSlf4jIsRefusedInWords() {
-    assertThat(GuardedLogger.unusable(OldLogger.class))
+  void oldSlf4jIsReportedWithRemedy() {
+    assertThat(GuardedLogger.versionProblem(OldLogger.class))
         .contains("older than 2.0")
         .contains("use slf4j");
-    assertThat(GuardedLogger.unusable(Logger.class)).isNull();
+    assertThat(GuardedLogger.versionProblem(Logger.class)).isNull();
   }
 }

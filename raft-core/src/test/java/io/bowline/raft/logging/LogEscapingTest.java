@@ -18,7 +18,7 @@ class LogEscapingTest {
 
   private final Queue<SubstituteLoggingEvent> events = new ArrayDeque<>();
   private final GuardedLogger log =
-      GuardedLogger.over(
+      GuardedLogger.wrap(
           new EventRecordingLogger(new SubstituteLogger("test", events, false), events));
 
   @Test

@@ -27,24 +27,24 @@ class EntryValidatorTest {
     return bytes;
   }
 
-  private static void isRefused(byte[] bytes) {
+  private static void assertRejected(byte[] bytes) {
     assertThatThrownBy(() -> EntryBatch.decode(bytes, 0, bytes.length))
         .isInstanceOf(CorruptFrameException.class);
   }
 
   /** A session command shorter than its header would otherwise halt the node when applied. */
   @Test
-  void aPayloadIsOfItsType() throws CorruptFrameException {
+  void rejectsPayloadThatDoesNotMatchEntryType() throws CorruptFrameException {
     byte[] three = {1, 2, 3};
     byte[] header = new byte[SessionHeader.BYTES];
     byte[] longer = new byte[SessionHeader.BYTES + 1];
 
-    isRefused(frame(EntryType.NO_OP, three));
-    isRefused(frame(EntryType.MEMBERSHIP, three));
-    isRefused(frame(EntryType.SESSION_OPEN, three));
-    isRefused(frame(EntryType.SESSION_COMMAND, three));
-    isRefused(frame(EntryType.SESSION_CLOSE, three));
-    isRefused(frame(EntryType.SESSION_CLOSE, longer));
+    assertRejected(frame(EntryType.NO_OP, three));
+    assertRejected(frame(EntryType.MEMBERSHIP, three));
+    assertRejected(frame(EntryType.SESSION_OPEN, three));
+    assertRejected(frame(EntryType.SESSION_COMMAND, three));
+    assertRejected(frame(EntryType.SESSION_CLOSE, three));
+    assertRejected(frame(EntryType.SESSION_CLOSE, longer));
 
     for (byte[] good :
         List.of(
@@ -57,38 +57,38 @@ class EntryValidatorTest {
   }
 
   @Test
-  void aMembershipIsNothingButItsMembers() {
+  void rejectsPaddedOrTruncatedMembership() {
     byte[] members = Membership.of(Member.voter(NodeId.of("n1"), "local:1")).encode();
 
-    isRefused(frame(EntryType.MEMBERSHIP, Arrays.copyOf(members, members.length + 1)));
-    isRefused(frame(EntryType.MEMBERSHIP, Arrays.copyOf(members, members.length - 1)));
+    assertRejected(frame(EntryType.MEMBERSHIP, Arrays.copyOf(members, members.length + 1)));
+    assertRejected(frame(EntryType.MEMBERSHIP, Arrays.copyOf(members, members.length - 1)));
   }
 
   @Test
-  void noNumberOfAFrameIsBelievedThatCannotBeOne() {
+  void rejectsOutOfRangeTermIndexOrTime() {
     for (long number : new long[] {-1, Message.MAX_NUMBER + 1, Long.MAX_VALUE, Long.MIN_VALUE}) {
       for (int field : new int[] {TERM, INDEX, TIME}) {
         byte[] bytes = frame(EntryType.COMMAND, new byte[4]);
         ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putLong(field, number);
-        isRefused(sealed(bytes));
+        assertRejected(withValidChecksum(bytes));
       }
     }
     byte[] none = frame(EntryType.COMMAND, new byte[4]);
     ByteBuffer.wrap(none).order(ByteOrder.LITTLE_ENDIAN).putLong(INDEX, 0);
-    isRefused(sealed(none));
+    assertRejected(withValidChecksum(none));
   }
 
   @Test
-  void bitsThatNobodyKnowsAreRefused() {
+  void rejectsUnknownFlagsAndReservedBits() {
     for (int field : new int[] {FLAGS, RESERVED, RESERVED + 1}) {
       byte[] bytes = frame(EntryType.COMMAND, new byte[4]);
       bytes[field] |= 1;
-      isRefused(sealed(bytes));
+      assertRejected(withValidChecksum(bytes));
     }
   }
 
   /** Recomputes the header checksum. */
-  private static byte[] sealed(byte[] bytes) {
+  private static byte[] withValidChecksum(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, HEADER_CRC);
     ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(HEADER_CRC, (int) crc.getValue());

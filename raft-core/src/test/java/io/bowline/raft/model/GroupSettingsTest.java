@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class GroupSettingsTest {
   /** Uses reflection so that components added later are covered too. */
   @Test
-  void otherLevelsChangeNothingElse() throws ReflectiveOperationException {
+  void withLevelsPreservesOtherSettings() throws ReflectiveOperationException {
     RecordComponent[] components = GroupSettings.class.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] values = new Object[components.length];

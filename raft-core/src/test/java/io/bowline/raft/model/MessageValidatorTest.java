@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessageValidatorTest {
   private static final NodeId N2 = NodeId.of("n2");
 
-  private static List<Message> ofReplication(int replication) {
+  private static List<Message> messagesWithStreamNumber(int replication) {
     return List.of(
         new Message.AppendEntries(N2, 1, replication, EntryId.ZERO, EntryBatch.EMPTY, 0),
         new Message.AppendReply(N2, 1, replication, true, 0, 0, List.of()),
@@ -23,15 +23,15 @@ class MessageValidatorTest {
 
   @ParameterizedTest
   @ValueSource(ints = {-1, Message.MAX_REPLICATION + 1, Integer.MAX_VALUE})
-  void aReplicationThatNobodyReachesIsRefused(int replication) {
-    assertThat(ofReplication(replication))
+  void rejectsOutOfRangeStreamNumber(int replication) {
+    assertThat(messagesWithStreamNumber(replication))
         .extracting(Message::problem)
         .containsOnly("replication stream number out of range: " + replication);
   }
 
   @Test
-  void theLargestReplicationIsHeard() {
-    assertThat(ofReplication(Message.MAX_REPLICATION))
+  void acceptsMaximumStreamNumber() {
+    assertThat(messagesWithStreamNumber(Message.MAX_REPLICATION))
         .extracting(Message::problem)
         .containsOnlyNulls();
   }

@@ -16,7 +16,7 @@ class PayloadTest {
   private static final Payload OWN = Payload.of(new byte[] {'b', 'c', 'd'});
 
   @Test
-  void equalBytesAreEqualWhereverTheyLie() {
+  void equalityDependsOnlyOnContent() {
     assertThat(PART).isEqualTo(OWN).hasSameHashCodeAs(OWN);
     assertThat(PART).isNotEqualTo(Payload.of(LETTERS, 0, 3));
     assertThat(PART).isNotEqualTo(Payload.of(LETTERS, 1, 2));
@@ -24,7 +24,7 @@ class PayloadTest {
   }
 
   @Test
-  void aViewShowsThePartAndNothingElse() {
+  void viewExposesOnlyTheWrappedRange() {
     ByteBuffer view = PART.view();
 
     assertThat(view.isReadOnly()).isTrue();
@@ -35,7 +35,7 @@ class PayloadTest {
   }
 
   @Test
-  void itIsHandedOverWithoutACopy() {
+  void writeToDoesNotCopy() {
     List<byte[]> arrays = new ArrayList<>();
     List<byte[]> parts = new ArrayList<>();
     PART.writeTo(
@@ -49,7 +49,7 @@ class PayloadTest {
   }
 
   @Test
-  void aPartBeyondTheArrayIsRefused() {
+  void rejectsRangeOutsideArray() {
     assertThatThrownBy(() -> Payload.of(LETTERS, 3, 3))
         .isInstanceOf(IndexOutOfBoundsException.class);
     assertThatThrownBy(() -> Payload.of(LETTERS, -1, 1))

@@ -17,10 +17,10 @@ final class RecordReader {
 
   /** Parses the entire line as one record. */
   Object record(Class<?> type) {
-    Object record = components(shapeOf(word(), type));
+    Object record = components(shapeOf(token(), type));
     skipSpaces();
     if (at < text.length()) {
-      throw refuse("unexpected trailing text '" + text.substring(at) + "'");
+      throw syntaxError("unexpected trailing text '" + text.substring(at) + "'");
     }
     return record;
   }
@@ -29,7 +29,7 @@ final class RecordReader {
     Map<String, Class<?>> names = RecordText.namesOf(type);
     Class<?> found = names.get(name);
     if (found == null) {
-      throw refuse("'" + name + "' is not one of " + names.keySet());
+      throw syntaxError("'" + name + "' is not one of " + names.keySet());
     }
     return RecordShape.of(found);
   }
@@ -39,24 +39,24 @@ final class RecordReader {
     List<RecordShape.Component> components = shape.components();
     @Nullable Object[] values = new Object[components.size()];
     for (int i = 0; i < values.length; i++) {
-      values[i] = absent(components.get(i).type());
+      values[i] = defaultValue(components.get(i).type());
     }
     for (skipSpaces(); at < text.length() && text.charAt(at) != '}'; skipSpaces()) {
-      String name = word();
+      String name = token();
       expect('=');
       int i = 0;
       while (i < values.length && !components.get(i).name().equals(name)) {
         i++;
       }
       if (i == values.length) {
-        throw refuse(shape.name() + " has no component '" + name + "'");
+        throw syntaxError(shape.name() + " has no component '" + name + "'");
       }
       values[i] = value(components.get(i));
     }
     return shape.create(values);
   }
 
-  private static @Nullable Object absent(Class<?> type) {
+  private static @Nullable Object defaultValue(Class<?> type) {
     if (type == long.class) {
       return 0L;
     } else if (type == int.class) {
@@ -104,39 +104,39 @@ final class RecordReader {
     } else if (type == Membership.class && text.startsWith("{", at)) {
       return membership();
     }
-    String word = word();
-    if (word.equals("none")) {
+    String token = token();
+    if (token.equals("none")) {
       return null;
     } else if (type == String.class) {
-      return word;
+      return token;
     } else if (type == long.class) {
-      return number(word);
+      return number(token);
     } else if (type == int.class) {
-      return Math.toIntExact(number(word));
+      return Math.toIntExact(number(token));
     } else if (type == boolean.class) {
-      return Boolean.valueOf(word);
+      return Boolean.valueOf(token);
     } else if (type == EntryId.class) {
-      return entryId(word);
+      return entryId(token);
     } else if (type == TermRun.class) {
-      return run(word);
+      return run(token);
     } else if (type == NodeId.class) {
-      return NodeId.of(word);
+      return NodeId.of(token);
     } else if (type == GroupId.class) {
-      return GroupId.of(word);
+      return GroupId.of(token);
     } else if (type == ClusterId.class) {
-      return ClusterId.of(word);
+      return ClusterId.of(token);
     } else if (type == Incarnation.class) {
-      return incarnation(word);
+      return incarnation(token);
     } else if (type == Peer.class) {
-      return new Peer(NodeId.of(cut(word, '#')), incarnation(part(word, '#', "0")));
+      return new Peer(NodeId.of(before(token, '#')), incarnation(after(token, '#', "0")));
     } else if (type == Payload.class) {
-      return bytes(word);
+      return bytes(token);
     } else if (type == Member.class) {
-      return member(word);
+      return member(token);
     } else if (type.isEnum()) {
-      return constant(word, type);
+      return constant(token, type);
     }
-    RecordShape shape = shapeOf(word, type);
+    RecordShape shape = shapeOf(token, type);
     if (shape.components().isEmpty()) {
       return shape.create(new Object[0]);
     }
@@ -148,40 +148,41 @@ final class RecordReader {
 
   // ---- short forms
 
-  private long number(String word) {
-    int digits = word.length();
-    while (digits > 0 && Character.isLetter(word.charAt(digits - 1))) {
+  private long number(String token) {
+    int digits = token.length();
+    while (digits > 0 && Character.isLetter(token.charAt(digits - 1))) {
       digits--;
     }
     long unit =
-        switch (word.substring(digits)) {
+        switch (token.substring(digits)) {
           case "", "ns" -> 1;
           case "us" -> 1_000;
           case "ms" -> 1_000_000;
           case "s" -> 1_000_000_000;
-          default -> throw refuse("'" + word + "' has an unknown unit");
+          default -> throw syntaxError("'" + token + "' has an unknown unit");
         };
     try {
-      return Math.multiplyExact(Long.parseLong(word.substring(0, digits)), unit);
+      return Math.multiplyExact(Long.parseLong(token.substring(0, digits)), unit);
     } catch (NumberFormatException e) {
-      throw refuse("'" + word + "' is not a number");
+      throw syntaxError("'" + token + "' is not a number");
     }
   }
 
-  private EntryId entryId(String word) {
-    int between = word.indexOf('@');
+  private EntryId entryId(String token) {
+    int between = token.indexOf('@');
     if (between < 0) {
-      throw refuse("'" + word + "' is not of the form index@term");
+      throw syntaxError("'" + token + "' is not of the form index@term");
     }
-    return new EntryId(number(word.substring(0, between)), number(word.substring(between + 1)));
+    return new EntryId(number(token.substring(0, between)), number(token.substring(between + 1)));
   }
 
-  private TermRun run(String word) {
-    int between = word.indexOf("..");
-    EntryId first = entryId(between < 0 ? word : word.substring(0, between));
-    EntryId last = between < 0 ? first : entryId(word.substring(between + 2));
+  private TermRun run(String token) {
+    int between = token.indexOf("..");
+    EntryId first = entryId(between < 0 ? token : token.substring(0, between));
+    EntryId last = between < 0 ? first : entryId(token.substring(between + 2));
     if (first.term() != last.term()) {
-      throw refuse("'" + word + "' has two terms: write the runs of a batch with + between them");
+      throw syntaxError(
+          "'" + token + "' has two terms: write the runs of a batch with + between them");
     }
     return new TermRun(first.term(), first.index(), last.index());
   }
@@ -193,7 +194,7 @@ final class RecordReader {
     }
     List<EntryBatch> batches = new ArrayList<>();
     do {
-      TermRun run = run(word());
+      TermRun run = run(token());
       byte[] last = accept(':') ? membership().encode() : new byte[0];
       int count = (int) (run.last() - run.first() + 1);
       EntryBatch.Builder builder =
@@ -217,28 +218,28 @@ final class RecordReader {
         skipSpaces();
         settings = (GroupSettings) value(GroupSettings.class);
       } else if (accept('-')) {
-        String word = word();
-        removed.add(new Removal(incarnation(cut(word, '@')), number(part(word, '@', "0"))));
+        String token = token();
+        removed.add(new Removal(incarnation(before(token, '@')), number(after(token, '@', "0"))));
       } else {
-        members.add(member(memberWord()));
+        members.add(member(memberToken()));
       }
     }
     GroupSettings given = settings == null ? GroupSettings.defaults() : settings;
     return new Membership(members, given, removed, Origin.NONE);
   }
 
-  private static Member member(String word) {
-    String address = part(word, '/', "");
-    String head = cut(word, '/');
-    int level = Integer.parseInt(part(head, '^', "" + Membership.FEATURE_LEVEL));
-    head = cut(head, '^');
-    int priority = Integer.parseInt(part(head, '!', "0"));
-    head = cut(head, '!');
-    String named = part(head, '#', "");
-    head = cut(head, '#');
-    String role = part(head, ':', "voter");
+  private static Member member(String token) {
+    String address = after(token, '/', "");
+    String head = before(token, '/');
+    int level = Integer.parseInt(after(head, '^', "" + Membership.FEATURE_LEVEL));
+    head = before(head, '^');
+    int priority = Integer.parseInt(after(head, '!', "0"));
+    head = before(head, '!');
+    String named = after(head, '#', "");
+    head = before(head, '#');
+    String role = after(head, ':', "voter");
     return new Member(
-        NodeId.of(cut(head, ':')),
+        NodeId.of(before(head, ':')),
         named.isEmpty() ? null : incarnation(named),
         address,
         (Member.Role) constant(role, Member.Role.class),
@@ -246,38 +247,38 @@ final class RecordReader {
         level);
   }
 
-  private static String part(String word, char sign, String otherwise) {
-    int start = word.indexOf(sign);
-    return start < 0 ? otherwise : word.substring(start + 1);
+  private static String after(String token, char sign, String otherwise) {
+    int start = token.indexOf(sign);
+    return start < 0 ? otherwise : token.substring(start + 1);
   }
 
-  private static String cut(String word, char sign) {
-    int start = word.indexOf(sign);
-    return start < 0 ? word : word.substring(0, start);
+  private static String before(String token, char sign) {
+    int start = token.indexOf(sign);
+    return start < 0 ? token : token.substring(0, start);
   }
 
-  private static Incarnation incarnation(String word) {
-    return word.length() == 32
-        ? Incarnation.parse(word)
-        : new Incarnation(0, Long.parseUnsignedLong(word, 16));
+  private static Incarnation incarnation(String token) {
+    return token.length() == 32
+        ? Incarnation.parse(token)
+        : new Incarnation(0, Long.parseUnsignedLong(token, 16));
   }
 
-  private static Payload bytes(String word) {
-    byte[] bytes = new byte[word.length() / 2 - 1];
+  private static Payload bytes(String token) {
+    byte[] bytes = new byte[token.length() / 2 - 1];
     for (int i = 0; i < bytes.length; i++) {
-      bytes[i] = (byte) Integer.parseInt(word, 2 * i + 2, 2 * i + 4, 16);
+      bytes[i] = (byte) Integer.parseInt(token, 2 * i + 2, 2 * i + 4, 16);
     }
     return Payload.of(bytes);
   }
 
-  private static Object constant(String word, Class<?> type) {
+  private static Object constant(String token, Class<?> type) {
     for (Object constant : type.getEnumConstants()) {
-      if (RecordText.nameOf((Enum<?>) constant).equals(word)) {
+      if (RecordText.nameOf((Enum<?>) constant).equals(token)) {
         return constant;
       }
     }
     throw new IllegalArgumentException(
-        "'" + word + "' is not a constant of " + type.getSimpleName());
+        "'" + token + "' is not a constant of " + type.getSimpleName());
   }
 
   private String quoted() {
@@ -287,7 +288,7 @@ final class RecordReader {
         at++;
       }
       if (at >= text.length()) {
-        throw refuse("unterminated string");
+        throw syntaxError("unterminated string");
       }
       out.append(text.charAt(at++));
     }
@@ -296,22 +297,22 @@ final class RecordReader {
 
   // ---- characters
 
-  private String word() {
-    return wordUntil(" ={}[]+:");
+  private String token() {
+    return tokenUntil(" ={}[]+:");
   }
 
-  private String memberWord() {
-    return wordUntil(" {}[]|");
+  private String memberToken() {
+    return tokenUntil(" {}[]|");
   }
 
-  private String wordUntil(String ends) {
+  private String tokenUntil(String ends) {
     skipSpaces();
     int start = at;
     while (at < text.length() && ends.indexOf(text.charAt(at)) < 0) {
       at++;
     }
     if (at == start) {
-      throw refuse("expected a token");
+      throw syntaxError("expected a token");
     }
     return text.substring(start, at);
   }
@@ -332,11 +333,11 @@ final class RecordReader {
 
   private void expect(char c) {
     if (!accept(c)) {
-      throw refuse("'" + c + "' is missing");
+      throw syntaxError("'" + c + "' is missing");
     }
   }
 
-  private IllegalArgumentException refuse(String why) {
+  private IllegalArgumentException syntaxError(String why) {
     return new IllegalArgumentException(why + " at character " + at + " of: " + text);
   }
 }

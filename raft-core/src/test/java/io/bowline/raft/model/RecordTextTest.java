@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordTextTest {
   private static final NodeId N1 = NodeId.of("n1");
-  private static final Incarnation DRAWN = new Incarnation(0x123456789abcdef0L, 15);
+  private static final Incarnation INCARNATION = new Incarnation(0x123456789abcdef0L, 15);
 
   @ParameterizedTest
   @ValueSource(
@@ -28,7 +28,7 @@ class RecordTextTest {
         "AppendEntries from=n1 term=3 replication=1 prev=0@0 entries=1@1..2@1:{n1#a n2}+3@1..4@1"
             + " commit=2",
       })
-  void messageIsReadAsItIsWritten(String line) {
+  void messageRoundTrips(String line) {
     assertThat(RecordText.write(RecordText.read(line, Message.class))).isEqualTo(line);
   }
 
@@ -41,7 +41,7 @@ class RecordTextTest {
         "DiskSpace available=true",
         "Wake",
       })
-  void inputIsReadAsItIsWritten(String line) {
+  void inputRoundTrips(String line) {
     assertThat(RecordText.write(RecordText.read(line, Input.class))).isEqualTo(line);
   }
 
@@ -59,12 +59,12 @@ class RecordTextTest {
             + " | GroupSettings{sessionLifetimeNanos=1000ms maxSessions=1 maxRepliesPerSession=2"
             + " maxReplyBytes=3 leaseBoundNanos=0 featureLevel=1 applicationLevel=2}}",
       })
-  void effectIsReadAsItIsWritten(String line) {
+  void effectRoundTrips(String line) {
     assertThat(RecordText.write(RecordText.read(line, Effect.class))).isEqualTo(line);
   }
 
   @Test
-  void whatIsLeftOutIsNothing() {
+  void omittedComponentsGetDefaults() {
     Message read = RecordText.read("AppendReply from=n1 term=2", Message.class);
 
     assertThat(read).isEqualTo(new Message.AppendReply(N1, 2, 0, false, 0, 0, List.of()));
@@ -90,8 +90,8 @@ class RecordTextTest {
   }
 
   @Test
-  void anyOtherRecordIsWrittenToo() {
-    Membership members = Membership.of(Member.voter(N1, "").named(DRAWN));
+  void arbitraryRecordRoundTrips() {
+    Membership members = Membership.of(Member.voter(N1, "").named(INCARNATION));
     CoreStatus status =
         new CoreStatus(
             N1,
@@ -110,7 +110,7 @@ class RecordTextTest {
 
     String line = RecordText.write(status);
 
-    assertThat(line).contains("effective={n1#" + DRAWN + "}").contains("role=follower");
+    assertThat(line).contains("effective={n1#" + INCARNATION + "}").contains("role=follower");
     assertThat(RecordText.read(line, CoreStatus.class)).isEqualTo(status);
   }
 
@@ -126,7 +126,7 @@ class RecordTextTest {
         "RequestVote last=3",
         "AppendReply runs=[1@1..2@2]",
       })
-  void whatMakesNoSenseIsRefusedWithThePlace(String line) {
+  void malformedLineIsRejectedWithLocation(String line) {
     assertThatThrownBy(() -> RecordText.read(line, Message.class))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(" of: " + line);

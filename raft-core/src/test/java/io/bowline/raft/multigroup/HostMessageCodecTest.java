@@ -20,38 +20,39 @@ import org.junit.jupiter.api.Test;
 class HostMessageCodecTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final NodeId N1 = NodeId.of("n1");
-  private static final HostMessage.Move MOVE = new HostMessage.Move(GROUP, 3, N1, NodeId.of("n2"));
+  private static final HostMessage.StartTransfer MOVE =
+      new HostMessage.StartTransfer(GROUP, 3, N1, NodeId.of("n2"));
   private static final HostMessage.Nonce NONCE = new HostMessage.Nonce(3, 4);
   private static final HostMessage GUARDED =
       new HostMessage.Guarded(
-          2, NONCE, new Incarnation(5, 6), new HostMessage.Make(1, GROUP, null));
+          2, NONCE, new Incarnation(5, 6), new HostMessage.CreateReplica(1, GROUP, null));
   private static final HostMessage CHALLENGE = new HostMessage.Challenge(1, NONCE, null);
   private static final List<HostMessage> ALL =
       List.of(
-          new HostMessage.Roll(1, -2, 3),
-          new HostMessage.RollAnswer(1, 2, false, List.of(4L, -5L)),
-          new HostMessage.Leads(
+          new HostMessage.Probe(1, -2, 3),
+          new HostMessage.ProbeReply(1, 2, false, List.of(4L, -5L)),
+          new HostMessage.LeadershipReport(
               true, List.of(new LeaderReport(GROUP, N1, 2, 70, List.of(MOVE.to())))),
           MOVE,
-          new HostMessage.Moved(MOVE, 4),
-          new HostMessage.Make(1, GROUP, null),
-          new HostMessage.Make(1, GROUP, Membership.of(Member.voter(N1, "h:1"))),
-          new HostMessage.Destroy(2, GROUP, new FoundingId(5, 6)),
+          new HostMessage.TransferFinished(MOVE, 4),
+          new HostMessage.CreateReplica(1, GROUP, null),
+          new HostMessage.CreateReplica(1, GROUP, Membership.of(Member.voter(N1, "h:1"))),
+          new HostMessage.DestroyReplica(2, GROUP, new FoundingId(5, 6)),
           GUARDED,
           new HostMessage.Guarded(
-              0, null, null, new HostMessage.Destroy(2, GROUP, new FoundingId(5, 6))),
+              0, null, null, new HostMessage.DestroyReplica(2, GROUP, new FoundingId(5, 6))),
           CHALLENGE,
-          new HostMessage.Answer(2, "no"));
+          new HostMessage.Reply(2, "no"));
 
-  private static byte[] bytes(HostMessage word) {
-    ByteBuffer view = HostMessageCodec.encode(word).view();
+  private static byte[] bytes(HostMessage message) {
+    ByteBuffer view = HostMessageCodec.encode(message).view();
     byte[] bytes = new byte[view.remaining()];
     view.get(bytes);
     return bytes;
   }
 
   @Test
-  void eachKindComesBackAsItWas() {
+  void everyMessageKindRoundTrips() {
     assertThat(ALL.stream().map(Object::getClass).distinct())
         .hasSameSizeAs(
             Stream.of(HostMessage.class, HostMessage.Request.class)
@@ -59,11 +60,13 @@ class HostMessageCodecTest {
                 .filter(Class::isRecord)
                 .toList());
     ALL.forEach(
-        word -> assertThat(HostMessageCodec.decode(HostMessageCodec.encode(word))).isEqualTo(word));
+        message ->
+            assertThat(HostMessageCodec.decode(HostMessageCodec.encode(message)))
+                .isEqualTo(message));
   }
 
   @Test
-  void theBytesAreThoseOfTheDesign() {
+  void transferMessageMatchesDocumentedEncoding() {
     assertThat(HexFormat.of().formatHex(bytes(MOVE)))
         .isEqualTo("04" + "000167" + "0000000000000003" + "00026e31" + "00026e32");
   }
@@ -80,14 +83,14 @@ class HostMessageCodecTest {
   }
 
   @Test
-  void noBytesMakeItThrow() {
+  void decodeNeverThrowsOnCorruptInput() {
     Random random = new Random(1);
     for (int i = 0; i < 50_000; i++) {
       byte[] bytes = bytes(ALL.get(i % ALL.size()));
       bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
-      Payload bent =
+      Payload corrupted =
           Payload.of(bytes, 0, random.nextBoolean() ? bytes.length : random.nextInt(bytes.length));
-      assertThatCode(() -> HostMessageCodec.decode(bent)).doesNotThrowAnyException();
+      assertThatCode(() -> HostMessageCodec.decode(corrupted)).doesNotThrowAnyException();
     }
   }
 }

@@ -32,7 +32,7 @@ class LeaderBalancePlannerTest {
 
   private int balance() {
     for (int moves = 0; ; moves++) {
-      HostMessage.Move move =
+      HostMessage.StartTransfer move =
           LeaderBalancePlanner.next(hosts, groups.values(), any -> true).orElse(null);
       if (move == null) {
         return moves;
@@ -60,7 +60,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void countsBecomeEvenByAsFewMoves() {
+  void balancesCountsWithMinimumTransfers() {
     IntStream.range(0, 100).forEach(any -> add(0, List.of(1, 2, 3)));
 
     assertThat(balance()).isEqualTo(66);
@@ -68,7 +68,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void aHotGroupChangesPlacesWithAColdOne() {
+  void swapsBusyGroupWithIdleGroup() {
     List.of(5_000, 5_000).forEach(load -> add(load, List.of(1, 2)));
     List.of(0, 0).forEach(load -> add(load, List.of(2, 1)));
 
@@ -87,7 +87,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void nothingGoesToAHostThatHasNotReportedAndNothingThatHasMovedLately() {
+  void skipsUnreportedHostsAndRecentlyMovedGroups() {
     IntStream.range(0, 4).forEach(any -> add(0, List.of(1, 2)));
 
     assertThat(LeaderBalancePlanner.next(Set.of(NodeId.of("n1")), groups.values(), any -> true))
@@ -96,7 +96,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void itEndsWhateverThePlacesAndLoads() {
+  void terminatesBalancedForRandomPlacementsAndLoads() {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       groups.clear();

@@ -16,7 +16,8 @@ class ReplicaRequestGuardTest {
   private final ReplicaRequestGuard guard = new ReplicaRequestGuard(() -> now, 1);
 
   private static HostMessage.Guarded request(long ageNanos, HostMessage.@Nullable Nonce nonce) {
-    return new HostMessage.Guarded(ageNanos, nonce, null, new HostMessage.Make(1, GROUP, null));
+    return new HostMessage.Guarded(
+        ageNanos, nonce, null, new HostMessage.CreateReplica(1, GROUP, null));
   }
 
   @Test

@@ -11,7 +11,7 @@ class InputPayloadTest {
   private final InputPayload.Received received = new InputPayload.Received(sent);
 
   @Test
-  void whatIsHereAlreadyDoesNotStayInMemoryWithWhatIsNew() {
+  void newEntriesDoNotRetainBufferOfResentEntries() {
     EntryBatch fresh = received.last(2);
 
     assertThat(fresh.firstIndex()).isEqualTo(13);
@@ -22,7 +22,7 @@ class InputPayloadTest {
   }
 
   @Test
-  void whatIsAllNewIsNotCopied() {
+  void entirelyNewBatchIsNotCopied() {
     assertThat(received.last(10)).isSameAs(sent);
   }
 }

@@ -41,7 +41,7 @@ class MailboxTest {
   }
 
   @Test
-  void entriesThatWaitAreBoundedInBytes() {
+  void limitsBytesOfQueuedEntries() {
     EntryBatch batch = TailCacheTest.batch(1, 30, 1);
     int taken = 0;
     while (mailbox.offer(entries(batch))) {
@@ -57,7 +57,7 @@ class MailboxTest {
   }
 
   @Test
-  void entriesThatJustFillTheBoundAreTaken() {
+  void acceptsEntriesExactlyUpToByteLimit() {
     int half = (int) AdmissionControlTest.CONFIG.maxReceivedBytes() / 2 - Frame.HEADER_BYTES;
     assertThat(mailbox.offer(entries(Entries.batch(1, 1, 1, half)))).isTrue();
 
@@ -66,7 +66,7 @@ class MailboxTest {
   }
 
   @Test
-  void theBoundItselfHasRoom() {
+  void acceptsProposalsExactlyUpToItemLimit() {
     RuntimeConfig config = AdmissionControlTest.config(2);
     Mailbox small =
         new Mailbox(
@@ -77,14 +77,14 @@ class MailboxTest {
             () -> {});
 
     for (int i = 0; i < 2; i++) {
-      assertThat(small.offer(new Mailbox.Proposals(List.of(new Ignored()), 0))).isNull();
+      assertThat(small.offer(new Mailbox.Proposals(List.of(new NoOpProposal()), 0))).isNull();
     }
-    assertThat(small.offer(new Mailbox.Proposals(List.of(new Ignored()), 0)))
+    assertThat(small.offer(new Mailbox.Proposals(List.of(new NoOpProposal()), 0)))
         .isEqualTo(new Refusal.Overloaded("maxMailboxItems", 2, 2));
   }
 
-  private static final class Ignored extends Proposal {
-    Ignored() {
+  private static final class NoOpProposal extends Proposal {
+    NoOpProposal() {
       super(EntryType.COMMAND, null, Payload.EMPTY, 0, null);
     }
 
@@ -100,7 +100,7 @@ class MailboxTest {
 
   /** Otherwise a batch of this size could never be submitted. */
   @Test
-  void aBatchThatIsLargerThanTheBoundIsTakenAlone() {
+  void emptyMailboxAcceptsOversizedBatch() {
     RuntimeConfig config = AdmissionControlTest.config(2);
     Mailbox small =
         new Mailbox(
@@ -109,49 +109,49 @@ class MailboxTest {
             tail::undurableBytes,
             () -> {},
             () -> {});
-    List<Ignored> three = List.of(new Ignored(), new Ignored(), new Ignored());
+    List<NoOpProposal> three = List.of(new NoOpProposal(), new NoOpProposal(), new NoOpProposal());
 
     assertThat(small.offer(new Mailbox.Proposals(three, 0))).isNull();
-    assertThat(small.offer(new Mailbox.Proposals(List.of(new Ignored()), 0)))
+    assertThat(small.offer(new Mailbox.Proposals(List.of(new NoOpProposal()), 0)))
         .isEqualTo(new Refusal.Overloaded("maxMailboxItems", 2, 3));
   }
 
   @Test
-  void entriesThatWaitForTheDiskCountToo() {
+  void undurableEntriesCountTowardsByteLimit() {
     EntryBatch large = TailCacheTest.batch(1, 240, 1);
     assertThat(mailbox.offer(entries(large))).isTrue();
     mailbox.poll();
     tail.append(large);
 
     assertThat(mailbox.offer(entries(TailCacheTest.batch(241, 240, 1)))).isFalse();
-    tail.durable(240);
+    tail.setDurableIndex(240);
     assertThat(mailbox.offer(entries(TailCacheTest.batch(241, 240, 1)))).isTrue();
   }
 
   @Test
-  void whatIsDroppedIsToldOnce() {
+  void droppedMessagesAreReportedOnce() {
     RecordedMetrics sink = new RecordedMetrics();
     NodeMetrics metrics = RecordedMetrics.reportingTo(sink);
     tail.append(TailCacheTest.batch(1, 240, 1));
-    admission.measure(metrics);
+    admission.publishMetrics(metrics);
     assertThat(sink.calls).isZero();
 
     for (int again = 0; again < 2; again++) {
       assertThat(mailbox.offer(entries(TailCacheTest.batch(241, 240, 1)))).isFalse();
     }
-    admission.measure(metrics);
-    admission.measure(metrics);
+    admission.publishMetrics(metrics);
+    admission.publishMetrics(metrics);
     assertThat(sink.values).containsEntry("bowline.messages.dropped.total", 2L);
     assertThat(sink.calls).isOne();
   }
 
   @Test
-  void whatIsOverwrittenNoLongerCounts() {
+  void overwrittenEntriesNoLongerCountAsUndurable() {
     tail.append(TailCacheTest.batch(1, 240, 1));
     tail.append(TailCacheTest.batch(1, 1, 2));
 
     assertThat(tail.undurableBytes()).isEqualTo(TailCacheTest.batch(1, 1, 2).byteLength());
-    tail.durable(1);
+    tail.setDurableIndex(1);
     assertThat(tail.undurableBytes()).isZero();
   }
 }

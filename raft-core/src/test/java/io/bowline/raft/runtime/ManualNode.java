@@ -29,8 +29,8 @@ import io.bowline.raft.runtime.observe.RecordedMetrics;
 import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.Fixture;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManualNode {
   static final long SNAPSHOT_LOG_BYTES = 80_000;
-  public static final long SNAPSHOT_BYTES_A_SECOND = 4 << 20;
+  public static final long SNAPSHOT_BYTES_PER_SECOND = 4 << 20;
   public static final long MAX_PINNED_BYTES = 500_000;
   public static final RuntimeConfig CONFIG =
       new RuntimeConfig(
@@ -60,17 +60,17 @@ public final class ManualNode {
           1 << 20,
           1 << 20,
           SNAPSHOT_LOG_BYTES,
-          SNAPSHOT_BYTES_A_SECOND,
+          SNAPSHOT_BYTES_PER_SECOND,
           MAX_PINNED_BYTES,
           SnapshotCompression.NONE,
           100 * MILLI);
 
-  public final ManualEnvironment world;
+  public final ManualEnvironment environment;
   public final CountingApplier machine = new CountingApplier();
   public final RecordedMetrics metrics = new RecordedMetrics();
 
   /** Listener events and transport calls, in order. */
-  public final List<String> told = new ArrayList<>();
+  public final List<String> events = new ArrayList<>();
 
   /** The outcomes of proposals and reads, in completion order. */
   public final List<Object> outcomes = new ArrayList<>();
@@ -82,23 +82,25 @@ public final class ManualNode {
   public Map<NodeId, List<String>> dialled = Map.of();
 
   /** Opens or creates the data directory on the environment's disk, without starting the node. */
-  public ManualNode(ManualEnvironment world) throws StorageException {
-    this(world, Membership.of(Member.voter(Fixture.NODE, "n1:1")));
+  public ManualNode(ManualEnvironment environment) throws StorageException {
+    this(environment, Membership.of(Member.voter(StorageFixture.NODE, "n1:1")));
   }
 
   /** Creates a node with the given initial members. The other members never connect. */
-  ManualNode(ManualEnvironment world, Membership list) throws StorageException {
-    this.world = world;
-    SegmentedStorage place = Fixture.on(world.disk, Fixture.SMALL);
+  ManualNode(ManualEnvironment environment, Membership list) throws StorageException {
+    this.environment = environment;
+    SegmentedStorage place = StorageFixture.on(environment.disk, StorageFixture.SMALL);
 
-    RandomGenerator random = world.random("storage");
+    RandomGenerator random = environment.random("storage");
     RaftStorage storage =
         place.exists()
-            ? place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random)
-            : place.bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, list, random);
+            ? place.resume(
+                StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, random)
+            : place.bootstrap(
+                StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, list, random);
     CoreConfig core =
         new CoreConfig(
-            Fixture.NODE,
+            StorageFixture.NODE,
             storage.identity().incarnation(),
             100 * MILLI,
             SECOND,
@@ -110,18 +112,19 @@ public final class ManualNode {
             true,
             true,
             0);
-    GuardedEnvironment own = new GuardedEnvironment(world, Fixture.GROUP, Fixture.NODE);
+    GuardedEnvironment guarded =
+        new GuardedEnvironment(environment, StorageFixture.GROUP, StorageFixture.NODE);
     this.setup =
         new NodeSetup(
-            Fixture.GROUP,
+            StorageFixture.GROUP,
             core,
             CONFIG,
             storage,
-            new Unconnected(),
-            own,
+            new DisconnectedTransport(),
+            guarded,
             machine,
-            new Events(),
-            new NodeMetrics(metrics, own.foreign()),
+            new RecordingListener(),
+            new NodeMetrics(metrics, guarded.guard()),
             null,
             null,
             false,
@@ -131,10 +134,10 @@ public final class ManualNode {
   }
 
   /** Starts a node and runs it until it is the leader and has applied its first entry. */
-  public static ManualNode leading(ManualEnvironment world) throws StorageException {
-    ManualNode node = new ManualNode(world);
+  public static ManualNode startLeader(ManualEnvironment environment) throws StorageException {
+    ManualNode node = new ManualNode(environment);
     node.runtime.start();
-    world.pass(MILLI);
+    environment.advance(MILLI);
     assertThat(node.runtime.view().role()).isEqualTo(NodeRole.LEADER);
     return node;
   }
@@ -146,7 +149,7 @@ public final class ManualNode {
             EntryType.COMMAND,
             null,
             Payload.of(new byte[bytes]),
-            world.nanoTime() + 5 * SECOND,
+            environment.nanoTime() + 5 * SECOND,
             null) {
           @Override
           protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
@@ -163,21 +166,21 @@ public final class ManualNode {
             outcomes.add("unknown: " + reason);
           }
         };
-    note(runtime.propose(List.of(proposal), false));
+    recordRefusal(runtime.propose(List.of(proposal), false));
   }
 
   public void propose(int bytes) {
     offer(bytes);
-    world.run();
+    environment.run();
   }
 
   /** Queues a read with a five-second timeout, without running any stage. */
   void offerRead() {
-    note(runtime.read(List.of(query()), false));
+    recordRefusal(runtime.read(List.of(query()), false));
   }
 
   Query query() {
-    return new Query(ReadMode.linearizable(), 0, world.nanoTime() + 5 * SECOND, null) {
+    return new Query(ReadMode.linearizable(), 0, environment.nanoTime() + 5 * SECOND, null) {
       @Override
       protected Answer run(long lastApplied) {
         return new Answer(() -> outcomes.add("read " + lastApplied), 0);
@@ -190,75 +193,75 @@ public final class ManualNode {
     };
   }
 
-  private void note(@Nullable Refusal refusal) {
+  private void recordRefusal(@Nullable Refusal refusal) {
     if (refusal != null) {
       outcomes.add(refusal);
     }
   }
 
   public SnapshotOutcome snapshot() {
-    List<SnapshotOutcome> heard = new ArrayList<>();
-    runtime.snapshot(heard::add);
-    world.run();
-    assertThat(heard).hasSize(1);
-    return heard.get(0);
+    List<SnapshotOutcome> results = new ArrayList<>();
+    runtime.snapshot(results::add);
+    environment.run();
+    assertThat(results).hasSize(1);
+    return results.get(0);
   }
 
   public void close() {
     CompletableFuture<?> closed = runtime.close(0);
-    world.pass(SECOND);
+    environment.advance(SECOND);
     assertThat(closed).isCompleted();
   }
 
-  private final class Events implements NodeEventListener {
+  private final class RecordingListener implements NodeEventListener {
     @Override
     public void roleChanged(NodeRole role, long term, @Nullable NodeId leader) {
-      told.add(role + " " + term);
+      events.add(role + " " + term);
     }
 
     @Override
     public void membershipChanged(Membership membership) {
-      told.add("members " + membership.members().size());
+      events.add("members " + membership.members().size());
     }
 
     @Override
     public void removed(long index) {
-      told.add("removed " + index);
+      events.add("removed " + index);
     }
 
     @Override
     public void serving(boolean serving) {
-      told.add("serving " + serving);
+      events.add("serving " + serving);
     }
 
     @Override
     public void snapshotTaken(long index, long bytes) {
-      told.add("taken " + index);
+      events.add("taken " + index);
     }
 
     @Override
     public void stateRestored(long index) {
-      told.add("restored " + index);
+      events.add("restored " + index);
     }
 
     @Override
     public void halted(String reason, @Nullable Throwable cause) {
-      told.add("halted");
+      events.add("halted");
     }
   }
 
-  private final class Unconnected implements Transport {
+  private final class DisconnectedTransport implements Transport {
     @Override
     public void start(LocalNode local, TransportHandler handler) {}
 
     @Override
     public void openGroup(GroupId group) {
-      told.add("group opened");
+      events.add("group opened");
     }
 
     @Override
     public void closeGroup(GroupId group) {
-      told.add("group closed");
+      events.add("group closed");
     }
 
     @Override
@@ -273,12 +276,12 @@ public final class ManualNode {
 
     @Override
     public void reset(GroupId group, Peer peer, String reason) {
-      told.add("reset " + peer.id());
+      events.add("reset " + peer.id());
     }
 
     @Override
     public void health(GroupId group, boolean serving) {
-      told.add("health " + serving);
+      events.add("health " + serving);
     }
 
     @Override

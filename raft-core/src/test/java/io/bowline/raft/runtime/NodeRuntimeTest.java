@@ -12,7 +12,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.observe.NodeEventListener;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,45 +20,45 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a node's events, metrics and shutdown by running its stages manually. */
 class NodeRuntimeTest {
-  private final ManualEnvironment world = new ManualEnvironment();
-  private final ManualNode node = ManualNode.leading(world);
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final ManualNode node = ManualNode.startLeader(environment);
 
   NodeRuntimeTest() throws StorageException {}
 
   @Test
-  void aLifeIsToldFromStartToEnd() {
-    assertThat(node.told)
+  void reportsLifecycleEventsFromStartToClose() {
+    assertThat(node.events)
         .containsSubsequence(
             "group opened", "members 1", "LEADER 1", "health true", "serving true");
-    node.told.clear();
+    node.events.clear();
 
     node.close();
     node.close();
 
-    assertThat(node.told)
+    assertThat(node.events)
         .containsExactly("group closed", "FOLLOWER 1", "health false", "serving false");
     assertThat(node.metrics.closes).isOne();
     assertThat(node.runtime.haltedBecause()).isNull();
-    assertThat(node.runtime.isStill()).isTrue();
-    assertThat(world.disk.open()).isZero();
+    assertThat(node.runtime.isIdle()).isTrue();
+    assertThat(environment.disk.open()).isZero();
   }
 
   @Test
   void noTimerOutlivesTheNode() {
-    world.standing.add(Stage.APPLY);
+    environment.paused.add(Stage.APPLY);
     node.propose(1);
-    world.immediate.add(Stage.CALLBACK);
-    world.pass(60 * MILLI);
+    environment.immediate.add(Stage.CALLBACK);
+    environment.advance(60 * MILLI);
 
     CompletableFuture<?> closed = node.runtime.close(0);
-    world.run();
+    environment.run();
 
     assertThat(closed).isCompleted();
-    assertThat(world.timers()).isZero();
+    assertThat(environment.timers()).isZero();
   }
 
   @Test
-  void figuresSayWhatWasDone() {
+  void metricsReflectAppliedProposals() {
     node.offer(60);
     node.propose(160);
 
@@ -78,8 +78,8 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void figuresSayWhatWaitsAndAreToldOnlyWhenTheyChange() {
-    world.standing.add(Stage.APPLY);
+  void waitingRequestMetricsArePublishedOnlyOnChange() {
+    environment.paused.add(Stage.APPLY);
     node.offerRead();
     node.offer(60);
     node.propose(60);
@@ -88,42 +88,43 @@ class NodeRuntimeTest {
         .containsEntry("bowline.waiting.reads", 1L)
         .containsEntry("bowline.waiting.bytes", 264L);
 
-    world.standing.clear();
-    world.pass(SECOND);
+    environment.paused.clear();
+    environment.advance(SECOND);
     int calls = node.metrics.calls;
-    world.pass(SECOND);
+    environment.advance(SECOND);
 
     assertThat(node.metrics.values).containsEntry("bowline.waiting.bytes", 0L);
     assertThat(node.metrics.calls).isEqualTo(calls);
   }
 
   @Test
-  void messagesOverTheBoundAreDroppedAndCounted() {
-    Message late = new Message.VoteReply(Fixture.OTHER.id(), 0, false);
+  void messagesOverLimitAreDroppedAndCounted() {
+    Message late = new Message.VoteReply(StorageFixture.OTHER.id(), 0, false);
     for (int round = 0; round < 2; round++) {
       for (int i = 0; i < ManualNode.CONFIG.maxMailboxMessages() + 3; i++) {
-        node.runtime.received(late, Fixture.OTHER.incarnation());
+        node.runtime.onMessage(late, StorageFixture.OTHER.incarnation());
       }
-      world.pass(SECOND);
+      environment.advance(SECOND);
     }
 
     assertThat(node.metrics.values).containsEntry("bowline.messages.dropped.total", 6L);
   }
 
   @Test
-  void aSecondLeaderOfTheTermLosesItsStreams() {
-    node.runtime.received(
-        new Message.Heartbeat(Fixture.OTHER.id(), 1, 1, 1, 0, 0), Fixture.OTHER.incarnation());
-    world.run();
+  void resetsStreamsOfSecondLeaderInSameTerm() {
+    node.runtime.onMessage(
+        new Message.Heartbeat(StorageFixture.OTHER.id(), 1, 1, 1, 0, 0),
+        StorageFixture.OTHER.incarnation());
+    environment.run();
 
-    assertThat(node.told).endsWith("reset n2");
+    assertThat(node.events).endsWith("reset n2");
   }
 
   @Test
-  void aProposalThatWaitedPastItsDeadlineIsNeverAppended() {
+  void expiredProposalIsNeverAppended() {
     node.offer(1);
-    world.pause(5 * SECOND);
-    world.pass(SECOND);
+    environment.pause(5 * SECOND);
+    environment.advance(SECOND);
 
     assertThat(node.outcomes).singleElement().isInstanceOf(Refusal.TimedOut.class);
     assertThat(node.machine.count).isZero();
@@ -131,29 +132,29 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void eachCallEndsAtItsOwnDeadlineWhileApplyStands() {
-    world.standing.add(Stage.APPLY);
+  void requestsExpireAtTheirDeadlinesWhileApplyIsStalled() {
+    environment.paused.add(Stage.APPLY);
     node.propose(1);
-    world.pass(SECOND);
+    environment.advance(SECOND);
     node.offerRead();
-    world.pass(SECOND);
+    environment.advance(SECOND);
     node.offerRead();
-    world.pass(SECOND);
+    environment.advance(SECOND);
     node.propose(1);
-    world.pass(SECOND + MILLI);
+    environment.advance(SECOND + MILLI);
 
     for (int ended = 0; ended <= 4; ended++) {
       assertThat(node.outcomes).hasSize(ended);
-      world.pass(SECOND);
+      environment.advance(SECOND);
     }
   }
 
   @Test
-  void theEndTellsEachCallWhatIsCertain() {
-    world.standing.add(Stage.APPLY);
+  void closeReportsAppendedProposalAsUnknownAndRefusesOthers() {
+    environment.paused.add(Stage.APPLY);
     node.propose(1);
     node.offerRead();
-    world.run();
+    environment.run();
     node.offer(1);
     node.offerRead();
 
@@ -169,43 +170,43 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void aNodeThatIsNotClosedYetSaysWhy() {
-    world.standing.add(Stage.LOG);
+  void closingNodeReportsWhatBlocksTheClose() {
+    environment.paused.add(Stage.LOG);
     CompletableFuture<?> closed = node.runtime.close(0);
     assertThat(node.runtime.view())
         .isEqualTo(new NodeEventListener.LeaderView(NodeRole.FOLLOWER, 1, null, null));
-    world.pass(SECOND);
-    assertThat(node.runtime.unclosed()).isEqualTo("its log is not closed yet");
-    assertThat(node.runtime.isStill()).isFalse();
-    assertThat(node.runtime.released()).isNotDone();
+    environment.advance(SECOND);
+    assertThat(node.runtime.closeBlocker()).isEqualTo("its log is not closed yet");
+    assertThat(node.runtime.isIdle()).isFalse();
+    assertThat(node.runtime.logClosed()).isNotDone();
 
-    world.standing.clear();
-    world.run();
+    environment.paused.clear();
+    environment.run();
 
     assertThat(closed).isCompleted();
-    assertThat(node.runtime.unclosed()).isNull();
+    assertThat(node.runtime.closeBlocker()).isNull();
   }
 
   @Test
-  void aClosedNodeIsNotStillWhileAnythingOfItWaits() {
+  void closedNodeIsNotIdleWhileTasksArePending() {
     node.close();
-    GuardedEnvironment own = node.setup.world();
+    GuardedEnvironment guarded = node.setup.environment();
 
-    for (Runnable begins :
+    for (Runnable submitTask :
         List.<Runnable>of(
             () -> node.runtime.status(status -> {}),
-            () -> own.executor(Stage.BACKGROUND).execute(() -> {}),
-            () -> own.schedule(world.nanoTime() + 1, () -> {}),
+            () -> guarded.executor(Stage.BACKGROUND).execute(() -> {}),
+            () -> guarded.schedule(environment.nanoTime() + 1, () -> {}),
             () -> node.runtime.callbacks().execute(() -> {}))) {
-      begins.run();
-      assertThat(node.runtime.isStill()).isFalse();
-      world.pass(SECOND);
-      assertThat(node.runtime.isStill()).isTrue();
+      submitTask.run();
+      assertThat(node.runtime.isIdle()).isFalse();
+      environment.advance(SECOND);
+      assertThat(node.runtime.isIdle()).isTrue();
     }
   }
 
   @Test
-  void aMachineThatThrowsIsCalledNoMoreAndTheIndexIsNamed() {
+  void stateMachineExceptionHaltsNodeAndReportsIndex() {
     node.machine.inApply =
         () -> {
           if (node.machine.count == 1) {
@@ -219,125 +220,125 @@ class NodeRuntimeTest {
     assertThat(node.outcomes)
         .hasSize(2)
         .allMatch(outcome -> outcome.toString().startsWith("unknown: the state machine threw"));
-    assertThat(node.told).endsWith("halted");
+    assertThat(node.events).endsWith("halted");
   }
 
   @Test
-  void memoryThatRunsOutInForeignCodeEndsTheNodeAndNothingElseDoes() {
-    node.runtime.threw("a codec", new StackOverflowError());
+  void outOfMemoryInUserCodeHaltsNodeButStackOverflowDoesNot() {
+    node.runtime.reportUserCodeFailure("a codec", new StackOverflowError());
     assertThat(node.runtime.haltedBecause()).isNull();
 
-    node.runtime.threw("a codec", new OutOfMemoryError("heap"));
+    node.runtime.reportUserCodeFailure("a codec", new OutOfMemoryError("heap"));
 
     assertThat(node.runtime.haltedBecause()).contains("out of memory", "heap");
   }
 
   @Test
-  void aStageThatIsRefusedAsksAgainAfterAPause() {
-    world.refusing.add(Stage.LOG);
+  void rejectedStageTaskIsRetriedAfterDelay() {
+    environment.rejecting.add(Stage.LOG);
     node.propose(1);
-    world.refusing.clear();
+    environment.rejecting.clear();
 
-    world.pass(9 * MILLI);
+    environment.advance(9 * MILLI);
     assertThat(node.outcomes).isEmpty();
-    world.pass(MILLI);
+    environment.advance(MILLI);
     assertThat(node.outcomes).containsExactly("committed 2");
   }
 
   @Test
-  void aTurnOfTheRaftStageIsBoundedInItemsAndInBytes() {
+  void loopIterationIsBoundedByItemsAndBytes() {
     for (int i = 0; i < 1_500; i++) {
       node.offer(1);
     }
-    world.waiting(Stage.RAFT).remove().run();
+    environment.queuedTasks(Stage.RAFT).remove().run();
     assertThat(node.metrics.values.get("bowline.proposals.appended.total"))
         .isBetween(1_000L, 1_100L);
-    world.run();
+    environment.run();
 
     for (int i = 0; i < 6; i++) {
       node.offer(1 << 20);
     }
-    world.waiting(Stage.RAFT).remove().run();
+    environment.queuedTasks(Stage.RAFT).remove().run();
     assertThat(node.metrics.values).containsEntry("bowline.proposals.appended.total", 1_504L);
   }
 
   @Test
-  void healthFollowsAStateMachineThatStandsAndGoesOn() {
-    world.pass(30 * MILLI); // between two heartbeats
-    world.standing.add(Stage.APPLY);
+  void healthReflectsStateMachineStallAndRecovery() {
+    environment.advance(30 * MILLI); // between two heartbeats
+    environment.paused.add(Stage.APPLY);
     node.propose(1);
-    node.told.clear();
+    node.events.clear();
 
-    world.pass(SECOND - 1);
-    assertThat(node.told).isEmpty();
-    world.pass(1);
-    assertThat(node.told).containsExactly("health false", "serving false");
-    world.standing.clear();
-    world.run();
-    assertThat(node.told).endsWith("serving true");
+    environment.advance(SECOND - 1);
+    assertThat(node.events).isEmpty();
+    environment.advance(1);
+    assertThat(node.events).containsExactly("health false", "serving false");
+    environment.paused.clear();
+    environment.run();
+    assertThat(node.events).endsWith("serving true");
   }
 
   @Test
-  void aProposalOfTheLastTurnIsRefusedAndCountedOnce() {
+  void proposalQueuedJustBeforeHaltIsRefusedOnce() {
     node.offer(1);
     node.runtime.mailbox().execute(() -> node.runtime.halt("a test", null));
-    world.run();
+    environment.run();
 
     assertThat(node.outcomes).singleElement().isInstanceOf(Refusal.Closed.class);
     assertThat(node.metrics.values).containsEntry("bowline.proposals.refused.total", 1L);
   }
 
   @Test
-  void aNodeThatWaitsForItsFoundingWakesOnceAMinuteToSaySo() throws StorageException {
-    ManualNode waiting = new ManualNode(new ManualEnvironment(), Fixture.INITIAL);
+  void nodeAwaitingBootstrapWakesOncePerMinute() throws StorageException {
+    ManualNode waiting = new ManualNode(new ManualEnvironment(), StorageFixture.INITIAL);
     waiting.runtime.start();
-    waiting.world.run();
+    waiting.environment.run();
 
     for (int minute = 0; minute < 2; minute++) {
-      assertThat(waiting.world.untilNextTimer()).isEqualTo(60 * SECOND);
-      waiting.world.pass(60 * SECOND);
+      assertThat(waiting.environment.untilNextTimer()).isEqualTo(60 * SECOND);
+      waiting.environment.advance(60 * SECOND);
     }
     assertThat(waiting.metrics.values).containsEntry("bowline.founding.complete", 0L);
     waiting.close();
-    assertThat(waiting.world.timers()).isZero();
+    assertThat(waiting.environment.timers()).isZero();
   }
 
   /** The node starts accepting requests just before the Raft stage receives the core. */
   @Test
-  void aReadThatComesBeforeTheCoreIsRefusedAndHoldsNothing() throws StorageException {
+  void readBeforeCoreStartsIsRefusedAndReleased() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());
 
     assertThat(fresh.runtime.mailbox().offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
     fresh.runtime.loop().wake();
-    fresh.world.run();
+    fresh.environment.run();
 
     assertThat(fresh.outcomes).containsExactly(new Refusal.NotLeader());
     assertThat(fresh.runtime.admission().pendingReads()).isZero();
   }
 
   @Test
-  void outcomesAreToldOnTheCallbackStageAndNowhereElse() {
-    world.standing.add(Stage.CALLBACK);
+  void outcomesAreDeliveredOnlyOnCallbackStage() {
+    environment.paused.add(Stage.CALLBACK);
     node.propose(1);
     node.offerRead();
-    world.run();
+    environment.run();
     assertThat(node.outcomes).isEmpty();
 
-    world.standing.clear();
-    world.run();
+    environment.paused.clear();
+    environment.run();
 
     assertThat(node.outcomes).containsExactly("committed 2", "read 2");
   }
 
   @Test
-  void theLastStatusOfALeaderWhoseWriteFailedSaysThatItLeadsNoMore() throws StorageException {
-    ManualNode failing = ManualNode.leading(new ManualEnvironment());
-    failing.world.files.failForce(1);
+  void leaderReportsFollowerRoleAfterFailedWrite() throws StorageException {
+    ManualNode failing = ManualNode.startLeader(new ManualEnvironment());
+    failing.environment.files.failFsync(1);
     failing.propose(1);
 
     List<NodeRole> roles = new ArrayList<>();
     failing.runtime.status(status -> roles.add(status.role()));
-    failing.world.run();
+    failing.environment.run();
     assertThat(roles).containsExactly(NodeRole.FOLLOWER);
   }
 }

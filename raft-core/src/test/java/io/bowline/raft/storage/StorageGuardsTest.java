@@ -1,8 +1,8 @@
 package io.bowline.raft.storage;
 
-import static io.bowline.raft.storage.directory.Fixture.CLUSTER;
-import static io.bowline.raft.storage.directory.Fixture.GROUP;
-import static io.bowline.raft.storage.directory.Fixture.NODE;
+import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
+import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
+import static io.bowline.raft.storage.directory.StorageFixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,8 +18,8 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.BufferedReader;
@@ -148,7 +148,7 @@ class StorageGuardsTest {
   @EnumSource
   void keepsSnapshotsOfAnotherDirectory(Layout layout) throws IOException {
     createAndClose(layout);
-    Path foreign = directory.resolve("snapshots/" + Fixture.OTHER.incarnation());
+    Path foreign = directory.resolve("snapshots/" + StorageFixture.OTHER.incarnation());
     Path snapshot = Files.createFile(Files.createDirectories(foreign).resolve("1.snapshot"));
 
     resume(layout);
@@ -159,7 +159,7 @@ class StorageGuardsTest {
   @ParameterizedTest
   @EnumSource
   void refusesASegmentOfAnotherDirectory(Layout layout) throws IOException {
-    String segment = "log/" + Fixture.segmentName(1);
+    String segment = "log/" + StorageFixture.segmentName(1);
     createAndClose(layout);
     Path foreign = directory.resolve(segment);
     directory = temp.resolve("second");
@@ -204,7 +204,8 @@ class StorageGuardsTest {
 
     storage.fence("restored copy");
 
-    assertThat(Fixture.trySaveBallot(storage, new Ballot(9, null))).hasMessageContaining("fenced");
+    assertThat(StorageFixture.trySaveBallot(storage, new Ballot(9, null)))
+        .hasMessageContaining("fenced");
     closeAll();
     assertThatThrownBy(() -> resume(layout)).hasMessageContaining("fenced: restored copy");
   }
@@ -276,7 +277,7 @@ class StorageGuardsTest {
       }
       if (faulty.fsyncsUntilFailure < 0) {
         storage.seekRoom();
-        assertThat(Fixture.trySaveBallot(storage, new Ballot(9, null)))
+        assertThat(StorageFixture.trySaveBallot(storage, new Ballot(9, null)))
             .as("write after fsync %d failed", failing)
             .hasMessageContaining("No space left");
       }
@@ -326,12 +327,12 @@ class StorageGuardsTest {
   private StorageProvider provider(Layout layout, ClusterId cluster, NodeId node)
       throws IOException {
     if (layout == Layout.GROUP_DIRECTORY) {
-      return new SegmentedStorage(disk, directory, Fixture.SMALL, Runnable::run);
+      return new SegmentedStorage(disk, directory, StorageFixture.SMALL, Runnable::run);
     }
-    var world = new SharedLog.World(disk, Runnable::run, Runnable::run, random);
-    SharedLog log = SharedLog.open(directory, cluster, node, Fixture.SMALL, world);
+    var world = new SharedLog.Dependencies(disk, Runnable::run, Runnable::run, random);
+    SharedLog log = SharedLog.open(directory, cluster, node, StorageFixture.SMALL, world);
     closers.push(log::close);
-    return log.place(GROUP);
+    return log.storageProvider(GROUP);
   }
 
   /** Bootstraps a replica and moves it to term 3. */
@@ -341,14 +342,15 @@ class StorageGuardsTest {
 
   private RaftStorage create(Layout layout, long term) throws IOException {
     RaftStorage storage =
-        provider(layout, CLUSTER, NODE).bootstrap(CLUSTER, GROUP, NODE, Fixture.INITIAL, random);
+        provider(layout, CLUSTER, NODE)
+            .bootstrap(CLUSTER, GROUP, NODE, StorageFixture.INITIAL, random);
     closers.push(storage::close);
-    Fixture.saveBallot(Fixture.founded(storage), term);
+    StorageFixture.saveBallot(StorageFixture.completeBootstrap(storage), term);
     return storage;
   }
 
   private void createAndClose(Layout layout) throws IOException {
-    Fixture.append(create(layout), Entries.batch(1, 3, 1, 10));
+    StorageFixture.append(create(layout), Entries.batch(1, 3, 1, 10));
     closeAll();
   }
 

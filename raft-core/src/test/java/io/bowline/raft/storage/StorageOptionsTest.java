@@ -15,7 +15,7 @@ class StorageOptionsTest {
   }
 
   @Test
-  void allProblemsAreSaidAtOnce() {
+  void reportsAllInvalidValuesAtOnce() {
     assertThatThrownBy(() -> new StorageOptions(1000, 1024))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("segmentBytes=1000 is not within 65536 to 1073741824")

@@ -12,15 +12,15 @@ import org.junit.jupiter.api.Test;
 
 class DeferredWakeupsTest {
   private final class Wake implements Runnable {
-    private final String whom;
+    private final String name;
 
-    Wake(String whom) {
-      this.whom = whom;
+    Wake(String name) {
+      this.name = name;
     }
 
     @Override
     public void run() {
-      woken.add(whom);
+      woken.add(name);
     }
   }
 
@@ -29,40 +29,40 @@ class DeferredWakeupsTest {
   private final Runnable apply = new Wake("apply");
 
   @Test
-  void eachIsWokenOnceAtTheEndOfTheOutermostBurst() {
+  void wakeupsRunOnceAfterOutermostBatch() {
     DeferredWakeups.run(
         () -> {
           DeferredWakeups.run(
               () ->
-                  assertThat(Stream.of(log, apply, log).map(DeferredWakeups::putsOff))
+                  assertThat(Stream.of(log, apply, log).map(DeferredWakeups::tryDefer))
                       .containsOnly(true));
           assertThat(woken).isEmpty();
         });
 
     assertThat(woken).containsExactly("log", "apply");
-    assertThat(DeferredWakeups.putsOff(log)).isFalse();
+    assertThat(DeferredWakeups.tryDefer(log)).isFalse();
   }
 
   @Test
-  void anotherThreadIsNotInIt() {
+  void otherThreadsDoNotDefer() {
     Executor another = task -> new Thread(task).start();
 
     DeferredWakeups.run(
         () ->
             assertThat(
-                    CompletableFuture.supplyAsync(() -> DeferredWakeups.putsOff(log), another)
+                    CompletableFuture.supplyAsync(() -> DeferredWakeups.tryDefer(log), another)
                         .join())
                 .isFalse());
   }
 
   @Test
-  void whatThrowsKeepsNobodyAsleep() {
+  void exceptionDoesNotSkipRemainingWakeups() {
     assertThatThrownBy(
             () ->
                 DeferredWakeups.run(
                     () -> {
-                      DeferredWakeups.putsOff(DeferredWakeupsTest::refuse);
-                      DeferredWakeups.putsOff(log);
+                      DeferredWakeups.tryDefer(DeferredWakeupsTest::refuse);
+                      DeferredWakeups.tryDefer(log);
                       refuse();
                     }))
         .hasMessage("refused");

@@ -54,15 +54,15 @@ public final class GrpcAdmin implements AutoCloseable {
     void accept(AdminReply reply) throws IOException;
   }
 
-  private final AccessControl gate;
+  private final AccessControl accessControl;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   /** Parent context of every call, so that {@link #close} can cancel them all. */
-  private final Context.CancellableContext open = Context.ROOT.withCancellation();
+  private final Context.CancellableContext rootContext = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
-    this.gate = new AccessControl(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
-    gate.open();
+    this.accessControl = new AccessControl(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
+    accessControl.open();
   }
 
   /**
@@ -84,12 +84,12 @@ public final class GrpcAdmin implements AutoCloseable {
    * @param group the group to report on, or an empty string for all groups on the node
    * @throws IOException if the node refuses the request or does not reply in time
    */
-  public HostView status(String address, String group, Duration patience) throws IOException {
+  public HostView status(String address, String group, Duration timeout) throws IOException {
     AdminReply last =
         ask(
             address,
             AdminRequest.newBuilder().setGroup(group).setStatus(true).build(),
-            patience,
+            timeout,
             none -> {});
     if (!last.hasStatus()) {
       throw new IOException(last.getOutcome().getMessage());
@@ -106,13 +106,14 @@ public final class GrpcAdmin implements AutoCloseable {
    * @throws IOException if no final reply arrives; the operation may still have taken effect
    * @throws IllegalArgumentException if the address is malformed
    */
-  public AdminReply ask(String address, AdminRequest request, Duration patience, Receiver others)
+  public AdminReply ask(String address, AdminRequest request, Duration timeout, Receiver receiver)
       throws IOException {
     return call(
         address,
-        patience,
+        timeout,
         (channel, options) ->
-            last(ClientCalls.blockingServerStreamingCall(channel, ASK, options, request), others));
+            readFinalReply(
+                ClientCalls.blockingServerStreamingCall(channel, ASK, options, request), receiver));
   }
 
   /**
@@ -122,37 +123,38 @@ public final class GrpcAdmin implements AutoCloseable {
    * @param backup is read to the end unless the node refuses earlier; this method does not close it
    */
   public AdminReply restore(
-      String address, AdminRequest request, Duration patience, InputStream backup)
+      String address, AdminRequest request, Duration timeout, InputStream backup)
       throws IOException {
-    MethodDescriptor<AdminRequest, AdminReply> both =
+    MethodDescriptor<AdminRequest, AdminReply> bidiMethod =
         ASK.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
     return call(
         address,
-        patience,
+        timeout,
         (channel, options) ->
-            new BackupSender().send(channel.newCall(both, options), request, backup));
+            new BackupSender().send(channel.newCall(bidiMethod, options), request, backup));
   }
 
   @FunctionalInterface
   private interface Exchange {
-    AdminReply on(ManagedChannel channel, CallOptions options) throws IOException;
+    AdminReply execute(ManagedChannel channel, CallOptions options) throws IOException;
   }
 
-  private AdminReply call(String address, Duration patience, Exchange exchange) throws IOException {
+  private AdminReply call(String address, Duration timeout, Exchange exchange) throws IOException {
     HostPort.parse("address", address);
     ManagedChannel channel =
         channels.computeIfAbsent(
-            address, any -> GrpcChannels.open(address, InputBounds.INBOUND_BYTES, gate));
-    if (open.isCancelled()) {
+            address,
+            any -> GrpcChannels.open(address, InputBounds.MAX_INBOUND_BYTES, accessControl));
+    if (rootContext.isCancelled()) {
       close();
     }
-    Context.CancellableContext call = open.withCancellation();
+    Context.CancellableContext call = rootContext.withCancellation();
     Context before = call.attach();
     try {
       CallOptions options =
           CallOptions.DEFAULT.withDeadlineAfter(
-              TimeUnit.NANOSECONDS.convert(patience), TimeUnit.NANOSECONDS);
-      return exchange.on(channel, options);
+              TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+      return exchange.execute(channel, options);
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.ABORTED && channels.remove(address, channel)) {
         channel.shutdown(); // The next call reconnects immediately, with the latest certificate.
@@ -160,20 +162,21 @@ public final class GrpcAdmin implements AutoCloseable {
       throw new IOException(
           GrpcChannels.wasRefused(e.getStatus())
               ? "connection refused"
-              : gate.describe(e.getStatus(), false),
+              : accessControl.describe(e.getStatus(), false),
           e);
     } finally {
       call.detachAndCancel(before, null);
     }
   }
 
-  private static AdminReply last(Iterator<AdminReply> replies, Receiver others) throws IOException {
+  private static AdminReply readFinalReply(Iterator<AdminReply> replies, Receiver receiver)
+      throws IOException {
     while (replies.hasNext()) {
       AdminReply reply = replies.next();
       if (reply.hasStatus() || reply.hasOutcome()) {
         return reply;
       }
-      others.accept(reply);
+      receiver.accept(reply);
     }
     throw new IOException("the node ended the call without an outcome");
   }
@@ -181,8 +184,8 @@ public final class GrpcAdmin implements AutoCloseable {
   /** Cancels the calls in progress and closes all connections. */
   @Override
   public void close() {
-    open.cancel(null);
+    rootContext.cancel(null);
     channels.values().forEach(ManagedChannel::shutdownNow);
-    gate.close();
+    accessControl.close();
   }
 }

@@ -30,7 +30,7 @@ public final class GrpcClientTransport implements ClientTransport {
       "the token is not printable ASCII. If it comes from a file, strip the trailing line break";
 
   private final ClientChannelPool channels;
-  private final AccessControl gate;
+  private final AccessControl accessControl;
   private final @Nullable Supplier<String> token;
   private final GrpcClientConnection.Context context;
   private final SystemScheduler timer = new SystemScheduler("bowline-grpc-client-timer");
@@ -39,16 +39,22 @@ public final class GrpcClientTransport implements ClientTransport {
 
   private GrpcClientTransport(Builder builder) {
     this.token = builder.token;
-    this.gate =
+    this.accessControl =
         builder.tls == null && !builder.plaintext
             ? AccessControl.loopbackOnly()
             : new AccessControl(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
-    this.channels = new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, gate);
+    this.channels =
+        new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, accessControl);
     this.context =
         new GrpcClientConnection.Context(
-            channels, gate, timer, builder.maxReplyBytes, builder.queueBytes, connections::remove);
-    gate.open();
-    if (gate.isLoopbackOnly()) {
+            channels,
+            accessControl,
+            timer,
+            builder.maxReplyBytes,
+            builder.queueBytes,
+            connections::remove);
+    accessControl.open();
+    if (accessControl.isLoopbackOnly()) {
       GuardedLogger.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
     }
   }
@@ -94,22 +100,23 @@ public final class GrpcClientTransport implements ClientTransport {
       // gRPC drops an invalid header and logs its value, which would disclose the token.
       if (authorization.chars().anyMatch(c -> c < ' ' || c > '~')) {
         timer.after(0, () -> listener.closed(INVALID_TOKEN));
-        return new Unopened();
+        return new FailedConnection();
       }
       headers.put(AccessControl.AUTHORIZATION, authorization);
     }
-    ClientChannelPool.Line line;
+    ClientChannelPool.SharedChannel sharedChannel;
     try {
-      line = channels.join(address);
-    } catch (ClientChannelPool.Paused paused) {
+      sharedChannel = channels.acquire(address);
+    } catch (ClientChannelPool.BackoffException paused) {
       timer.after(
           0,
           () ->
               listener.closed(
                   "backing off before reconnecting to " + address + ": " + paused.getMessage()));
-      return new Unopened();
+      return new FailedConnection();
     }
-    GrpcClientConnection connection = new GrpcClientConnection(context, address, listener, line);
+    GrpcClientConnection connection =
+        new GrpcClientConnection(context, address, listener, sharedChannel);
     connections.add(connection);
     connection.dial(headers);
     if (closed) {
@@ -119,7 +126,7 @@ public final class GrpcClientTransport implements ClientTransport {
   }
 
   /** A connection that failed before it was dialed. */
-  private static final class Unopened implements Connection {
+  private static final class FailedConnection implements Connection {
     @Override
     public boolean send(List<ClientRequest> batch) {
       return false;
@@ -136,7 +143,7 @@ public final class GrpcClientTransport implements ClientTransport {
       if (parsed.host().chars().anyMatch(c -> c == '/' || Character.isWhitespace(c))) {
         return "address '" + address + "' has a slash or a space in its host: write host:port";
       }
-      if (gate.isLoopbackOnly() && !LoopbackPolicy.allows(parsed)) {
+      if (accessControl.isLoopbackOnly() && !LoopbackPolicy.allows(parsed)) {
         return LoopbackPolicy.refusal("address", parsed);
       }
       return parsed.port() == 0
@@ -156,7 +163,7 @@ public final class GrpcClientTransport implements ClientTransport {
     closed = true;
     connections.forEach(GrpcClientConnection::close);
     timer.close();
-    gate.close();
+    accessControl.close();
   }
 
   /** Configures a client transport. {@link #build} reports all invalid settings together. */

@@ -60,7 +60,7 @@ final class GrpcListener {
    */
   static GrpcListener open(HostPort listen, TransportContext context, AdminService admin)
       throws IOException {
-    context.gate.requireOwn(context.local);
+    context.accessControl.checkLocalIdentity(context.local);
     StreamAdmission admission = context.admission;
     HealthStatusManager health = new HealthStatusManager();
     Server server =
@@ -68,19 +68,19 @@ final class GrpcListener {
                 resolve(listen), InsecureServerCredentials.create()) // NettyAcceptor adds TLS.
             .bossEventLoopGroup(context.loops.acceptor)
             .workerEventLoopGroup(context.loops.workers)
-            .channelFactory(() -> listening(context))
+            .channelFactory(() -> newServerChannel(context))
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
             .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
             .directExecutor() // Callbacks only enqueue work.
-            .maxInboundMessageSize(InputBounds.INBOUND_BYTES)
+            .maxInboundMessageSize(InputBounds.MAX_INBOUND_BYTES)
             .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(GrpcChannels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(GrpcChannels.KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .addTransportFilter(NettyFrameInspector.attributes())
             .addStreamTracerFactory(StreamAdmission.malformedStreamTracers())
-            .addService(peers(context, admission))
+            .addService(peerService(context, admission))
             .addService(ClientService.define(context, admission))
             .addService(admin.define(context, admission))
             .addService(
@@ -96,9 +96,11 @@ final class GrpcListener {
     return new GrpcListener(server, health);
   }
 
-  private static ServerChannel listening(TransportContext context) {
-    ServerChannel channel = context.loops.listening();
-    channel.pipeline().addLast(new NettyAcceptor(context.gate, context.admission, context.loops));
+  private static ServerChannel newServerChannel(TransportContext context) {
+    ServerChannel channel = context.loops.newServerChannel();
+    channel
+        .pipeline()
+        .addLast(new NettyAcceptor(context.accessControl, context.admission, context.loops));
     return channel;
   }
 
@@ -106,7 +108,7 @@ final class GrpcListener {
     try {
       return listen.resolve();
     } catch (UnknownHostException e) {
-      throw refused(listen, "unknown host name: give an address of this machine", e);
+      throw bindFailure(listen, "unknown host name: give an address of this machine", e);
     }
   }
 
@@ -116,35 +118,35 @@ final class GrpcListener {
       root = cause;
     }
     String detail = String.valueOf(root.getMessage());
-    String wayOut =
+    String remedy =
         detail.contains("in use")
             ? "the port is in use: stop the process that holds it (ss -ltnp shows it), or listen"
                 + " on another port; port 0 takes any free one"
             : detail + ": give an address of this machine and a port that this user may open";
-    return refused(listen, wayOut, e);
+    return bindFailure(listen, remedy, e);
   }
 
-  private static BindException refused(HostPort listen, String wayOut, IOException cause) {
-    BindException refused = new BindException("cannot listen on " + listen + ": " + wayOut);
+  private static BindException bindFailure(HostPort listen, String remedy, IOException cause) {
+    BindException refused = new BindException("cannot listen on " + listen + ": " + remedy);
     refused.initCause(cause);
     return refused;
   }
 
-  private static ServerServiceDefinition peers(
+  private static ServerServiceDefinition peerService(
       TransportContext context, StreamAdmission admission) {
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RpcMethods.PEER);
     for (ConnectionKind kind : ConnectionKind.values()) {
       service.addMethod(
-          RpcMethods.served(RpcMethods.PEER, kind.rpc()),
+          RpcMethods.serverMethod(RpcMethods.PEER, kind.rpc()),
           admission.guard(
-              AccessControl.Door.PEER,
+              AccessControl.Endpoint.PEER,
               (call, headers, inbound) -> InboundPeerStream.serve(context, kind, call, inbound)));
     }
     return service.build();
   }
 
   /** Reports the whole process as NOT_SERVING, because shutdown has begun. */
-  void leaving() {
+  void markShuttingDown() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 
@@ -161,7 +163,7 @@ final class GrpcListener {
   }
 
   /** Sets a group's status in the health service. {@code null} removes the group. */
-  void health(GroupId group, @Nullable Boolean serving) {
+  void setHealth(GroupId group, @Nullable Boolean serving) {
     if (serving == null) {
       health.clearStatus(group.value());
     } else {

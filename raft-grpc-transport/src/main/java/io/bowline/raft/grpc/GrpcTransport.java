@@ -51,13 +51,13 @@ public final class GrpcTransport implements Transport {
   private final HostPort listen;
   private final @Nullable HostPort advertised;
   private final TransportLimits limits;
-  private final AccessControl gate;
+  private final AccessControl accessControl;
 
   private final Scheduler timer;
 
   private final AdminService admin = new AdminService();
   private volatile @Nullable TransportContext context;
-  private volatile @Nullable PeerDialerRegistry links;
+  private volatile @Nullable PeerDialerRegistry dialers;
   private volatile @Nullable GrpcListener listener;
   private volatile @Nullable String address;
   private boolean closed;
@@ -66,10 +66,10 @@ public final class GrpcTransport implements Transport {
       HostPort listen,
       @Nullable HostPort advertised,
       TransportLimits limits,
-      AccessControl gate,
+      AccessControl accessControl,
       Scheduler timer) {
     this.timer = timer;
-    this.gate = gate;
+    this.accessControl = accessControl;
     this.listen = listen;
     this.advertised = advertised;
     this.limits = limits;
@@ -89,30 +89,39 @@ public final class GrpcTransport implements Transport {
     if (context != null || closed) {
       throw new IllegalStateException("a transport can only be started once; build a new one");
     }
-    GuardedLogger own = log.about(local.node(), null);
+    GuardedLogger own = log.withContext(local.node(), null);
     ThrottledWarnings warnings = new ThrottledWarnings(own, timer::nanoTime);
     TransportContext started =
         new TransportContext(
-            local, handler, limits, warnings, gate, timer, this::seen, this::getsSnapshots);
-    CodecWarmup.once();
+            local,
+            handler,
+            limits,
+            warnings,
+            accessControl,
+            timer,
+            this::onInboundConnection,
+            this::ensureSnapshotConnection);
+    CodecWarmup.runOnce();
     GrpcListener open;
     try {
       open =
           GrpcListener.open(
-              gate.isLoopbackOnly() ? LoopbackPolicy.toLiteral(listen) : listen, started, admin);
+              accessControl.isLoopbackOnly() ? LoopbackPolicy.toLiteral(listen) : listen,
+              started,
+              admin);
     } catch (IOException | RuntimeException e) {
       started.loops.close();
       throw e;
     }
     listener = open;
-    address = reachable(open.port());
-    links = new PeerDialerRegistry(started);
+    address = advertisedAddress(open.port());
+    dialers = new PeerDialerRegistry(started);
     context = started;
-    gate.open();
+    accessControl.open();
     own.info("listening", "address", address());
-    if (gate.isLoopbackOnly()) {
+    if (accessControl.isLoopbackOnly()) {
       own.warn(null, LoopbackPolicy.WARNING);
-    } else if (gate.isPlaintext()) {
+    } else if (accessControl.isPlaintext()) {
       own.warn(
           null,
           "listening without TLS: "
@@ -146,17 +155,17 @@ public final class GrpcTransport implements Transport {
   }
 
   private void requireExplicitMode() {
-    if (gate.isLoopbackOnly()) {
+    if (accessControl.isLoopbackOnly()) {
       throw new IllegalStateException("cannot serve the admin API: " + LoopbackPolicy.REMEDY);
     }
   }
 
   @Override
   public synchronized void openGroup(GroupId group) {
-    TransportContext started = started();
+    TransportContext started = requireStarted();
     if (!closed && started.groups.add(group)) {
-      listening().health(group, false);
-      dialled().refresh(group);
+      requireListener().setHealth(group, false);
+      requireDialers().refresh(group);
       // Use the timer thread: the caller may hold a lock that the handler needs to process a
       // hello.
       started.after(0, () -> groupOpened(started, group));
@@ -173,34 +182,34 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public synchronized void closeGroup(GroupId group) {
-    TransportContext started = started();
+    TransportContext started = requireStarted();
     if (started.groups.remove(group)) {
-      listening().health(group, false); // First, so that no more traffic is routed here.
+      requireListener().setHealth(group, false); // First, so that no more traffic is routed here.
       started.streams.forEach(stream -> stream.groupClosed(group));
-      dialled().forget(group);
-      listening().health(group, null);
+      requireDialers().removeGroup(group);
+      requireListener().setHealth(group, null);
     }
   }
 
   @Override
   public synchronized void peers(GroupId group, Map<NodeId, List<String>> addresses) {
-    started();
+    requireStarted();
     if (!closed) {
-      dialled().peers(group, addresses);
+      requireDialers().setPeers(group, addresses);
     }
   }
 
-  private void seen(NodeId peer) {
-    PeerDialerRegistry known = links;
+  private void onInboundConnection(NodeId peer) {
+    PeerDialerRegistry known = dialers;
     if (known != null) {
-      known.seen(peer);
+      known.onInboundConnection(peer);
     }
   }
 
-  private void getsSnapshots(NodeId peer) {
-    PeerDialerRegistry known = links;
+  private void ensureSnapshotConnection(NodeId peer) {
+    PeerDialerRegistry known = dialers;
     if (known != null) {
-      known.getsSnapshots(peer);
+      known.ensureSnapshotConnection(peer);
     }
   }
 
@@ -212,8 +221,8 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public boolean isAnsweredBy(NodeId peer) {
-    return started().groups.size() > 1
-        && dialled().control(peer).map(OutboundPeerStream::isAnswered).orElse(false);
+    return requireStarted().groups.size() > 1
+        && requireDialers().controlStream(peer).map(OutboundPeerStream::isResponsive).orElse(false);
   }
 
   @Override
@@ -222,12 +231,12 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
-  public boolean sendHostMessage(NodeId to, Payload word) {
-    PeerDialerRegistry known = links;
+  public boolean sendHostMessage(NodeId to, Payload message) {
+    PeerDialerRegistry known = dialers;
     return known != null
         && known
-            .control(to)
-            .map(stream -> stream.outbox.offer(new Packet.Word(word)))
+            .controlStream(to)
+            .map(stream -> stream.sendBuffer.offer(new Packet.HostMessage(message)))
             .orElse(false);
   }
 
@@ -247,19 +256,19 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public void reset(GroupId group, Peer peer, String reason) {
-    started().reset(group, peer, InputBounds.text(reason));
+    requireStarted().reset(group, peer, InputBounds.sanitize(reason));
   }
 
   @Override
   public synchronized void health(GroupId group, boolean serving) {
-    if (started().groups.contains(group)) {
-      listening().health(group, serving);
+    if (requireStarted().groups.contains(group)) {
+      requireListener().setHealth(group, serving);
     }
   }
 
   @Override
   public void leaving() {
-    listening().leaving();
+    requireListener().markShuttingDown();
   }
 
   @Override
@@ -274,7 +283,7 @@ public final class GrpcTransport implements Transport {
   /**
    * Computes the advertised address. Called only once, because the host name lookup can be slow.
    */
-  private String reachable(int port) {
+  private String advertisedAddress(int port) {
     HostPort base = advertised == null ? listen : advertised;
     HostPort reachable = base.port() == 0 ? base.withPort(port) : base;
     return (reachable.isWildcard() ? new HostPort(hostName(), reachable.port()) : reachable)
@@ -290,10 +299,10 @@ public final class GrpcTransport implements Transport {
   }
 
   StreamAdmission admission() {
-    return started().admission;
+    return requireStarted().admission;
   }
 
-  private GrpcListener listening() {
+  private GrpcListener requireListener() {
     GrpcListener open = listener;
     if (open == null) {
       throw new IllegalStateException("the transport must be started first");
@@ -301,15 +310,15 @@ public final class GrpcTransport implements Transport {
     return open;
   }
 
-  private PeerDialerRegistry dialled() {
-    PeerDialerRegistry known = links;
+  private PeerDialerRegistry requireDialers() {
+    PeerDialerRegistry known = dialers;
     if (known == null) {
       throw new IllegalStateException("the transport must be started first");
     }
     return known;
   }
 
-  private TransportContext started() {
+  private TransportContext requireStarted() {
     TransportContext started = context;
     if (started == null) {
       throw new IllegalStateException("the transport must be started first");
@@ -328,10 +337,10 @@ public final class GrpcTransport implements Transport {
     TransportContext started = context;
     if (started != null) {
       started.close();
-      dialled().close();
+      requireDialers().close();
     }
     timer.close();
-    gate.close();
+    accessControl.close();
     GrpcListener open = listener;
     if (open != null) {
       open.close();
@@ -344,7 +353,7 @@ public final class GrpcTransport implements Transport {
 
   /** Configures a transport. {@link #build} reports all invalid settings together. */
   public static final class Builder {
-    private static final long MOST_WAITING = 16L << 30;
+    private static final long MAX_QUEUE_BYTES = 16L << 30;
 
     private @Nullable String listen;
     private @Nullable String advertise;
@@ -411,8 +420,8 @@ public final class GrpcTransport implements Transport {
      * Sets the resource limits for incoming connections. The default is {@link
      * TransportBudget#defaults}.
      */
-    public Builder budget(TransportBudget ofClients) {
-      budget = ofClients;
+    public Builder budget(TransportBudget limits) {
+      budget = limits;
       return this;
     }
 
@@ -420,8 +429,8 @@ public final class GrpcTransport implements Transport {
      * Lets clients authenticate with a token instead of a certificate. Peers always need a
      * certificate. Requires TLS.
      */
-    public Builder authenticator(Authenticator ofTokens) {
-      authenticator = ofTokens;
+    public Builder authenticator(Authenticator tokenAuthenticator) {
+      authenticator = tokenAuthenticator;
       return this;
     }
 
@@ -429,8 +438,8 @@ public final class GrpcTransport implements Transport {
      * Restricts which callers may use which groups. Requires TLS. The default is {@link
      * Authorizer#ALL_GROUPS}.
      */
-    public Builder authorizer(Authorizer ofGroups) {
-      authorizer = ofGroups;
+    public Builder authorizer(Authorizer groupAuthorizer) {
+      authorizer = groupAuthorizer;
       return this;
     }
 
@@ -454,8 +463,8 @@ public final class GrpcTransport implements Transport {
       problems.given("listen", listen, "give the address to listen on, such as 10.0.0.7:4000");
       HostPort own = HostPort.parse("listen", listen, problems);
       HostPort advertised = HostPort.parse("advertise", advertise, problems);
-      problems.within("peerQueueBytes.control", controlBytes, 1, MOST_WAITING);
-      problems.within("peerQueueBytes.entries", entriesBytes, 1, MOST_WAITING);
+      problems.within("peerQueueBytes.control", controlBytes, 1, MAX_QUEUE_BYTES);
+      problems.within("peerQueueBytes.entries", entriesBytes, 1, MAX_QUEUE_BYTES);
       problems.unless(
           tls != null || (authenticator == null && authorizer == null),
           "tls=null, but an authenticator or authorizer is set: without TLS anyone "
@@ -468,7 +477,7 @@ public final class GrpcTransport implements Transport {
         LoopbackPolicy.check("advertise", advertised, problems);
       }
       problems.throwIfAny();
-      AccessControl gate =
+      AccessControl accessControl =
           loopbackOnly
               ? AccessControl.loopbackOnly()
               : new AccessControl(
@@ -477,7 +486,8 @@ public final class GrpcTransport implements Transport {
                   authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
       Scheduler timer = scheduler == null ? new SystemScheduler("bowline-grpc-timer") : scheduler;
-      return new GrpcTransport(Objects.requireNonNull(own), advertised, limits, gate, timer);
+      return new GrpcTransport(
+          Objects.requireNonNull(own), advertised, limits, accessControl, timer);
     }
   }
 }

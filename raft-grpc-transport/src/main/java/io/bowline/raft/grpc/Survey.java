@@ -52,8 +52,8 @@ public record Survey(List<Answer> answers) {
    * @param group the group to report on, or an empty string for all groups
    */
   public static Survey of(
-      GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
-    Survey named = only(admin, addresses, group, patience);
+      GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
+    Survey named = only(admin, addresses, group, timeout);
     Set<String> ids = named.hosts().stream().map(HostView::getNode).collect(Collectors.toSet());
     List<String> others =
         named.hosts().stream()
@@ -65,13 +65,13 @@ public record Survey(List<Answer> answers) {
             .distinct()
             .toList();
     return new Survey(
-        Stream.concat(named.answers.stream(), only(admin, others, group, patience).answers.stream())
+        Stream.concat(named.answers.stream(), only(admin, others, group, timeout).answers.stream())
             .toList());
   }
 
   /** Like {@link #of}, but queries only the given addresses. */
   public static Survey only(
-      GrpcAdmin admin, Collection<String> addresses, String group, Duration patience) {
+      GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       List<CompletableFuture<Answer>> asked =
@@ -79,7 +79,7 @@ public record Survey(List<Answer> answers) {
               .map(
                   address ->
                       CompletableFuture.supplyAsync(
-                          () -> ask(admin, address, group, patience), threads))
+                          () -> queryNode(admin, address, group, timeout), threads))
               .toList();
       return new Survey(asked.stream().map(CompletableFuture::join).toList());
     } finally {
@@ -87,15 +87,18 @@ public record Survey(List<Answer> answers) {
     }
   }
 
-  private static Answer ask(GrpcAdmin admin, String address, String group, Duration patience) {
+  private static Answer queryNode(GrpcAdmin admin, String address, String group, Duration timeout) {
     long before = System.currentTimeMillis();
     try {
-      HostView host = admin.status(address, group, patience);
-      long there = host.getClockMillis();
+      HostView host = admin.status(address, group, timeout);
+      long remoteMillis = host.getClockMillis();
       return new Answer(
-          address, host, "", there - Math.max(before, Math.min(there, System.currentTimeMillis())));
+          address,
+          host,
+          "",
+          remoteMillis - Math.max(before, Math.min(remoteMillis, System.currentTimeMillis())));
     } catch (IOException | IllegalArgumentException e) {
-      return new Answer(address, null, InputBounds.text(e), 0);
+      return new Answer(address, null, InputBounds.sanitize(e), 0);
     }
   }
 
@@ -121,13 +124,13 @@ public record Survey(List<Answer> answers) {
                         .add(new Seen(answer.address(), host, view)));
       }
     }
-    Comparator<GroupView> authority =
+    Comparator<GroupView> byFreshness =
         Comparator.comparing(GroupView::hasMayFail)
             .thenComparing(GroupView::getTerm)
             .thenComparing(GroupView::getCommitIndex);
     groups
         .values()
-        .forEach(all -> all.sort(Comparator.comparing(Seen::group, authority.reversed())));
+        .forEach(all -> all.sort(Comparator.comparing(Seen::group, byFreshness.reversed())));
     return groups;
   }
 }

@@ -126,12 +126,12 @@ public final class MicrometerMetrics implements RaftMetrics {
       }
     }
 
-    private AtomicLong gauge(String name, Tags of) {
+    private AtomicLong gauge(String name, Tags meterTags) {
       AtomicLong value = new AtomicLong();
-      keep(
+      track(
           Gauge.builder(name, value, AtomicLong::get)
               .description(MetricDescriptions.of(name))
-              .tags(of)
+              .tags(meterTags)
               .strongReference(true)
               .register(registry));
       return value;
@@ -153,11 +153,11 @@ public final class MicrometerMetrics implements RaftMetrics {
       }
     }
 
-    private Counter counter(String name, Tags of) {
-      return keep(
+    private Counter counter(String name, Tags meterTags) {
+      return track(
           Counter.builder(name)
               .description(MetricDescriptions.of(name))
-              .tags(of)
+              .tags(meterTags)
               .register(registry));
     }
 
@@ -169,7 +169,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     }
 
     private Timer timer(String name) {
-      return keep(
+      return track(
           Timer.builder(name)
               .description(MetricDescriptions.of(name))
               .serviceLevelObjectives(BUCKETS)
@@ -177,7 +177,7 @@ public final class MicrometerMetrics implements RaftMetrics {
               .register(registry));
     }
 
-    private <M extends Meter> M keep(M meter) {
+    private <M extends Meter> M track(M meter) {
       registered.add(meter);
       if (closed) {
         registry.remove(meter); // The sink was closed during registration.

@@ -56,12 +56,12 @@ public final class OpenTelemetryTracer implements Tracer {
     public TraceContext context() {
       SpanContext ids = span.getSpanContext();
       return new TraceContext(
-          number(ids.getTraceId(), 0),
-          number(ids.getTraceId(), HEX_DIGITS),
-          number(ids.getSpanId(), 0));
+          parseHex(ids.getTraceId(), 0),
+          parseHex(ids.getTraceId(), HEX_DIGITS),
+          parseHex(ids.getSpanId(), 0));
     }
 
-    private static long number(String hex, int from) {
+    private static long parseHex(String hex, int from) {
       return Long.parseUnsignedLong(hex, from, from + HEX_DIGITS, 16);
     }
 

@@ -79,7 +79,7 @@ class AddedNodeTest {
    * The client sends nothing during the membership change, and its only configured node shuts down.
    */
   @Test
-  void anIdleClientHearsOfIt() throws Exception {
+  void idleClientLearnsOfReplacementNode() throws Exception {
     RaftHost first = host("n1");
     RaftNode<String, Long> leader =
         group(first, new Counter())
@@ -109,7 +109,7 @@ class AddedNodeTest {
   }
 
   @Test
-  void itHasWhatTheOthersHaveAndCounts() throws Exception {
+  void addedNodeBecomesMemberAndCatchesUp() throws Exception {
     List<Member> members = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {
       members.add(Member.voter(NodeId.of(id), host(id).address()));

@@ -9,7 +9,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
 import io.bowline.raft.grpc.proto.AdminEvent;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
@@ -47,10 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
  * individual commands.
  */
 class AdminTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
-  private final TestCertificateAuthority authority = new TestCertificateAuthority("ours");
+  private final TestCertificateAuthority ca = new TestCertificateAuthority("ours");
   private final List<AutoCloseable> open = new ArrayList<>();
   private ThreeNodeCluster group;
   private String leader;
@@ -59,9 +59,7 @@ class AdminTest {
 
   private Tls tls(String holder) {
     try {
-      return authority
-          .issue(directory.resolve("tls").resolve(holder), "bowline://test/" + holder)
-          .tls();
+      return ca.issue(directory.resolve("tls").resolve(holder), "bowline://test/" + holder).tls();
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
@@ -88,7 +86,7 @@ class AdminTest {
     group.close();
   }
 
-  private GrpcAdmin as(String holder) {
+  private GrpcAdmin adminAs(String holder) {
     GrpcAdmin admin = GrpcAdmin.of(tls(holder));
     open.add(admin);
     return admin;
@@ -99,7 +97,7 @@ class AdminTest {
   }
 
   private AdminOutcome outcome(GrpcAdmin admin, AdminRequest.Builder request) throws IOException {
-    return admin.ask(leader, request.build(), PATIENCE, other -> {}).getOutcome();
+    return admin.ask(leader, request.build(), TIMEOUT, other -> {}).getOutcome();
   }
 
   private RaftClient<String, Long> client(String name) {
@@ -111,28 +109,30 @@ class AdminTest {
   }
 
   @Test
-  void onlyAnOperatorIsServedAndOnlyWhereTheProgramHasAskedForIt() throws IOException {
-    assertThatThrownBy(() -> as("admin/ann").status(leader, "", PATIENCE))
+  void adminApiRequiresOptInAndAuthorizedCaller() throws IOException {
+    assertThatThrownBy(() -> adminAs("admin/ann").status(leader, "", TIMEOUT))
         .hasMessageContaining("serveAdmin");
     group.serveAdmin();
     String own = "node/" + group.hosts.get(group.leader()).node();
 
-    assertThatThrownBy(() -> as("client/shop").status(leader, "", PATIENCE))
+    assertThatThrownBy(() -> adminAs("client/shop").status(leader, "", TIMEOUT))
         .hasMessageContaining("/admin/NAME");
-    assertThat(as("admin/intern").status(leader, "", PATIENCE).getGroupsList()).isEmpty();
-    assertThat(outcome(as("admin/intern"), request().setSnapshot(true)).getReason())
+    assertThat(adminAs("admin/intern").status(leader, "", TIMEOUT).getGroupsList()).isEmpty();
+    assertThat(outcome(adminAs("admin/intern"), request().setSnapshot(true)).getReason())
         .isEqualTo("NOT_ALLOWED");
-    assertThat(outcome(as("node/n9"), request().setTransfer("")).getReason())
+    assertThat(outcome(adminAs("node/n9"), request().setTransfer("")).getReason())
         .isEqualTo("NOT_ALLOWED");
-    assertThat(outcome(as(own), request().setCancel(true)).getReason()).isEqualTo("NOT_ALLOWED");
-    assertThat(outcome(as("admin/ann"), request()).getReason()).isEqualTo("INVALID");
-    assertThat(outcome(as(own), request().setTransfer("")).getReason()).isNotEqualTo("NOT_ALLOWED");
+    assertThat(outcome(adminAs(own), request().setCancel(true)).getReason())
+        .isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(adminAs("admin/ann"), request()).getReason()).isEqualTo("INVALID");
+    assertThat(outcome(adminAs(own), request().setTransfer("")).getReason())
+        .isNotEqualTo("NOT_ALLOWED");
   }
 
   @Test
-  void statusAndEventsTellWhatHappens() throws Exception {
+  void statusAndEventsReflectGroupActivity() throws Exception {
     group.serveAdmin();
-    GrpcAdmin admin = as("admin/ann");
+    GrpcAdmin admin = adminAs("admin/ann");
     Queue<AdminEvent> events = new ConcurrentLinkedQueue<>();
     RaftNode<String, Long> leads = group.nodes.get(group.leader());
     Future<?> unused =
@@ -142,7 +142,7 @@ class AdminTest {
                     admin.ask(
                         leader,
                         request().setEvents(true).build(),
-                        PATIENCE,
+                        TIMEOUT,
                         reply -> events.add(reply.getEvent())));
     client("shop").submitAndWait("word");
     await()
@@ -152,7 +152,7 @@ class AdminTest {
               return !events.isEmpty();
             });
 
-    HostView host = admin.status(leader, "", PATIENCE);
+    HostView host = admin.status(leader, "", TIMEOUT);
     GroupView seen = host.getGroups(0);
     assertThat(outcome(admin, request().setTransfer("")).getKind())
         .isEqualTo(AdminOutcome.Kind.DONE);
@@ -174,14 +174,14 @@ class AdminTest {
   }
 
   @Test
-  void aBackupIsReadAsFastAsItsRestorerTakesItAndOneThatBreaksOffFails() throws Exception {
-    GrpcAdmin admin = as("admin/ann");
-    AdminRequest.Builder wish = AdminRequest.newBuilder().setGroup("new");
-    wish.getRestoreBuilder().setCluster("test");
+  void restoreStreamsBackupAndFailsOnTruncatedUpload() throws Exception {
+    GrpcAdmin admin = adminAs("admin/ann");
+    AdminRequest.Builder restoreRequest = AdminRequest.newBuilder().setGroup("new");
+    restoreRequest.getRestoreBuilder().setCluster("test");
     group.serveAdmin();
     assertThat(
             admin
-                .restore(leader, wish.build(), PATIENCE, InputStream.nullInputStream())
+                .restore(leader, restoreRequest.build(), TIMEOUT, InputStream.nullInputStream())
                 .getOutcome()
                 .getReason())
         .isEqualTo("NOT_SUPPORTED");
@@ -206,7 +206,7 @@ class AdminTest {
 
     assertThat(
             admin
-                .restore(leader, wish.build(), PATIENCE, new ByteArrayInputStream(large))
+                .restore(leader, restoreRequest.build(), TIMEOUT, new ByteArrayInputStream(large))
                 .getOutcome()
                 .getKind())
         .isEqualTo(AdminOutcome.Kind.DONE);
@@ -214,8 +214,8 @@ class AdminTest {
             () ->
                 admin.restore(
                     leader,
-                    wish.build(),
-                    PATIENCE,
+                    restoreRequest.build(),
+                    TIMEOUT,
                     new SequenceInputStream(new ByteArrayInputStream(large), closed)))
         .hasMessageContaining("closed");
 
@@ -228,31 +228,33 @@ class AdminTest {
   }
 
   @Test
-  void aFloodOfSessionsEndsThoseOfItsOwnName() throws Exception {
+  void sessionFloodEvictsOnlyTheFloodersSessions() throws Exception {
     RaftAdmin admin = group.nodes.get(group.leader()).admin();
     assertThat(admin.set(new GroupSettings(TimeUnit.HOURS.toNanos(1), 4, 16, 0, 1)).join())
         .isInstanceOf(MembershipOutcome.Done.class);
     RaftClient<String, Long> shop = client("shop");
     shop.submitAndWait("word");
-    Told told = new Told();
+    RecordingListener listener = new RecordingListener();
     GrpcClientTransport floods = GrpcClientTransport.builder().tls(tls("client/flood")).build();
     open.add(floods);
-    ClientTransport.Connection flood = floods.connect(leader, told);
-    await().until(() -> told.opened);
+    ClientTransport.Connection flood = floods.connect(leader, listener);
+    await().until(() -> listener.opened);
 
     flood.send(
-        List.of(new ClientRequest.Greet(1, ThreeNodeCluster.GROUP, PATIENCE.toNanos(), null)));
+        List.of(new ClientRequest.Greet(1, ThreeNodeCluster.GROUP, TIMEOUT.toNanos(), null)));
     flood.send(
         LongStream.range(2, 102)
             .<ClientRequest>mapToObj(
                 id ->
                     new ClientRequest.OpenSession(
-                        id, ThreeNodeCluster.GROUP, PATIENCE.toNanos(), new SessionKey(id, id)))
+                        id, ThreeNodeCluster.GROUP, TIMEOUT.toNanos(), new SessionKey(id, id)))
             .toList());
 
     await()
         .until(
-            () -> told.replies.stream().filter(ClientReply.Done.class::isInstance).count() == 100);
+            () ->
+                listener.replies.stream().filter(ClientReply.Done.class::isInstance).count()
+                    == 100);
     assertThat(shop.submitAndWait("word")).extracting("reply").isEqualTo(2L);
     assertThat(admin.status().join().service().refused())
         .noneMatch(sum -> sum.reason().equals("session_expired"));

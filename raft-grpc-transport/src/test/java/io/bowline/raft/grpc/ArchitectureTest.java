@@ -25,7 +25,7 @@ class ArchitectureTest {
       List.of("net", "wire", "tls", "limit", "peer", "client", "admin");
 
   @ArchTest
-  static final ArchRule grpcUsesWhatEmbeddersUse =
+  static final ArchRule grpcDoesNotUseCoreInternals =
       noClasses()
           .that()
           .resideInAPackage(RAFT + ".grpc..")
@@ -35,7 +35,7 @@ class ArchitectureTest {
               RAFT + ".core..", RAFT + ".runtime..", RAFT + ".storage..", RAFT + ".testkit..");
 
   @ArchTest
-  static final ArchRule nothingBelowKnowsGrpc =
+  static final ArchRule otherPackagesDoNotUseGrpc =
       noClasses()
           .that()
           .resideInAPackage("io.bowline..")
@@ -49,7 +49,7 @@ class ArchitectureTest {
    * Confines Netty to a few classes, so that an application can use a different Netty alongside.
    */
   @ArchTest
-  static final ArchRule fewClassesKnowNetty =
+  static final ArchRule onlyNettyAdaptersUseNetty =
       noClasses()
           .that()
           .resideInAPackage(RAFT + ".grpc..")
@@ -85,7 +85,7 @@ class ArchitectureTest {
 
   /** A host with another transport can publish metrics without gRPC on the class path. */
   @ArchTest
-  static final ArchRule theBinderNeedsNoGrpc =
+  static final ArchRule micrometerBinderDoesNotUseGrpc =
       classes()
           .that()
           .resideInAPackage(RAFT + ".micrometer")

@@ -68,14 +68,14 @@ class BackupTest {
   }
 
   private GroupBuilder<String, Long> group(
-      RaftHost host, LargeSnapshotStateMachine state, String place) {
+      RaftHost host, LargeSnapshotStateMachine state, String subdirectory) {
     return host.group(GROUP, state)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .directory(directory.resolve(place));
+        .directory(directory.resolve(subdirectory));
   }
 
-  private RaftNode<String, Long> founded(RaftHost host) throws RaftException {
+  private RaftNode<String, Long> bootstrapNode(RaftHost host) throws RaftException {
     RaftNode<String, Long> node =
         group(host, new LargeSnapshotStateMachine(STATE_BYTES), "old")
             .bootstrap(Membership.of(Member.voter(host.node(), host.address())));
@@ -95,9 +95,9 @@ class BackupTest {
   }
 
   @Test
-  void whatWasAcknowledgedUpToItsIndexIsInTheNewGroupAndOldClientsAreTold() throws Exception {
+  void restoredGroupHasWritesUpToBackupIndexAndRefusesOldClients() throws Exception {
     RaftHost old = host("n1", "127.0.0.1:0");
-    RaftNode<String, Long> node = founded(old);
+    RaftNode<String, Long> node = bootstrapNode(old);
     ByteArrayOutputStream backup = new ByteArrayOutputStream();
     TreeMap<Long, Long> countAt = new TreeMap<>();
     try (RaftClient<String, Long> client = client(old.address())) {
@@ -112,7 +112,7 @@ class BackupTest {
       assertThat(written.index()).isGreaterThanOrEqualTo(before);
       old.close();
 
-      Restoration.Wish wish =
+      Restoration.Wish request =
           new Restoration.Wish(
               ClusterId.of("test"),
               GROUP,
@@ -123,13 +123,13 @@ class BackupTest {
           new ByteArrayInputStream(backup.toByteArray()),
           new FileDisk(),
           directory.resolve("new"),
-          wish,
+          request,
           new SecureRandom());
       RaftNode<String, Long> restored =
           group(host("n1", old.address()), new LargeSnapshotStateMachine(STATE_BYTES), "new")
               .resume();
 
-      requireServesAndGrows(
+      assertAcceptsWritesAndNewMember(
           restored, old.address(), countAt.floorEntry(written.index()).getValue());
       assertThat(client.queryAndWait(""))
           .extracting("refusal")
@@ -145,8 +145,8 @@ class BackupTest {
     }
   }
 
-  private void requireServesAndGrows(RaftNode<String, Long> restored, String address, long count)
-      throws Exception {
+  private void assertAcceptsWritesAndNewMember(
+      RaftNode<String, Long> restored, String address, long count) throws Exception {
     try (RaftClient<String, Long> client = client(address)) {
       assertThat(client.submitAndWait("one")).extracting("reply").isEqualTo(count + 1);
       RaftHost second = host("n2", "127.0.0.1:0");
@@ -161,22 +161,22 @@ class BackupTest {
   }
 
   /** Returns a stream that runs the given action on its third write. */
-  private static OutputStream sink(Runnable trouble) {
+  private static OutputStream sink(Runnable fault) {
     return new ByteArrayOutputStream() {
       private int writes;
 
       @Override
       public void write(byte[] bytes) {
         if (++writes == 3) {
-          trouble.run();
+          fault.run();
         }
       }
     };
   }
 
   @Test
-  void aSinkThatThrowsIsClosedOrStallsEndsItsBackupAndNothingElse() throws Exception {
-    RaftNode<String, Long> node = founded(host("n1", "127.0.0.1:0"));
+  void brokenOrStalledSinkFailsOnlyItsBackup() throws Exception {
+    RaftNode<String, Long> node = bootstrapNode(host("n1", "127.0.0.1:0"));
     OutputStream closed = Files.newOutputStream(directory.resolve("closed"));
     closed.close();
     CompletableFuture<String> never = new CompletableFuture<>();
@@ -220,7 +220,7 @@ class BackupTest {
   }
 
   @Test
-  void aMachineWithoutSnapshotsHasNoBackup() throws Exception {
+  void backupFailsWithoutSnapshotSupport() throws Exception {
     RaftHost host = host("n1", "127.0.0.1:0");
     RaftNode<String, Long> node =
         host.group(GROUP, new WordCount())

@@ -4,7 +4,7 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Rotates a group's CA while a client writes, following docs/operations/security.md. */
 class CaRotationTest {
   @TempDir Path directory;
-  private final Map<String, Held> files = new LinkedHashMap<>();
+  private final Map<String, PemFiles> files = new LinkedHashMap<>();
   private final Map<String, Tls> holders = new LinkedHashMap<>();
 
   private static String uri(String holder) {
@@ -30,20 +30,20 @@ class CaRotationTest {
   }
 
   /** Applies a change to the TLS files and waits until every node and client has reloaded them. */
-  private void change(Executable ofAll) throws Throwable {
+  private void change(Executable update) throws Throwable {
     List<Object> before = holders.values().stream().<Object>map(Tls::context).toList();
-    ofAll.execute();
+    update.execute();
     await().until(() -> holders.values().stream().map(Tls::context).noneMatch(before::contains));
   }
 
   private void trust(TestCertificateAuthority... all) throws IOException {
-    for (Held held : files.values()) {
+    for (PemFiles held : files.values()) {
       held.trusting(all);
     }
   }
 
   @Test
-  void noCallFailsAndTheOldAuthorityCountsNoMore() throws Throwable {
+  void rotationFailsNoRequestAndRevokesOldCa() throws Throwable {
     TestCertificateAuthority old = new TestCertificateAuthority("old");
     TestCertificateAuthority next = new TestCertificateAuthority("next");
     for (String holder : List.of("n1", "n2", "n3", "shop")) {
@@ -52,7 +52,7 @@ class CaRotationTest {
     files.forEach((holder, held) -> holders.put(holder, held.tls()));
     Tls shop = Objects.requireNonNull(holders.get("shop"));
     Tls outdated = old.issue(directory.resolve("outdated"), uri("shop")).trusting(old, next).tls();
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean stopped = new AtomicBoolean();
 
     try (ThreeNodeCluster group =
             new ThreeNodeCluster(
@@ -61,7 +61,7 @@ class CaRotationTest {
                 (id, transport) -> transport.tls(Objects.requireNonNull(holders.get(id))));
         GrpcClientTransport transport = GrpcClientTransport.builder().tls(shop).build();
         RaftClient<String, Long> client = group.client().transport(transport).open()) {
-      CompletableFuture<Long> written = CompletableFuture.supplyAsync(() -> write(client, over));
+      CompletableFuture<Long> written = CompletableFuture.supplyAsync(() -> write(client, stopped));
       try {
         change(() -> trust(old, next));
         change(
@@ -72,7 +72,7 @@ class CaRotationTest {
             });
         change(() -> trust(next));
       } finally {
-        over.set(true);
+        stopped.set(true);
       }
 
       assertThat(written.join()).isPositive();
@@ -81,11 +81,11 @@ class CaRotationTest {
     }
   }
 
-  private static long write(RaftClient<String, Long> client, AtomicBoolean over) {
+  private static long write(RaftClient<String, Long> client, AtomicBoolean stopped) {
     long count = 0;
     do {
       assertThat(client.submit("word").join()).extracting("reply").isEqualTo(++count);
-    } while (!over.get());
+    } while (!stopped.get());
     return count;
   }
 

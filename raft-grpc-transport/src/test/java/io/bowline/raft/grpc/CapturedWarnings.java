@@ -19,8 +19,8 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
     this(GrpcTransport.class);
   }
 
-  CapturedWarnings(Class<?> of) {
-    logger = (Logger) LoggerFactory.getLogger(of);
+  CapturedWarnings(Class<?> loggerClass) {
+    logger = (Logger) LoggerFactory.getLogger(loggerClass);
     start();
     logger.addAppender(this);
   }
@@ -33,8 +33,10 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
   }
 
   /** Returns the warnings that contain all of the given fragments. */
-  public List<String> of(String... words) {
-    return lines.stream().filter(line -> List.of(words).stream().allMatch(line::contains)).toList();
+  public List<String> containing(String... fragments) {
+    return lines.stream()
+        .filter(line -> List.of(fragments).stream().allMatch(line::contains))
+        .toList();
   }
 
   @Override

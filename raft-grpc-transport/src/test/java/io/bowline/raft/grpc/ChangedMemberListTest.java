@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests restarting nodes with member lists that differ from their stored membership. */
 class ChangedMemberListTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Member STRANGER = Member.voter(NodeId.of("n9"), "127.0.0.1:1");
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Member NON_MEMBER = Member.voter(NodeId.of("n9"), "127.0.0.1:1");
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();
@@ -54,7 +54,7 @@ class ChangedMemberListTest {
   }
 
   /** Restarts the host on a different port. */
-  private RaftHost moved(RaftHost before) throws RaftException {
+  private RaftHost restartOnNewPort(RaftHost before) throws RaftException {
     RaftHost now = host(before.node().value());
     before.close();
     return now;
@@ -77,22 +77,22 @@ class ChangedMemberListTest {
   }
 
   @Test
-  void aNodeThatIsNotWhereItsGroupLooksForItSaysSo() throws Exception {
+  void nodeWarnsWhenAddressDiffersFromMembership() throws Exception {
     RaftHost before = host("n1");
     String stored = before.address();
     RaftNode<String, Long> node = group(before).bootstrap(Membership.of(member(before)));
     await().until(node::isLeader);
-    RaftHost now = moved(before);
+    RaftHost now = restartOnNewPort(before);
 
     group(now).bootstrapOrResume(Membership.of(member(now)));
 
-    assertThat(warnings.of("n1 is configured with the address " + now.address(), stored))
+    assertThat(warnings.containing("n1 is configured with the address " + now.address(), stored))
         .hasSize(1);
-    assertThat(warnings.of("differs from its stored membership")).isEmpty();
+    assertThat(warnings.containing("differs from its stored membership")).isEmpty();
   }
 
   @Test
-  void aFounderAndOneThatJoinedMoveAtOnceAndTheirListsChangeNothing() throws Exception {
+  void movedNodesReconnectWithoutChangingStoredMembership() throws Exception {
     RaftHost n1 = host("n1");
     RaftHost n2 = host("n2");
     String stored = n2.address();
@@ -100,30 +100,30 @@ class ChangedMemberListTest {
     group(n2).join();
     await().until(() -> commits(founder));
     Done added = (Done) founder.admin().add(n2.node(), stored).join();
-    RaftHost n1Now = moved(n1);
-    RaftHost n2Now = moved(n2);
+    RaftHost n1Now = restartOnNewPort(n1);
+    RaftHost n2Now = restartOnNewPort(n2);
 
     RaftNode<String, Long> first =
-        group(n1Now).bootstrapOrResume(Membership.of(member(n1Now), member(n2Now), STRANGER));
+        group(n1Now).bootstrapOrResume(Membership.of(member(n1Now), member(n2Now), NON_MEMBER));
     RaftNode<String, Long> second = group(n2Now).resume(Membership.of(member(n1Now)));
 
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> Stream.of(first, second).anyMatch(ChangedMemberListTest::commits));
     assertThat(first.status().join().membership()).isEqualTo(added.membership());
-    assertThat(warnings.of("list configured for n1"))
+    assertThat(warnings.containing("list configured for n1"))
         .singleElement()
         .asString()
         .contains(": n2 is at " + stored + ", not " + n2Now.address() + "; n9 is not a member.");
-    assertThat(warnings.of("list configured for n2", "n2 is a member but is not listed"))
+    assertThat(warnings.containing("list configured for n2", "n2 is a member but is not listed"))
         .hasSize(1);
   }
 
   @Test
-  void aFoundingGoesOnOnlyWithItsOwnList() throws Exception {
+  void incompleteBootstrapRejectsDifferentMemberList() throws Exception {
     RaftHost before = host("n1");
-    group(before).bootstrap(Membership.of(member(before), STRANGER));
-    RaftHost now = moved(before);
+    group(before).bootstrap(Membership.of(member(before), NON_MEMBER));
+    RaftHost now = restartOnNewPort(before);
 
     assertThatThrownBy(() -> group(now).bootstrapOrResume(Membership.of(member(now))))
         .isInstanceOf(RaftException.class)

@@ -4,7 +4,7 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
 import io.bowline.raft.grpc.internal.client.ClientChannelPool;
 import io.bowline.raft.grpc.internal.net.AddressResolverProvider;
 import io.bowline.raft.grpc.internal.net.DnsFailureLog;
@@ -33,12 +33,12 @@ class ClientChannelPoolTest {
   }
 
   /** A server that records its connections and either ignores them or closes them immediately. */
-  private static final class Deaf implements AutoCloseable {
+  private static final class UnresponsiveServer implements AutoCloseable {
     private final ServerSocket socket =
         new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
-    final List<Socket> taken = new CopyOnWriteArrayList<>();
+    final List<Socket> accepted = new CopyOnWriteArrayList<>();
 
-    Deaf(boolean hangsUp) throws IOException {
+    UnresponsiveServer(boolean hangsUp) throws IOException {
       new Thread(() -> accept(hangsUp)).start();
     }
 
@@ -46,7 +46,7 @@ class ClientChannelPoolTest {
       try {
         while (true) {
           Socket next = socket.accept();
-          taken.add(next);
+          accepted.add(next);
           if (hangsUp) {
             next.close();
           }
@@ -63,31 +63,33 @@ class ClientChannelPoolTest {
     @Override
     public void close() throws IOException {
       socket.close();
-      for (Socket one : taken) {
+      for (Socket one : accepted) {
         one.close();
       }
     }
   }
 
   @Test
-  void streamsShareOneConnectionUntilOneOfThemFindsItSilent() throws IOException {
-    try (Deaf node = new Deaf(false)) {
+  void streamsShareConnectionUntilItIsUnresponsive() throws IOException {
+    try (UnresponsiveServer node = new UnresponsiveServer(false)) {
       List<ClientTransport.Connection> streams =
-          Stream.generate(() -> clients.connect(node.address(), new Told())).limit(50).toList();
-      await().during(Duration.ofMillis(200)).until(() -> node.taken.size() == 1);
+          Stream.generate(() -> clients.connect(node.address(), new RecordingListener()))
+              .limit(50)
+              .toList();
+      await().during(Duration.ofMillis(200)).until(() -> node.accepted.size() == 1);
 
       streams.get(0).close();
-      clients.connect(node.address(), new Told());
+      clients.connect(node.address(), new RecordingListener());
 
-      await().until(() -> node.taken.size() == 2);
+      await().until(() -> node.accepted.size() == 2);
     }
   }
 
   @Test
-  void aStreamThatEndsLeavesTheOthersAlone() throws IOException {
+  void closingOneStreamKeepsOthersOpen() throws IOException {
     try (TestHost node = TestHost.start("n1").serve()) {
-      Told goes = new Told();
-      Told stays = new Told();
+      RecordingListener goes = new RecordingListener();
+      RecordingListener stays = new RecordingListener();
       ClientTransport.Connection first = clients.connect(node.transport.address(), goes);
       ClientTransport.Connection second = clients.connect(node.transport.address(), stays);
       await().until(() -> goes.opened && stays.opened);
@@ -102,56 +104,56 @@ class ClientChannelPoolTest {
   }
 
   @Test
-  void aStreamThatWasOpenAndIsGivenUpUnansweredRetiresItsConnection() throws Exception {
+  void closingUnansweredStreamRetiresConnection() throws Exception {
     try (TestHost node = TestHost.start("n1").serve()) {
       String address = node.transport.address();
       node.holdAnswers = true;
-      Told told = new Told();
-      ClientTransport.Connection stream = clients.connect(address, told);
-      ClientChannelPool.Line line = clients.channels().join(address);
-      await().until(() -> told.opened);
+      RecordingListener listener = new RecordingListener();
+      ClientTransport.Connection stream = clients.connect(address, listener);
+      ClientChannelPool.SharedChannel entry = clients.channels().acquire(address);
+      await().until(() -> listener.opened);
       stream.send(List.of(ClientConnectionTest.command(1, 1)));
       await().during(Duration.ofMillis(200)).until(() -> node.requests.get() == 1);
 
       stream.close();
 
-      ClientChannelPool.Line next = clients.channels().join(address);
-      assertThat(next).isNotSameAs(line);
-      clients.channels().leave(line);
-      clients.channels().leave(next);
+      ClientChannelPool.SharedChannel next = clients.channels().acquire(address);
+      assertThat(next).isNotSameAs(entry);
+      clients.channels().release(entry);
+      clients.channels().release(next);
     }
   }
 
-  private void askInVain(String address, int times) {
+  private void connectAndFail(String address, int times) {
     for (int i = 0; i < times; i++) {
-      Told told = new Told();
-      clients.connect(address, told);
+      RecordingListener listener = new RecordingListener();
+      clients.connect(address, listener);
       await()
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> !told.closed.isEmpty());
+          .until(() -> !listener.closed.isEmpty());
     }
   }
 
   @Test
-  void aNodeThatIsGoneIsDialledOnOneClockHoweverOftenItIsAskedFor() throws IOException {
-    try (Deaf node = new Deaf(true)) {
+  void connectsToUnreachableNodeShareOneBackoff() throws IOException {
+    try (UnresponsiveServer node = new UnresponsiveServer(true)) {
       long began = System.nanoTime();
-      askInVain(node.address(), 300);
+      connectAndFail(node.address(), 300);
       long millis = (System.nanoTime() - began) / 1_000_000;
 
-      assertThat((long) node.taken.size()).isBetween(2L, 7 + millis / 125);
+      assertThat((long) node.accepted.size()).isBetween(2L, 7 + millis / 125);
     }
   }
 
   @Test
-  void aNameThatDoesNotResolveCostsOneLineOfOursAndNoneOfGrpcs() {
-    List<LogRecord> grpcs = new CopyOnWriteArrayList<>();
-    Handler hears =
+  void dnsFailureIsLoggedOnceAndGrpcWarningIsSuppressed() {
+    List<LogRecord> grpcRecords = new CopyOnWriteArrayList<>();
+    Handler logHandler =
         new Handler() {
           @Override
-          public void publish(LogRecord line) {
-            grpcs.add(line);
+          public void publish(LogRecord entry) {
+            grpcRecords.add(entry);
           }
 
           @Override
@@ -161,23 +163,23 @@ class ClientChannelPoolTest {
           public void close() {}
         };
     Logger grpc = Logger.getLogger("io.grpc");
-    AddressResolverProvider.LookUp system = AddressResolverProvider.system;
-    grpc.addHandler(hears);
+    AddressResolverProvider.HostResolver system = AddressResolverProvider.system;
+    grpc.addHandler(logHandler);
     AddressResolverProvider.system =
         host -> {
           throw new UnknownHostException(host);
         };
     try (CapturedWarnings ours = new CapturedWarnings(DnsFailureLog.class)) {
-      askInVain("nowhere.invalid:4000", 100);
+      connectAndFail("nowhere.invalid:4000", 100);
 
-      assertThat(grpcs).isEmpty();
-      assertThat(ours.of("a name does not resolve", "nowhere.invalid:4000")).hasSize(1);
+      assertThat(grpcRecords).isEmpty();
+      assertThat(ours.containing("a name does not resolve", "nowhere.invalid:4000")).hasSize(1);
       Logger.getLogger("io.grpc.internal.ManagedChannelImpl")
           .warning("warning from an unrelated channel");
-      assertThat(grpcs).hasSize(1);
+      assertThat(grpcRecords).hasSize(1);
     } finally {
       AddressResolverProvider.system = system;
-      grpc.removeHandler(hears);
+      grpc.removeHandler(logHandler);
     }
   }
 }

@@ -32,7 +32,7 @@ class ClientConnectionTest {
   private GrpcClientTransport clients;
 
   /** Records the callbacks of a connection. */
-  static final class Told implements ClientTransport.Listener {
+  static final class RecordingListener implements ClientTransport.Listener {
     final Queue<ClientReply> replies = new ConcurrentLinkedQueue<>();
     final Queue<String> closed = new ConcurrentLinkedQueue<>();
     volatile boolean opened;
@@ -83,9 +83,9 @@ class ClientConnectionTest {
   @Test
   void manyRequestsInFlightAreEachAnsweredOnce() {
     node.answer = r -> new ClientReply.Done(r.id(), 7, ((ClientRequest.Command) r).command());
-    Told told = new Told();
-    ClientTransport.Connection connection = clients.connect(node.transport.address(), told);
-    await().until(() -> told.opened);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = clients.connect(node.transport.address(), listener);
+    await().until(() -> listener.opened);
 
     List<Long> ids = new ArrayList<>();
     for (long id = 1; id <= 10_000; id++) {
@@ -93,14 +93,14 @@ class ClientConnectionTest {
       assertThat(connection.send(List.of(command(id, 32)))).isTrue();
     }
 
-    await().until(() -> told.replies.size() >= ids.size());
-    assertThat(told.replies.stream().map(ClientReply::id).toList())
+    await().until(() -> listener.replies.size() >= ids.size());
+    assertThat(listener.replies.stream().map(ClientReply::id).toList())
         .containsExactlyInAnyOrderElementsOf(ids);
   }
 
-  private ClientTransport.Connection connect(Told told) {
-    ClientTransport.Connection connection = clients.connect(node.transport.address(), told);
-    await().until(() -> told.opened);
+  private ClientTransport.Connection connect(RecordingListener listener) {
+    ClientTransport.Connection connection = clients.connect(node.transport.address(), listener);
+    await().until(() -> listener.opened);
     return connection;
   }
 
@@ -109,107 +109,107 @@ class ClientConnectionTest {
   }
 
   @Test
-  void everyKindOfAnswerArrives() {
+  void deliversEveryReplyType() {
     List<ClientReply> answers =
         List.of(
             new ClientReply.Refused(1, new Refusal.NotLeader(), NodeId.of("n2"), "10.0.0.2:4000"),
             new ClientReply.Unknown(2, "the leader stepped down"),
             new ClientReply.Done(3, 12, Payload.EMPTY));
     node.answer = request -> answers.get((int) request.id() - 1);
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     connection.send(List.of(command(1, 1), command(2, 1), command(3, 1)));
 
-    await().untilAsserted(() -> assertThat(told.replies).containsExactlyElementsOf(answers));
+    await().untilAsserted(() -> assertThat(listener.replies).containsExactlyElementsOf(answers));
   }
 
   @Test
-  void nothingIsSentBeforeItIsOpenOrAfterItIsClosed() {
-    Told told = new Told();
-    ClientTransport.Connection early = clients.connect(node.transport.address(), told);
-    boolean sentEarly = !told.opened && early.send(List.of(command(1, 1)));
-    await().until(() -> told.opened);
+  void sendFailsBeforeOpenAndAfterClose() {
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection early = clients.connect(node.transport.address(), listener);
+    boolean sentEarly = !listener.opened && early.send(List.of(command(1, 1)));
+    await().until(() -> listener.opened);
 
     early.close();
 
-    await().until(() -> !told.closed.isEmpty());
+    await().until(() -> !listener.closed.isEmpty());
     assertThat(sentEarly).isFalse();
     assertThat(early.send(List.of(command(2, 1)))).isFalse();
-    assertThat(told.closed).hasSize(1);
+    assertThat(listener.closed).hasSize(1);
   }
 
   @Test
-  void aNodeThatIsNotThereIsNamed() {
+  void refusedConnectionReportsAddress() {
     String address = node.transport.address();
     node.close();
-    Told told = new Told();
+    RecordingListener listener = new RecordingListener();
 
-    clients.connect(address, told);
+    clients.connect(address, listener);
 
-    await().until(() -> !told.closed.isEmpty());
-    assertThat(told.closed.element()).contains(address).contains("Connection refused");
-    assertThat(told.opened).isFalse();
+    await().until(() -> !listener.closed.isEmpty());
+    assertThat(listener.closed.element()).contains(address).contains("Connection refused");
+    assertThat(listener.opened).isFalse();
   }
 
   @Test
-  void aNodeThatDoesNotAnswerIsGivenUp() throws IOException {
+  void connectionTimesOutWithoutHello() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      Told told = new Told();
+      RecordingListener listener = new RecordingListener();
 
-      clients.connect("127.0.0.1:" + silent.getLocalPort(), told);
+      clients.connect("127.0.0.1:" + silent.getLocalPort(), listener);
 
-      await().until(() -> !told.closed.isEmpty());
-      assertThat(told.closed.element()).contains("no hello within 2 s");
+      await().until(() -> !listener.closed.isEmpty());
+      assertThat(listener.closed.element()).contains("no hello within 2 s");
     }
   }
 
   @Test
-  void aNodeThatGoesClosesItsConnectionsOnce() {
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+  void nodeShutdownReportsCloseOnce() {
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     node.close();
 
-    await().until(() -> !told.closed.isEmpty());
+    await().until(() -> !listener.closed.isEmpty());
     connection.close();
     clients.close();
-    assertThat(told.closed).hasSize(1);
+    assertThat(listener.closed).hasSize(1);
     assertThat(connection.send(List.of(command(1, 1)))).isFalse();
   }
 
   @Test
   void closingTheTransportClosesItsConnections() {
-    Told told = new Told();
-    connect(told);
+    RecordingListener listener = new RecordingListener();
+    connect(listener);
 
     clients.close();
 
-    await().until(() -> !told.closed.isEmpty());
-    assertThatThrownBy(() -> clients.connect(node.transport.address(), told))
+    await().until(() -> !listener.closed.isEmpty());
+    assertThatThrownBy(() -> clients.connect(node.transport.address(), listener))
         .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void whatIsNoAddressIsRefused() {
-    assertThatThrownBy(() -> clients.connect("localhost", new Told()))
+  void rejectsMalformedAddress() {
+    assertThatThrownBy(() -> clients.connect("localhost", new RecordingListener()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("node address 'localhost' is not host:port");
   }
 
   @Test
-  void aRequestThatTheNodeCannotTakeIsRefusedAndTheRestPasses() {
+  void oversizedRequestIsRefusedWithoutAffectingOthers() {
     node.answer = ClientConnectionTest::echo;
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     boolean sent =
         connection.send(
             List.of(command(1, 10), command(2, Frame.MAX_PAYLOAD_BYTES), command(3, 10)));
 
     assertThat(sent).isTrue();
-    await().until(() -> told.replies.size() == 3);
-    assertThat(told.replies)
+    await().until(() -> listener.replies.size() == 3);
+    assertThat(listener.replies)
         .filteredOn(r -> r instanceof ClientReply.Refused)
         .singleElement()
         .satisfies(
@@ -222,29 +222,29 @@ class ClientConnectionTest {
   }
 
   @Test
-  void theLargestRequestThatTheNodeTakesPasses() {
+  void requestNearMessageLimitSucceeds() {
     node.answer = ClientConnectionTest::echo;
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     connection.send(List.of(command(1, TestHost.MAX_MESSAGE_BYTES - 1024)));
 
-    await().until(() -> told.replies.size() == 1);
-    assertThat(told.replies.element()).isInstanceOf(ClientReply.Done.class);
+    await().until(() -> listener.replies.size() == 1);
+    assertThat(listener.replies.element()).isInstanceOf(ClientReply.Done.class);
   }
 
   @Test
-  void aReplyThatTheClientCannotTakeEndsUnknownAndTheRestPasses() {
+  void oversizedReplyBecomesUnknownWithoutAffectingOthers() {
     node.answer = ClientConnectionTest::echo;
     clients.close();
     clients = GrpcClientTransport.builder().plaintext().maxReplyBytes(1000).build();
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     connection.send(List.of(command(1, 1000), command(2, 1001)));
 
-    await().until(() -> told.replies.size() == 2);
-    assertThat(told.replies)
+    await().until(() -> listener.replies.size() == 2);
+    assertThat(listener.replies)
         .filteredOn(r -> r instanceof ClientReply.Unknown)
         .singleElement()
         .satisfies(
@@ -255,12 +255,12 @@ class ClientConnectionTest {
   }
 
   @Test
-  void aNodeThatDoesNotAnswerIsSentABoundedNumberOfRequests() {
+  void unansweredRequestsAreBounded() {
     node.holdAnswers = true;
     clients.close();
     clients = GrpcClientTransport.builder().plaintext().queueBytes(100_000).build();
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
 
     AtomicLong sent = new AtomicLong();
     await()
@@ -268,13 +268,13 @@ class ClientConnectionTest {
         .until(() -> fill(connection, sent) >= 0 && node.requests.get() >= 16_384);
     await().during(Duration.ofMillis(300)).until(() -> fill(connection, sent) == 0);
     long read = node.requests.get();
-    int writable = told.writable;
+    int writable = listener.writable;
     node.answer = ClientConnectionTest::echo;
     node.answerHeld();
 
     assertThat(read).isLessThan(20_000);
-    await().until(() -> told.writable > writable);
-    await().until(() -> told.replies.size() >= sent.get());
+    await().until(() -> listener.writable > writable);
+    await().until(() -> listener.replies.size() >= sent.get());
     await().until(() -> connection.send(List.of(command(0, 1))));
   }
 
@@ -288,13 +288,13 @@ class ClientConnectionTest {
   }
 
   @Test
-  void aClientThatDoesNotReadItsAnswersIsNotReadFrom() throws IOException {
+  void nodeStopsReadingWhenClientDoesNotReadReplies() throws IOException {
     Payload large = Payload.of(new byte[64 << 10]);
     node.answer = r -> new ClientReply.Done(r.id(), 7, large);
     try (Cable cable = Cable.tcp(node.transport.address())) {
-      Told told = new Told();
-      ClientTransport.Connection connection = clients.connect(cable.address(), told);
-      await().until(() -> told.opened);
+      RecordingListener listener = new RecordingListener();
+      ClientTransport.Connection connection = clients.connect(cable.address(), listener);
+      await().until(() -> listener.opened);
       cable.holdAfter(1 << 20);
 
       // 4,000 replies of 64 KiB would take 256 MiB. The node queues only a little over 16 MiB.
@@ -304,7 +304,7 @@ class ClientConnectionTest {
 
       await().during(Duration.ofSeconds(1)).until(() -> node.requests.get() < 1_500);
       cable.holdAfter(Long.MAX_VALUE);
-      await().atMost(Duration.ofSeconds(60)).until(() -> told.replies.size() > 1_500);
+      await().atMost(Duration.ofSeconds(60)).until(() -> listener.replies.size() > 1_500);
       connection.close();
     }
   }

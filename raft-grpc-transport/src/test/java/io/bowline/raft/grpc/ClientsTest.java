@@ -47,7 +47,7 @@ class ClientsTest {
   }
 
   @Test
-  void aThousandClientsShareAFewThreadsAndLeaveNone() {
+  void thousandClientsShareThreadsAndLeakNone() {
     group.leader();
     List<RaftClient<String, Long>> clients =
         Stream.generate(() -> group.client().open()).limit(1_000).toList();
@@ -65,7 +65,7 @@ class ClientsTest {
   }
 
   @Test
-  void aWrongGroupEndsLongBeforeTheTimeoutAndSaysSo() {
+  void unknownGroupFailsFastWithNotServed() {
     try (RaftClient<String, Long> client = group.client().group(GroupId.of("cuonts")).open()) {
       assertThat(client.submit("word"))
           .succeedsWithin(Duration.ofSeconds(10))
@@ -77,7 +77,7 @@ class ClientsTest {
   }
 
   @Test
-  void aClientThatMeetsAHaltedNodeAsksAnotherWithoutWaitingForItsAttempt() throws Exception {
+  void clientSkipsHaltedNodeBeforeAttemptTimeout() throws Exception {
     int follower = (group.leader() + 1) % 3;
     group.broken = group.hosts.get(follower).node();
     try (RaftClient<String, Long> writer = group.client().open()) {
@@ -99,7 +99,7 @@ class ClientsTest {
   }
 
   @Test
-  void allAddressesThatCannotBeDialledAreNamedAtOpen() {
+  void openReportsAllInvalidAddresses() {
     RaftClientBuilder<String, Long> builder =
         group
             .client()

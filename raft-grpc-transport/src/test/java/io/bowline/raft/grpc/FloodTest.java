@@ -4,7 +4,7 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.grpc.ClientConnectionTest.Told;
+import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
 import io.bowline.raft.grpc.internal.limit.FrameRateLimiter;
 import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
 import io.bowline.raft.grpc.internal.limit.ResourcePool;
@@ -48,9 +48,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
 @Tag("slow")
 class FloodTest {
-  private static final String STRANGER = "127.0.0.66";
+  private static final String FLOOD_ADDRESS = "127.0.0.66";
   private static final String REQUESTS = RpcMethods.CLIENT + "/" + RpcMethods.REQUESTS;
-  private static final Duration SOON = Duration.ofSeconds(3);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
   private final CapturedWarnings warnings = new CapturedWarnings();
   private final List<AutoCloseable> open = new ArrayList<>();
@@ -70,15 +70,15 @@ class FloodTest {
   }
 
   @AfterEach
-  void anHonestClientIsStillServed() throws Exception {
+  void assertNormalClientIsStillServed() throws Exception {
     try (warnings;
         clients;
         TestHost closed = node) {
       closed.answerHeld();
-      Told told = new Told();
-      connect(told).send(queries(1));
-      await().until(() -> !told.replies.isEmpty());
-      assertThat(warnings.of()).hasSizeLessThan(25);
+      RecordingListener listener = new RecordingListener();
+      connect(listener).send(queries(1));
+      await().until(() -> !listener.replies.isEmpty());
+      assertThat(warnings.containing()).hasSizeLessThan(25);
     } finally {
       for (AutoCloseable one : open) {
         one.close();
@@ -86,9 +86,9 @@ class FloodTest {
     }
   }
 
-  private ClientTransport.Connection connect(Told told) {
-    ClientTransport.Connection connection = clients.connect(node.transport.address(), told);
-    await().pollInterval(Duration.ofMillis(2)).until(() -> told.opened);
+  private ClientTransport.Connection connect(RecordingListener listener) {
+    ClientTransport.Connection connection = clients.connect(node.transport.address(), listener);
+    await().pollInterval(Duration.ofMillis(2)).until(() -> listener.opened);
     return connection;
   }
 
@@ -99,55 +99,55 @@ class FloodTest {
         .toList();
   }
 
-  private RawHttp2Connection stranger() throws IOException {
-    RawHttp2Connection connection = new RawHttp2Connection(STRANGER, node.transport.address());
+  private RawHttp2Connection floodConnection() throws IOException {
+    RawHttp2Connection connection = new RawHttp2Connection(FLOOD_ADDRESS, node.transport.address());
     open.add(connection);
     return connection;
   }
 
-  private void awaitWarning(String... words) {
-    await().atMost(Duration.ofSeconds(30)).until(() -> !warnings.of(words).isEmpty());
+  private void awaitWarning(String... fragments) {
+    await().atMost(Duration.ofSeconds(30)).until(() -> !warnings.containing(fragments).isEmpty());
   }
 
   @Test
-  void silentConnectionsAreFewAndEndAndSoDoSilentStreams() throws IOException {
-    RawHttp2Connection first = stranger();
+  void connectionsAndStreamsWithoutHelloAreLimitedAndTimeOut() throws IOException {
+    RawHttp2Connection first = floodConnection();
     RawHttp2Connection greeted = new RawHttp2Connection("127.0.0.67", node.transport.address());
     open.add(greeted);
-    greeted.client();
+    greeted.openClientStream();
     greeted.open(REQUESTS);
     RawHttp2Connection last = first;
     for (int i = 0; i < 1_000; i++) {
-      last = stranger();
+      last = floodConnection();
     }
 
     awaitWarning(
-        "refused a connection", "too many incomplete handshakes from this address", STRANGER);
+        "refused a connection", "too many incomplete handshakes from this address", FLOOD_ADDRESS);
     assertThat(first.isClosedWithin(Duration.ofSeconds(9))).isTrue();
     assertThat(last.isClosedWithin(Duration.ofSeconds(9))).isTrue();
-    assertThat(warnings.of("no hello within 5 s")).hasSize(1);
+    assertThat(warnings.containing("no hello within 5 s")).hasSize(1);
     await().until(() -> node.transport.admission().clients.streams() == 1);
   }
 
   @Test
-  void tenThousandSilentStreamsBarTheirAddress() throws IOException {
-    RawHttp2Connection flood = stranger();
-    flood.client();
+  void tooManyStreamsWithoutHelloBanAddress() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    flood.openClientStream();
     for (int i = 0; i < 10_000; i++) {
       flood.open(REQUESTS);
     }
 
-    assertThat(flood.isClosedWithin(SOON)).isTrue();
-    assertThat(stranger().isClosedWithin(SOON)).isTrue();
+    assertThat(flood.isClosedWithin(CLOSE_TIMEOUT)).isTrue();
+    assertThat(floodConnection().isClosedWithin(CLOSE_TIMEOUT)).isTrue();
     awaitWarning("96 streams without a hello", "banned");
     await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 
   @Test
-  void oneAddressLeavesAQuarterOfTheStreams() throws IOException {
-    RawHttp2Connection flood = stranger();
+  void addressIsLimitedToThreeQuartersOfStreams() throws IOException {
+    RawHttp2Connection flood = floodConnection();
     for (int i = 0; i < 3_000; i++) {
-      flood.client();
+      flood.openClientStream();
     }
 
     awaitWarning("stream limit reached");
@@ -155,49 +155,49 @@ class FloodTest {
   }
 
   @Test
-  void oneAddressHasAQuarterOfTheConnections() throws IOException {
+  void addressIsLimitedToQuarterOfConnections() throws IOException {
     for (int i = 0; i < 256; i++) {
-      RawHttp2Connection one = stranger();
-      one.client();
+      RawHttp2Connection one = floodConnection();
+      one.openClientStream();
       one.expect("n1");
     }
-    RawHttp2Connection more = stranger();
-    more.client();
+    RawHttp2Connection more = floodConnection();
+    more.openClientStream();
 
-    assertThat(more.isClosedWithin(SOON)).isTrue();
+    assertThat(more.isClosedWithin(CLOSE_TIMEOUT)).isTrue();
     assertThat(node.transport.admission().clients.connections()).isEqualTo(256);
   }
 
   @Test
-  void allClientsOfAProcessComeAtOnceAndAreNoFlood() {
-    List<Told> all = Stream.generate(Told::new).limit(1_500).toList();
+  void manyClientsConnectingAtOnceAreAccepted() {
+    List<RecordingListener> all = Stream.generate(RecordingListener::new).limit(1_500).toList();
 
-    all.forEach(told -> clients.connect(node.transport.address(), told));
+    all.forEach(listener -> clients.connect(node.transport.address(), listener));
 
-    await().until(() -> all.stream().allMatch(told -> told.opened));
+    await().until(() -> all.stream().allMatch(listener -> listener.opened));
   }
 
   @Test
-  void longMessagesOneAfterTheOtherAreNoFlood() {
-    Told told = new Told();
-    ClientTransport.Connection connection = connect(told);
+  void consecutiveLargeMessagesAreAccepted() {
+    RecordingListener listener = new RecordingListener();
+    ClientTransport.Connection connection = connect(listener);
     List<ClientRequest> large =
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[100_000])));
 
-    for (int i = 0; i < 1_500 && told.closed.isEmpty(); i++) {
+    for (int i = 0; i < 1_500 && listener.closed.isEmpty(); i++) {
       connection.send(large);
-      while (told.replies.poll() == null && told.closed.isEmpty()) {
+      while (listener.replies.poll() == null && listener.closed.isEmpty()) {
         LockSupport.parkNanos(20_000);
       } // Poll quickly, because the token bucket refills over time.
     }
 
-    assertThat(told.closed).isEmpty();
+    assertThat(listener.closed).isEmpty();
   }
 
   @Test
-  void moreOpeningsOfSessionsThanMayWaitBarTheirAddress() throws IOException {
-    RawHttp2Connection flood = stranger();
+  void openSessionFloodBansAddress() throws IOException {
+    RawHttp2Connection flood = floodConnection();
     ClientBatch.Builder batch = ClientBatch.newBuilder();
     for (int id = 1; id <= 250; id++) {
       batch
@@ -208,7 +208,7 @@ class FloodTest {
           .setOpenSession(true);
     }
     for (int i = 0; i < 100; i++) {
-      flood.send(flood.client(), batch.build());
+      flood.send(flood.openClientStream(), batch.build());
     }
 
     awaitWarning("too many open-session requests", "banned");
@@ -216,55 +216,57 @@ class FloodTest {
   }
 
   @Test
-  void framesThatCarryNothingEndTheConnection() throws IOException {
-    RawHttp2Connection flood = stranger();
-    flood.client();
+  void emptyFrameFloodClosesConnection() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    flood.openClientStream();
     for (int i = 0; i < 5_000; i++) {
-      flood.frame(RawHttp2Connection.SETTINGS, 0, 0, new byte[0]);
+      flood.sendFrame(RawHttp2Connection.SETTINGS, 0, 0, new byte[0]);
     }
 
     awaitWarning("frames without payload");
   }
 
   @Test
-  void streamsThatAreResetAtOnceEndTheConnection() throws IOException {
-    RawHttp2Connection flood = stranger();
-    flood.client();
+  void rapidStreamResetsCloseConnection() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    flood.openClientStream();
     for (int i = 0; i < 5_000; i++) {
-      flood.frame(3, 0, flood.open(REQUESTS), new byte[] {0, 0, 0, 8});
+      flood.sendFrame(3, 0, flood.open(REQUESTS), new byte[] {0, 0, 0, 8});
     }
 
     awaitWarning("frames without payload");
   }
 
   /** Sends the first {@code frames} frames of a 60 MiB message. */
-  private static void begin(RawHttp2Connection on, int stream, int frames) {
-    on.frame(
+  private static void sendPartialMessage(RawHttp2Connection on, int stream, int frames) {
+    on.sendFrame(
         FrameRateLimiter.DATA,
         0,
         stream,
         ByteBuffer.allocate(5).put((byte) 0).putInt(60 << 20).array());
     byte[] part = new byte[16_384];
     for (int i = 0; i < frames; i++) {
-      on.frame(FrameRateLimiter.DATA, 0, stream, part);
+      on.sendFrame(FrameRateLimiter.DATA, 0, stream, part);
     }
   }
 
   @Test
-  void beforeAHelloLittleIsRead() throws IOException {
-    RawHttp2Connection flood = stranger();
-    begin(flood, flood.open(REQUESTS), 8);
+  void bytesBeforeHelloAreLimited() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    sendPartialMessage(flood, flood.open(REQUESTS), 8);
 
     awaitWarning("over 64 KiB before a hello");
   }
 
   @Test
-  void messagesThatNeverEndAreBoundedInSum() throws Exception {
-    RawHttp2Connection flood = stranger();
+  void incompleteMessagesAreBoundedByByteBudget() throws Exception {
+    RawHttp2Connection flood = floodConnection();
     ResourcePool pool = node.transport.admission().clients;
     CompletableFuture<Void> sent =
         CompletableFuture.runAsync(
-            () -> IntStream.range(0, 400).forEach(i -> begin(flood, flood.client(), 30)));
+            () ->
+                IntStream.range(0, 400)
+                    .forEach(i -> sendPartialMessage(flood, flood.openClientStream(), 30)));
 
     await().atMost(Duration.ofSeconds(30)).until(() -> pool.receivedBytes() > 65 << 20);
     await()
@@ -280,17 +282,17 @@ class FloodTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
-  void honestMessagesThatTogetherAreOverTheBudgetAllArrive(int connections) {
+  void concurrentMessagesExceedingBudgetAllArrive(int connections) {
     List<GrpcClientTransport> transports =
         Stream.generate(GrpcClientTransport::plaintext).limit(connections).toList();
     open.addAll(transports);
-    List<Told> all = Stream.generate(Told::new).limit(40).toList();
+    List<RecordingListener> all = Stream.generate(RecordingListener::new).limit(40).toList();
     // Connect one at a time: a new address may have only 16 connections that await their hello.
     List<ClientTransport.Connection> streams = new ArrayList<>();
-    for (Told told : all) {
+    for (RecordingListener listener : all) {
       streams.add(
-          transports.get(streams.size() % connections).connect(node.transport.address(), told));
-      await().until(() -> told.opened);
+          transports.get(streams.size() % connections).connect(node.transport.address(), listener));
+      await().until(() -> listener.opened);
     }
     List<ClientRequest> large =
         List.of(
@@ -302,19 +304,20 @@ class FloodTest {
 
     await()
         .atMost(Duration.ofSeconds(30))
-        .failFast(() -> assertThat(all).flatMap(told -> told.closed).isEmpty())
-        .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
+        .failFast(() -> assertThat(all).flatMap(listener -> listener.closed).isEmpty())
+        .until(() -> all.stream().noneMatch(listener -> listener.replies.isEmpty()));
   }
 
   @Test
-  void nothingIsInflatedAndGrpcLogsThroughUs() throws IOException {
-    RawHttp2Connection flood = stranger();
-    flood.client();
+  void compressionIsRejectedAndGrpcWarningsAreRedirected() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    flood.openClientStream();
     int zipped = flood.open(REQUESTS, "grpc-encoding", "gzip");
-    flood.frame(FrameRateLimiter.DATA, 0, zipped, new byte[] {1, 0, 0, 0, 1, 0});
+    flood.sendFrame(FrameRateLimiter.DATA, 0, zipped, new byte[] {1, 0, 0, 0, 1, 0});
     flood.expect("gzip");
     for (int i = 0; i < 100; i++) {
-      flood.frame(FrameRateLimiter.DATA, 0, flood.client(), new byte[] {0, 127, -1, -1, -1});
+      flood.sendFrame(
+          FrameRateLimiter.DATA, 0, flood.openClientStream(), new byte[] {0, 127, -1, -1, -1});
     }
 
     awaitWarning("gRPC", "exceeds maximum size");
@@ -322,20 +325,20 @@ class FloodTest {
   }
 
   @Test
-  void watchesOfHealthAreBounded() throws IOException {
-    RawHttp2Connection flood = stranger();
-    for (int i = 0; i <= HealthCheckLimiter.MOST_WATCHES; i++) {
+  void healthWatchesAreLimited() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    for (int i = 0; i <= HealthCheckLimiter.MAX_WATCHES; i++) {
       int stream = flood.open("grpc.health.v1.Health/Watch");
       flood.send(stream, HealthCheckRequest.newBuilder().setService("g" + i).build());
-      flood.frame(FrameRateLimiter.DATA, 1, stream, new byte[0]);
+      flood.sendFrame(FrameRateLimiter.DATA, 1, stream, new byte[0]);
     }
 
     awaitWarning("limit of 1024 health watches");
   }
 
   @Test
-  void hellosForGroupsWithoutEndBarTheirAddress() throws IOException {
-    RawHttp2Connection flood = stranger();
+  void helloFloodForUnknownGroupsBansAddress() throws IOException {
+    RawHttp2Connection flood = floodConnection();
     int stream = flood.open(RpcMethods.PEER + "/Control");
     send(
         flood,
@@ -348,8 +351,8 @@ class FloodTest {
       send(
           flood,
           stream,
-          new Packet.Said(
-              i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.directory("n9", 1))));
+          new Packet.Handshake(
+              i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.replicaState("n9", 1))));
     }
 
     awaitWarning("groups that are not served here", "banned");
@@ -360,21 +363,23 @@ class FloodTest {
   }
 
   @Test
-  void thoseWhoShoutAreNotReadAndOneWhoAsksIs() {
+  void heavyClientsArePausedWhileLightClientIsServed() {
     node.holdAnswers = true;
-    List<Told> shouters = Stream.generate(Told::new).limit(20).toList();
-    shouters.forEach(told -> connect(told).send(queries(5_000)));
+    List<RecordingListener> heavyClients =
+        Stream.generate(RecordingListener::new).limit(20).toList();
+    heavyClients.forEach(listener -> connect(listener).send(queries(5_000)));
     await().until(() -> node.transport.admission().clients.busyStreams() == 20);
     long taken = node.requests.get();
 
-    connect(new Told()).send(queries(1));
+    connect(new RecordingListener()).send(queries(1));
 
     await().until(() -> node.requests.get() == taken + 1);
     assertThat(taken)
         .as("each stream is limited to its share at the time it connected")
         .isLessThan(5_000);
     node.answerHeld();
-    await().until(() -> shouters.stream().allMatch(told -> told.replies.size() == 5_000));
+    await()
+        .until(() -> heavyClients.stream().allMatch(listener -> listener.replies.size() == 5_000));
     await().until(() -> node.transport.admission().clients.receivedBytes() == 0);
   }
 }

@@ -25,6 +25,6 @@ class GrpcTransportConformanceTest extends TransportConformance {
 
   @Override
   protected List<String> refusals() {
-    return warnings.of("refused");
+    return warnings.containing("refused");
   }
 }

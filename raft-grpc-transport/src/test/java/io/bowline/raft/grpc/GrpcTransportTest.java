@@ -30,8 +30,8 @@ class GrpcTransportTest {
   }
 
   private void connect() {
-    n1.knows(n2);
-    n2.knows(n1);
+    n1.setPeers(n2);
+    n2.setPeers(n1);
     awaitConnected(n1, n2);
     awaitConnected(n2, n1);
   }
@@ -44,7 +44,7 @@ class GrpcTransportTest {
   }
 
   @Test
-  void requestsGoOutAndTheirAnswersComeBack() {
+  void deliversRequestsAndReplies() {
     connect();
     EntryId last = new EntryId(7, 3);
     List<Message> requests =
@@ -74,7 +74,7 @@ class GrpcTransportTest {
   }
 
   @Test
-  void entriesArriveAsTheyWere() {
+  void entriesArriveUnchanged() {
     connect();
     EntryBatch entries = TestHost.entries(8, 4, 100, 1000);
 

@@ -56,14 +56,14 @@ class HostDirectoriesTest {
   private final List<RaftHost> hosts = new ArrayList<>();
   private final Set<String> halted = ConcurrentHashMap.newKeySet();
   private final AtomicInteger messages = new AtomicInteger();
-  private volatile Completion.Action beforeBadForce = () -> {};
+  private volatile Completion.Action beforeBadFsync = () -> {};
 
   private static List<GroupId> ids(String name) {
     return IntStream.range(0, 12).mapToObj(number -> GroupId.of(name + number)).toList();
   }
 
   /** Replies to each command with its log index. */
-  private static final class Indexes implements StateMachine<String, Long> {
+  private static final class IndexStateMachine implements StateMachine<String, Long> {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       while (batch.next()) {
@@ -78,8 +78,8 @@ class HostDirectoriesTest {
   }
 
   /** Runs a test hook before each fsync in n1's "bad" directory. */
-  private final class BentDisk extends ForwardingDisk {
-    BentDisk() {
+  private final class FaultyDisk extends ForwardingDisk {
+    FaultyDisk() {
       super(new FileDisk());
     }
 
@@ -93,7 +93,7 @@ class HostDirectoriesTest {
             public void force(Completion done) {
               done.after(
                   () -> {
-                    beforeBadForce.run();
+                    beforeBadFsync.run();
                     file.force();
                   });
             }
@@ -101,7 +101,7 @@ class HostDirectoriesTest {
     }
   }
 
-  private Transport counted(Transport real) {
+  private Transport countingSends(Transport real) {
     return (Transport)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -113,7 +113,7 @@ class HostDirectoriesTest {
   }
 
   private GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-    return host.group(group, new Indexes())
+    return host.group(group, new IndexStateMachine())
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .listener(
@@ -132,8 +132,9 @@ class HostDirectoriesTest {
           RaftHost.builder()
               .cluster(ClusterId.of("test"))
               .node(NodeId.of(id))
-              .disk(new BentDisk())
-              .transport(counted(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()))
+              .disk(new FaultyDisk())
+              .transport(
+                  countingSends(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()))
               .open());
     }
     Membership all =
@@ -189,7 +190,7 @@ class HostDirectoriesTest {
   }
 
   @Test
-  void aPictureShowsWhoLivesAndEndsNoRest() {
+  void statusReportsLiveMembersWithoutWakingGroup() {
     await()
         .during(Duration.ofMillis(1_500))
         .until(() -> leader(GOOD.get(0)).orElseThrow().status().join().mayFail().orElse(-1) == 1);
@@ -198,8 +199,8 @@ class HostDirectoriesTest {
   }
 
   @Test
-  void aForceThatFailsHaltsTheGroupsOfItsDirectoryAndNoOthers() {
-    beforeBadForce =
+  void failedFsyncHaltsOnlyGroupsInThatDirectory() {
+    beforeBadFsync =
         () -> {
           throw new IOException("input/output error");
         };
@@ -218,9 +219,9 @@ class HostDirectoriesTest {
 
   /** More groups are blocked on the hung directory than the log stage has threads. */
   @Test
-  void aDirectoryThatHangsHoldsUpNoOther() throws ClassNotFoundException {
+  void hungDirectoryDoesNotBlockOthers() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();
-    beforeBadForce = released::join;
+    beforeBadFsync = released::join;
     try (CapturedWarnings warnings =
         new CapturedWarnings(Class.forName("io.bowline.raft.runtime.observe.NodeObserver"))) {
       RaftHost first = hosts.get(0);
@@ -236,7 +237,7 @@ class HostDirectoriesTest {
           .forEach(CompletableFuture::join);
       await()
           .atMost(Duration.ofSeconds(20))
-          .until(() -> !warnings.of("streams to n1 stay").isEmpty());
+          .until(() -> !warnings.containing("streams to n1 stay").isEmpty());
       write(GOOD);
 
       await()
@@ -245,7 +246,7 @@ class HostDirectoriesTest {
                   GOOD.stream()
                       .map(first.groups()::get)
                       .allMatch(node -> node.status().join().durableIndex() >= 3));
-      assertThat(warnings.of("are being reset")).isEmpty();
+      assertThat(warnings.containing("are being reset")).isEmpty();
     } finally {
       released.complete("");
     }

@@ -31,7 +31,7 @@ class HostHealthTest {
   private static final GroupId GROUP = GroupId.of("slow");
 
   /** Blocks on its first command until released. */
-  private static final class Stuck implements StateMachine<String, Long> {
+  private static final class BlockingStateMachine implements StateMachine<String, Long> {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
 
@@ -55,9 +55,8 @@ class HostHealthTest {
   }
 
   @Test
-  void theProcessServesFromListeningOnUntilItsHostBeginsToClose(@TempDir Path directory)
-      throws Exception {
-    Stuck stuck = new Stuck();
+  void reportsServingFromStartupUntilShutdownBegins(@TempDir Path directory) throws Exception {
+    BlockingStateMachine stuck = new BlockingStateMachine();
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     RaftHost host =
         RaftHost.builder()

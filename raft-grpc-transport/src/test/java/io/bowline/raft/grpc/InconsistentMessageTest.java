@@ -35,7 +35,7 @@ class InconsistentMessageTest {
   void start() throws IOException {
     n1 = TestHost.start("n1").serve();
     n2 = TestHost.start("n2").serve();
-    n1.knows(n2);
+    n1.setPeers(n2);
     await().until(() -> n1.connected.size() == 1 && n1.send(n2, vote()));
     await().until(() -> n2.messages().size() == 1);
   }
@@ -53,11 +53,12 @@ class InconsistentMessageTest {
 
   @ParameterizedTest
   @MethodSource("inconsistentRequests")
-  void aQuestionThatNobodyCanMeanEndsItsStream(Message absurd) {
-    assertThat(n1.send(n2, absurd)).isTrue();
+  void inconsistentRequestClosesStream(Message inconsistent) {
+    assertThat(n1.send(n2, inconsistent)).isTrue();
 
-    String what = absurd.getClass().getSimpleName() + " is inconsistent: " + absurd.problem();
-    await().until(() -> !warnings.of("invalid message from a peer", what).isEmpty());
+    String reason =
+        inconsistent.getClass().getSimpleName() + " is inconsistent: " + inconsistent.problem();
+    await().until(() -> !warnings.containing("invalid message from a peer", reason).isEmpty());
     await().until(() -> !n2.closed.isEmpty());
     await().until(() -> n1.send(n2, vote())); // The nodes reconnect.
     await().until(() -> n2.messages().size() > 1);
@@ -65,14 +66,14 @@ class InconsistentMessageTest {
   }
 
   @Test
-  void anAnswerThatNobodyCanMeanEndsItsStream() {
-    Message absurd =
+  void inconsistentReplyClosesStream() {
+    Message inconsistent =
         new Message.AppendReply(n2.id, 1, 1, false, 5, 9, List.of(new TermRun(3, 2, 1)));
 
-    await().until(() -> n2.send(n1, absurd)); // Replies use the stream that n1 opened.
+    await().until(() -> n2.send(n1, inconsistent)); // Replies use the stream that n1 opened.
 
-    String what = "AppendReply is inconsistent: " + absurd.problem();
-    await().until(() -> !warnings.of("invalid message from a peer", what).isEmpty());
+    String reason = "AppendReply is inconsistent: " + inconsistent.problem();
+    await().until(() -> !warnings.containing("invalid message from a peer", reason).isEmpty());
     await().until(() -> !n1.closed.isEmpty());
     assertThat(n1.received).isEmpty();
   }

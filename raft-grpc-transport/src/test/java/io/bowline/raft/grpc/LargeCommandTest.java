@@ -112,7 +112,7 @@ class LargeCommandTest {
   }
 
   @Test
-  void oneThatIsLargerThanTheFollowersLimitsIsCommittedAndBlocksNobody() throws Exception {
+  void commandAboveFollowerLimitsCommitsWithoutBlockingLaterOnes() throws Exception {
     RaftNode<String, Long> leader = open(Set.of("n2", "n3"));
 
     assertThat(propose(leader, LARGE)).isInstanceOf(Outcome.Committed.class);
@@ -132,7 +132,7 @@ class LargeCommandTest {
   }
 
   @Test
-  void clientsSubmitTheLargestCommandsOfTheDefaultsManyAtATime() throws Exception {
+  void concurrentLargeCommandsCommitWithDefaultClient() throws Exception {
     open(Set.of());
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, Long> client =

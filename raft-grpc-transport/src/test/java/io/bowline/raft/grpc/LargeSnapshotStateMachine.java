@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * verifies.
  */
 final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Snapshottable {
-  private static final int PIECE = 64 << 10;
+  private static final int CHUNK_BYTES = 64 << 10;
 
   final AtomicInteger restored = new AtomicInteger();
   volatile long count;
   private final int pieces;
 
   LargeSnapshotStateMachine(long bytes) {
-    this.pieces = (int) (bytes / PIECE);
+    this.pieces = (int) (bytes / CHUNK_BYTES);
   }
 
   @Override
@@ -43,12 +43,12 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
 
   @Override
   public StateSnapshot snapshot() {
-    long then = count;
+    long snapshotCount = count;
     return out -> {
       DataOutputStream data = new DataOutputStream(out);
-      data.writeLong(then);
-      SplittableRandom content = new SplittableRandom(then);
-      byte[] piece = new byte[PIECE];
+      data.writeLong(snapshotCount);
+      SplittableRandom content = new SplittableRandom(snapshotCount);
+      byte[] piece = new byte[CHUNK_BYTES];
       for (int i = 0; i < pieces; i++) {
         content.nextBytes(piece);
         data.write(piece);
@@ -59,17 +59,21 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
   @Override
   public void restore(InputStream state) throws IOException {
     DataInputStream data = new DataInputStream(state);
-    long then = data.readLong();
-    SplittableRandom content = new SplittableRandom(then);
-    byte[] expected = new byte[PIECE];
+    long snapshotCount = data.readLong();
+    SplittableRandom content = new SplittableRandom(snapshotCount);
+    byte[] expected = new byte[CHUNK_BYTES];
     for (int i = 0; i < pieces; i++) {
       content.nextBytes(expected);
-      if (!Arrays.equals(expected, data.readNBytes(PIECE))) {
+      if (!Arrays.equals(expected, data.readNBytes(CHUNK_BYTES))) {
         throw new IOException(
-            "chunk " + i + " of the snapshot at count " + then + " has unexpected content");
+            "chunk "
+                + i
+                + " of the snapshot at count "
+                + snapshotCount
+                + " has unexpected content");
       }
     }
-    count = then;
+    count = snapshotCount;
     restored.incrementAndGet();
   }
 }

@@ -33,7 +33,7 @@ class ListeningTest {
   }
 
   @Test
-  void theAdvertisedAddressIsWhatOthersAreTold() throws IOException {
+  void addressReturnsAdvertisedAddress() throws IOException {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().plaintext().listen("0.0.0.0:0").advertise("node-1.example:0");
     try (TestHost host = TestHost.start(builder, NODE)) {
@@ -42,7 +42,7 @@ class ListeningTest {
   }
 
   @Test
-  void allAddressesAreAdvertisedByTheMachinesName() throws IOException {
+  void wildcardIsAdvertisedAsHostName() throws IOException {
     try (TestHost host =
         TestHost.start(GrpcTransport.builder().plaintext().listen("0.0.0.0:0"), NODE)) {
       assertThat(host.transport.address()).doesNotContain("0.0.0.0");
@@ -50,7 +50,7 @@ class ListeningTest {
   }
 
   @Test
-  void aPortInUseIsNamedWithAWayOut() throws IOException {
+  void portInUseErrorIncludesRemedy() throws IOException {
     try (TestHost first = TestHost.start("n1")) {
       String address = first.transport.address();
 
@@ -63,7 +63,7 @@ class ListeningTest {
   }
 
   @Test
-  void anAddressOfAnotherMachineIsNamed() {
+  void nonLocalAddressFailsToBind() {
     assertThatThrownBy(
             () -> TestHost.start("n1", "192.0.2.1:0", TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES))
         .isInstanceOf(BindException.class)
@@ -72,7 +72,7 @@ class ListeningTest {
   }
 
   @Test
-  void anUnknownNameIsNamed() {
+  void unknownHostNameFailsToBind() {
     assertThatThrownBy(
             () ->
                 TestHost.start(
@@ -82,7 +82,7 @@ class ListeningTest {
   }
 
   @Test
-  void whatIsNoAddressIsRefused() {
+  void rejectsMalformedListenAddress() {
     for (String text : new String[] {"", "localhost", ":4000", "a:b", "a:70000", "a:-1"}) {
       GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().listen(text);
 
@@ -93,7 +93,7 @@ class ListeningTest {
   }
 
   @Test
-  void everyProblemOfATransportIsSaidAtOnce() {
+  void builderReportsAllProblems() {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().plaintext().advertise("x").peerQueueBytes(0, -1);
 
@@ -112,7 +112,7 @@ class ListeningTest {
   }
 
   @Test
-  void everyProblemOfAClientTransportIsSaidAtOnce() {
+  void clientBuilderReportsAllProblems() {
     GrpcClientTransport.Builder builder =
         GrpcClientTransport.builder().plaintext().maxReplyBytes(0).queueBytes(-5);
 
@@ -127,7 +127,7 @@ class ListeningTest {
   }
 
   @Test
-  void aMembersAddressThatIsNoneIsWarnedOfAndTheOthersAreDialled() throws IOException {
+  void malformedMemberAddressIsLoggedAndSkipped() throws IOException {
     try (CapturedWarnings warnings = new CapturedWarnings();
         TestHost host = TestHost.start("n1").serve();
         TestHost other = TestHost.start("n3").serve()) {
@@ -136,14 +136,15 @@ class ListeningTest {
           Map.of(
               NodeId.of("n2"), List.of("nowhere"), other.id, List.of(other.transport.address())));
 
-      assertThat(warnings.of("a member cannot be reached", "address of member n2 'nowhere'"))
+      assertThat(
+              warnings.containing("a member cannot be reached", "address of member n2 'nowhere'"))
           .hasSize(1);
       await().until(() -> host.connected.size() == 1);
     }
   }
 
   @Test
-  void whatNeedsAStartedTransportSaysSo() throws IOException {
+  void rejectsUseBeforeStartAndSecondStart() throws IOException {
     try (GrpcTransport transport =
         GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()) {
       assertThatThrownBy(transport::address).hasMessageContaining("started first");
@@ -171,7 +172,7 @@ class ListeningTest {
   }
 
   @Test
-  void theHealthServiceAnswersForEachGroup() throws IOException {
+  void healthServiceReportsEachGroup() throws IOException {
     try (TestHost host = TestHost.start("n1")) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(
@@ -199,7 +200,7 @@ class ListeningTest {
   }
 
   @Test
-  void theProcessServesUntilItsHostBeginsToClose() throws IOException {
+  void processReportsServingUntilShutdownBegins() throws IOException {
     try (TestHost host = TestHost.start("n1")) {
       ManagedChannel channel =
           Grpc.newChannelBuilder(

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: reads /proc")
 @Tag("slow")
 class ManyGroupsTest {
-  private static final List<String> OF_A_GROUP =
+  private static final List<String> GROUP_CLASSES =
       List.of(
           "RaftNode",
           "NodeRuntime",
@@ -64,7 +64,7 @@ class ManyGroupsTest {
           "GroupStreamBinding",
           "PeerDialer",
           "PeerStream");
-  private static final List<String> OF_A_CLIENT =
+  private static final List<String> CLIENT_CLASSES =
       List.of(
           "RaftClient",
           "ClientLoop",
@@ -130,13 +130,13 @@ class ManyGroupsTest {
               .commands(Codec.utf8())
               .replies(Codec.int64())
               .config(CONFIG)
-              .directory(place(group, host))
+              .directory(groupDirectory(group, host))
               .bootstrap(Membership.of(members.toArray(new Member[0]))));
     }
     return nodes;
   }
 
-  private Path place(GroupId group, RaftHost host) {
+  private Path groupDirectory(GroupId group, RaftHost host) {
     return directory.resolve(host.node().value()).resolve(group.value());
   }
 
@@ -151,7 +151,7 @@ class ManyGroupsTest {
   /**
    * Opens a group, commits across a leader change, then closes its nodes and deletes their files.
    */
-  private void live(GroupId group) throws Exception {
+  private void runGroupLifecycle(GroupId group) throws Exception {
     List<RaftNode<String, Long>> nodes = new ArrayList<>(open(group));
     propose(nodes, 20);
     RaftNode<String, Long> first = leader(nodes);
@@ -162,7 +162,7 @@ class ManyGroupsTest {
       assertThat(node.close(Duration.ofSeconds(10))).isTrue();
     }
     for (RaftHost host : hosts) {
-      delete(place(group, host));
+      delete(groupDirectory(group, host));
     }
   }
 
@@ -179,8 +179,8 @@ class ManyGroupsTest {
     }
   }
 
-  private static void delete(Path place) throws IOException {
-    try (Stream<Path> all = Files.walk(place)) {
+  private static void delete(Path groupDirectory) throws IOException {
+    try (Stream<Path> all = Files.walk(groupDirectory)) {
       for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(path);
       }
@@ -188,30 +188,30 @@ class ManyGroupsTest {
   }
 
   @Test
-  void nothingOfAFewGroupsIsLeft() throws Exception {
-    comeAndGo(3);
+  void fewClosedGroupsLeakNothing() throws Exception {
+    assertGroupsDoNotLeak(3);
   }
 
   @Test
   @Tag("long")
-  void nothingOfManyGroupsIsLeft() throws Exception {
-    comeAndGo(100);
+  void manyClosedGroupsLeakNothing() throws Exception {
+    assertGroupsDoNotLeak(100);
   }
 
-  private void comeAndGo(int groups) throws Exception {
-    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_GROUP); // Left by other tests.
-    live(GroupId.of("first")); // Warm up the resources that hosts create only once.
+  private void assertGroupsDoNotLeak(int groups) throws Exception {
+    Map<String, Long> baseline = LiveResourceCounts.of(GROUP_CLASSES); // Left by other tests.
+    runGroupLifecycle(GroupId.of("first")); // Warm up the resources that hosts create only once.
     int threads = LiveResourceCounts.threads();
     long files = LiveResourceCounts.files();
 
     for (int i = 0; i < groups; i++) {
-      live(GroupId.of("g" + i));
+      runGroupLifecycle(GroupId.of("g" + i));
     }
 
     assertThat(meters.getMeters()).isEmpty();
     await()
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(moreThan(ofOthers, OF_A_GROUP)).isEmpty());
+        .untilAsserted(() -> assertThat(countsAbove(baseline, GROUP_CLASSES)).isEmpty());
     assertThat(LiveResourceCounts.filesUnder(directory)).isZero();
     assertThat(LiveResourceCounts.files()).isLessThanOrEqualTo(files + 8);
     assertThat(LiveResourceCounts.threads())
@@ -219,7 +219,7 @@ class ManyGroupsTest {
     assertNoHealthEntry("g0");
   }
 
-  private static Map<String, Long> moreThan(Map<String, Long> before, List<String> names) {
+  private static Map<String, Long> countsAbove(Map<String, Long> before, List<String> names) {
     Map<String, Long> now = LiveResourceCounts.of(names);
     now.entrySet().removeIf(one -> one.getValue() <= before.getOrDefault(one.getKey(), 0L));
     return now;
@@ -242,26 +242,26 @@ class ManyGroupsTest {
 
   @Test
   @Tag("long")
-  void nothingOfManyClosedClientsIsLeft() throws Exception {
+  void manyClosedClientsLeakNothing() throws Exception {
     GroupId group = GroupId.of("served");
-    Map<String, Long> ofOthers = LiveResourceCounts.of(OF_A_CLIENT);
+    Map<String, Long> baseline = LiveResourceCounts.of(CLIENT_CLASSES);
     leader(open(group));
     GrpcClientTransport transport = GrpcClientTransport.plaintext();
-    ask(group, transport).close();
+    openClientAndSubmit(group, transport).close();
     int threads = LiveResourceCounts.threads();
 
     for (int i = 0; i < 2_000; i++) {
-      ask(group, transport).close();
+      openClientAndSubmit(group, transport).close();
     }
     await()
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(moreThan(ofOthers, OF_A_CLIENT)).isEmpty());
+        .untilAsserted(() -> assertThat(countsAbove(baseline, CLIENT_CLASSES)).isEmpty());
     assertThat(LiveResourceCounts.threads()).isLessThanOrEqualTo(threads + 4);
 
     transport.close();
   }
 
-  private RaftClient<String, Long> ask(GroupId group, GrpcClientTransport transport)
+  private RaftClient<String, Long> openClientAndSubmit(GroupId group, GrpcClientTransport transport)
       throws InterruptedException {
     RaftClient<String, Long> client =
         RaftClient.builder()

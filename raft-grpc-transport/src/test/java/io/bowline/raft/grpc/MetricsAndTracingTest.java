@@ -62,7 +62,7 @@ class MetricsAndTracingTest {
   }
 
   @Test
-  void oneTraceGoesFromTheCallerThroughTheLeader() throws Exception {
+  void traceSpansCallerAndLeader() throws Exception {
     group.leader();
     Span request =
         TELEMETRY.getOpenTelemetry().getTracer("service").spanBuilder("request").startSpan();
@@ -95,7 +95,7 @@ class MetricsAndTracingTest {
   }
 
   @Test
-  void aTracerThatThrowsCostsNoCommand() throws Exception {
+  void throwingTracerDoesNotFailCommands() throws Exception {
     Tracer broken =
         (Tracer)
             Proxy.newProxyInstance(
@@ -115,14 +115,14 @@ class MetricsAndTracingTest {
     }
   }
 
-  private double counted(String name, String... tags) {
+  private double counterSum(String name, String... tags) {
     return registry.find(name).tags(tags).counters().stream()
         .mapToDouble(counter -> counter.count())
         .sum();
   }
 
   @Test
-  void theFiguresSayWhoLeadsAndWhatWasAsked() {
+  void metricsReportLeadershipAndRequestCounts() {
     int at = group.leader();
     String id = group.hosts.get(at).node().value();
     RaftNode<String, Long> leader = group.nodes.get(at);
@@ -150,12 +150,12 @@ class MetricsAndTracingTest {
               assertThat(registry.get("bowline.serving").gauges())
                   .extracting(Gauge::value)
                   .containsExactly(1.0, 1.0, 1.0);
-              assertThat(counted("bowline.elections.total", "node", id)).isPositive();
-              assertThat(counted("bowline.sessions.verdicts.total", "verdict", "duplicate"))
+              assertThat(counterSum("bowline.elections.total", "node", id)).isPositive();
+              assertThat(counterSum("bowline.sessions.verdicts.total", "verdict", "duplicate"))
                   .isEqualTo(3);
-              assertThat(counted("bowline.reads.total", "mode", "linearizable")).isEqualTo(1);
-              assertThat(counted("bowline.reads.total", "mode", "any_member")).isEqualTo(1);
-              assertThat(counted("bowline.refusals.total", "reason", "not_leader")).isEqualTo(1);
+              assertThat(counterSum("bowline.reads.total", "mode", "linearizable")).isEqualTo(1);
+              assertThat(counterSum("bowline.reads.total", "mode", "any_member")).isEqualTo(1);
+              assertThat(counterSum("bowline.refusals.total", "reason", "not_leader")).isEqualTo(1);
               for (String timer :
                   List.of(
                       "bowline.apply.seconds",

@@ -32,7 +32,7 @@ class PeerConnectionTest {
     cable = Cable.tcp(n2.transport.address());
     n1.transport.peers(TestHost.GROUP, Map.of(n2.id, List.of(cable.address())));
     await().until(() -> n1.connected.size() == 1);
-    await().until(() -> n1.send(n2, beat(0)));
+    await().until(() -> n1.send(n2, heartbeat(0)));
     await().until(() -> n2.received.size() == 1);
     n2.received.clear();
   }
@@ -44,7 +44,7 @@ class PeerConnectionTest {
     cable.close();
   }
 
-  private Message beat(long round) {
+  private Message heartbeat(long round) {
     return new Message.Heartbeat(n1.id, 1, 1, round, 0, 0);
   }
 
@@ -82,11 +82,11 @@ class PeerConnectionTest {
 
     for (int round = 1; round <= 50; round++) {
       long expected = round;
-      assertThat(n1.send(n2, beat(round))).isTrue();
+      assertThat(n1.send(n2, heartbeat(round))).isTrue();
       await()
           .pollInterval(Duration.ofMillis(2))
           .atMost(Duration.ofSeconds(5))
-          .until(() -> n2.messages().contains(beat(expected)));
+          .until(() -> n2.messages().contains(heartbeat(expected)));
       assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, round))).isTrue();
     }
 
@@ -94,7 +94,7 @@ class PeerConnectionTest {
   }
 
   @Test
-  void sendReturnsAtOnceWhateverThePeerDoes() {
+  void sendDoesNotBlockOnStalledPeer() {
     fill();
 
     long start = System.nanoTime();
@@ -107,7 +107,7 @@ class PeerConnectionTest {
   }
 
   @Test
-  void whatWaitedArrivesInOrderWhenThePeerReadsAgain() {
+  void queuedMessagesArriveInOrderWhenPeerResumes() {
     fill();
     Message last = new Message.AppendEntries(n1.id, 1, 2, EntryId.ZERO, EntryBatch.EMPTY, 9);
 
@@ -119,35 +119,35 @@ class PeerConnectionTest {
   }
 
   @Test
-  void aBrokenConnectionIsDialledAnewAndToldOf() throws IOException {
+  void brokenConnectionReconnectsAndNotifiesHandler() throws IOException {
     cable.cut();
 
     await().until(() -> n1.connected.size() == 2);
-    await().until(() -> n1.send(n2, beat(7)));
-    await().until(() -> n2.messages().contains(beat(7)));
+    await().until(() -> n1.send(n2, heartbeat(7)));
+    await().until(() -> n2.messages().contains(heartbeat(7)));
     await().until(() -> n1.send(n2, append()));
   }
 
   @Test
-  void aPeerThatRestartsOnItsPortIsFoundAgain() throws IOException {
+  void reconnectsToRestartedPeer() throws IOException {
     TestHost before = TestHost.start("n3").serve();
-    n1.knows(before);
+    n1.setPeers(before);
     await().until(() -> n1.connected.size() == 2);
     String address = before.transport.address();
     before.close();
-    await().until(() -> !n1.send(before, beat(1)));
+    await().until(() -> !n1.send(before, heartbeat(1)));
 
     try (TestHost after =
         TestHost.start("n3", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES)) {
       after.serve(TestHost.GROUP, 2);
 
       await().until(() -> n1.connected.size() == 3);
-      assertThat(n1.connected).last().returns(2L, c -> c.directory().start().counter());
+      assertThat(n1.connected).last().returns(2L, c -> c.replicaState().start().counter());
     }
   }
 
   @Test
-  void aPeerThatDialsIsDialledAtOnce() throws IOException {
+  void inboundConnectionSkipsBackoff() throws IOException {
     String address;
     try (TestHost free = TestHost.start("n3")) {
       address = free.transport.address();
@@ -159,7 +159,7 @@ class PeerConnectionTest {
 
     try (TestHost n3 =
         TestHost.start("n3", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES).serve()) {
-      n3.knows(n1);
+      n3.setPeers(n1);
 
       await().until(() -> !n3.connected.isEmpty());
       await().atMost(Duration.ofMillis(700)).until(() -> n1.connected.size() == 2);
@@ -167,22 +167,22 @@ class PeerConnectionTest {
   }
 
   @Test
-  void aPeerThatMovesIsDialledAtItsNewAddress() throws IOException {
+  void connectsToPeersNewAddress() throws IOException {
     try (Cable other = Cable.tcp(n2.transport.address())) {
       n1.transport.peers(TestHost.GROUP, Map.of(n2.id, List.of(other.address())));
 
       await().until(() -> n1.connected.size() == 2);
       cable.close();
-      await().until(() -> n1.send(n2, beat(3)));
-      await().until(() -> n2.messages().contains(beat(3)));
+      await().until(() -> n1.send(n2, heartbeat(3)));
+      await().until(() -> n2.messages().contains(heartbeat(3)));
     }
   }
 
   @Test
-  void aPeerThatIsForgottenIsSentNothing() {
+  void sendToRemovedPeerFails() {
     n1.transport.peers(TestHost.GROUP, Map.of());
 
-    assertThat(n1.send(n2, beat(1))).isFalse();
+    assertThat(n1.send(n2, heartbeat(1))).isFalse();
   }
 
   @Test
@@ -190,7 +190,7 @@ class PeerConnectionTest {
     n1.close();
     n1.close();
 
-    assertThat(n1.send(n2, beat(1))).isFalse();
+    assertThat(n1.send(n2, heartbeat(1))).isFalse();
     await().until(() -> !n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)));
   }
 }

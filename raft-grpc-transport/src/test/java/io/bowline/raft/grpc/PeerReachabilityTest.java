@@ -33,7 +33,7 @@ import org.junit.jupiter.api.condition.OS;
 class PeerReachabilityTest {
   private final List<AutoCloseable> open = new ArrayList<>();
   private final CapturedWarnings warnings = new CapturedWarnings();
-  private final AddressResolverProvider.LookUp system = AddressResolverProvider.system;
+  private final AddressResolverProvider.HostResolver system = AddressResolverProvider.system;
 
   private TestHost start(String id, String listen) throws IOException {
     TestHost host =
@@ -105,11 +105,13 @@ class PeerReachabilityTest {
   }
 
   @Test
-  void aNameThatIsUnknownAtFirstIsLookedUpAnew() throws IOException {
+  void failedDnsLookupIsRetried() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     dial(n1, n2, "late.invalid:" + port(n2));
-    await().until(() -> !warnings.of("peer gone", "no address found for late.invalid").isEmpty());
+    await()
+        .until(
+            () -> !warnings.containing("peer gone", "no address found for late.invalid").isEmpty());
 
     AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
 
@@ -117,12 +119,12 @@ class PeerReachabilityTest {
   }
 
   @Test
-  void membersThatHaveAllMovedAtOnceFindEachOtherAndSayWhere() throws IOException {
+  void movedMembersReconnectAndLogNewAddresses() throws IOException {
     List<TestHost> hosts = List.of(start("n1"), start("n2"), start("n3"));
-    List<String> left = new ArrayList<>();
+    List<String> oldAddresses = new ArrayList<>();
     for (String id : List.of("m1", "m2", "m3")) {
       try (TestHost before = TestHost.start(id)) {
-        left.add(before.transport.address());
+        oldAddresses.add(before.transport.address());
       }
     }
 
@@ -130,7 +132,7 @@ class PeerReachabilityTest {
       Map<NodeId, List<String>> where = new HashMap<>();
       for (int i = 0; i < hosts.size(); i++) {
         TestHost other = hosts.get(i);
-        where.put(other.id, List.of(left.get(i), other.transport.address()));
+        where.put(other.id, List.of(oldAddresses.get(i), other.transport.address()));
       }
       host.transport.peers(TestHost.GROUP, where);
     }
@@ -142,19 +144,20 @@ class PeerReachabilityTest {
         }
       }
     }
-    String told =
+    String expectedWarning =
         "n3 answers at "
             + hosts.get(2).transport.address()
             + ", its stored address is "
-            + left.get(2);
-    await().until(() -> warnings.of("not at its stored address", told).size() >= 1);
-    assertThat(warnings.of(told))
+            + oldAddresses.get(2);
+    await()
+        .until(() -> warnings.containing("not at its stored address", expectedWarning).size() >= 1);
+    assertThat(warnings.containing(expectedWarning))
         .as("n1 and n2 each warn at most once")
         .hasSizeLessThanOrEqualTo(2);
   }
 
   @Test
-  void whoAnswersInPlaceOfAPeerIsPassedOver() throws IOException {
+  void addressOfWrongNodeIsSkipped() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     TestHost n3 = start("n3");
@@ -186,7 +189,7 @@ class PeerReachabilityTest {
   }
 
   @Test
-  void aPeerThatIsABlackHoleDelaysNobody() throws IOException {
+  void unresponsivePeerDoesNotDelayOthers() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     CountDownLatch answered = new CountDownLatch(1);
@@ -227,7 +230,7 @@ class PeerReachabilityTest {
    * addresses.
    */
   @Test
-  void aNewFirstAddressIsDialledNextWhileAnAttemptAtTheOldOneHangs() throws IOException {
+  void newPreferredAddressPreemptsHungAttempt() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     CountDownLatch answered = new CountDownLatch(1);
@@ -246,7 +249,7 @@ class PeerReachabilityTest {
 
     await().until(() -> n1.send(n2, vote(n1)));
     assertThat(asked).containsExactly("old.example");
-    assertThat(warnings.of("peer gone", "no hello within")).isEmpty();
+    assertThat(warnings.containing("peer gone", "no hello within")).isEmpty();
   }
 
   private static long threads(String name) {
@@ -267,7 +270,7 @@ class PeerReachabilityTest {
   }
 
   @Test
-  void whatCannotBeDialledAtAllIsTriedAgain() throws IOException {
+  void connectIsRetriedAfterResolverError() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     AddressResolverProvider.system =
@@ -275,7 +278,7 @@ class PeerReachabilityTest {
           throw new StackOverflowError("resolver failure");
         };
     dial(n1, n2, "broken.example:" + port(n2));
-    await().until(() -> !warnings.of("resolver failure").isEmpty());
+    await().until(() -> !warnings.containing("resolver failure").isEmpty());
 
     AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
 

@@ -102,7 +102,7 @@ class QuickRestartTest {
   }
 
   @Test
-  void theNextLeaderComesAsSoonAsEverWhateverThePause() throws Exception {
+  void quickLeaderRestartDoesNotDelayElection() throws Exception {
     List<Member> members = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {
       Node node = new Node(id, directory);
@@ -129,7 +129,7 @@ class QuickRestartTest {
   }
 
   private Duration restartLeader(long pauseMillis) throws Exception {
-    await().atMost(Duration.ofSeconds(20)).until(this::isWhole);
+    await().atMost(Duration.ofSeconds(20)).until(this::hasConverged);
     Node leader = nodes.stream().filter(node -> node.leadsAfter(0)).findFirst().orElseThrow();
     long term = leader.status().term();
     long begin = System.nanoTime();
@@ -142,7 +142,7 @@ class QuickRestartTest {
   }
 
   /** Returns whether all nodes know a leader and have the same term and applied index. */
-  private boolean isWhole() {
+  private boolean hasConverged() {
     List<NodeStatus> all = nodes.stream().map(Node::status).toList();
     return all.stream().allMatch(one -> one.leader() != null)
         && all.stream().map(NodeStatus::term).distinct().count() == 1

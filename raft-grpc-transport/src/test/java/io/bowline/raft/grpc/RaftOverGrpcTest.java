@@ -96,25 +96,25 @@ class RaftOverGrpcTest {
     return nodes.indexOf(nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow());
   }
 
-  private static Outcome<Long> done(CompletableFuture<Outcome<Long>> call) {
+  private static Outcome<Long> awaitOutcome(CompletableFuture<Outcome<Long>> call) {
     return call.orTimeout(60, TimeUnit.SECONDS).join();
   }
 
   @Test
-  void aClientCountsThroughTheLossOfItsLeader() throws Exception {
+  void commandsApplyExactlyOnceAcrossLeaderLoss() throws Exception {
     try (RaftClient<String, Long> client = client()) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       for (int i = 0; i < 1_000; i++) {
         calls.add(client.submit("word"));
       }
-      assertThat(done(calls.get(0))).isInstanceOf(Outcome.Committed.class);
+      assertThat(awaitOutcome(calls.get(0))).isInstanceOf(Outcome.Committed.class);
       hosts.get(leader()).close();
       for (int i = 0; i < 1_000; i++) {
         calls.add(client.submit("word"));
       }
 
       long committed =
-          calls.stream().filter(call -> done(call) instanceof Outcome.Committed).count();
+          calls.stream().filter(call -> awaitOutcome(call) instanceof Outcome.Committed).count();
 
       assertThat(committed).isEqualTo(2_000);
       assertThat(client.queryAndWait("word"))
@@ -124,7 +124,7 @@ class RaftOverGrpcTest {
   }
 
   @Test
-  void aClientReadsItsWritesAtAFollowerAndElsewhereWhenThatIsGone() throws Exception {
+  void followerReadsSeeOwnWritesAndFailOver() throws Exception {
     RaftHost follower = hosts.get((leader() + 1) % hosts.size());
     try (RaftClient<String, Long> client = builder().readFrom(follower.address()).open()) {
       for (long count = 1; count <= 2; count++) {
@@ -156,7 +156,7 @@ class RaftOverGrpcTest {
         for (int i = 0; i < 50; i++) {
           calls.add(client.submit("word" + i));
         }
-        done(calls.get(calls.size() - 1));
+        awaitOutcome(calls.get(calls.size() - 1));
       }
     }
 
@@ -168,7 +168,7 @@ class RaftOverGrpcTest {
   }
 
   @Test
-  void theHealthServiceSaysThatAGroupServesWhenItKnowsALeader() {
+  void groupReportsServingOnceLeaderIsKnown() {
     leader();
     for (RaftHost host : hosts) {
       ManagedChannel channel =

@@ -36,7 +36,7 @@ final class RawHttp2Connection implements AutoCloseable {
     socket.bind(new InetSocketAddress(from, 0));
     socket.connect(HostPort.parse("to", to).resolve());
     write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
-    frame(SETTINGS, 0, 0, new byte[0]);
+    sendFrame(SETTINGS, 0, 0, new byte[0]);
   }
 
   /** Writes bytes, ignoring a closed connection. */
@@ -48,7 +48,7 @@ final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  void frame(int type, int flags, int stream, byte[] body) {
+  void sendFrame(int type, int flags, int stream, byte[] body) {
     write(
         ByteBuffer.allocate(9 + body.length)
             .putInt(body.length << 8 | type)
@@ -61,9 +61,9 @@ final class RawHttp2Connection implements AutoCloseable {
   /**
    * Opens a stream and returns its ID. The extra arguments are alternating header names and values.
    */
-  int open(String method, String... more) {
+  int open(String method, String... extraHeaders) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
-    List<String> words =
+    List<String> text =
         new ArrayList<>(
             List.of(
                 ":method",
@@ -78,20 +78,20 @@ final class RawHttp2Connection implements AutoCloseable {
                 "trailers",
                 "content-type",
                 "application/grpc"));
-    words.addAll(List.of(more));
-    for (int i = 0; i < words.size(); i++) {
+    text.addAll(List.of(extraHeaders));
+    for (int i = 0; i < text.size(); i++) {
       block.writeBytes(new byte[1 - i % 2]); // RFC 7541 §6.2.2
-      block.write(words.get(i).length());
-      block.writeBytes(words.get(i).getBytes(UTF_8));
+      block.write(text.get(i).length());
+      block.writeBytes(text.get(i).getBytes(UTF_8));
     }
     lastStream += 2;
-    frame(FrameRateLimiter.HEADERS, 4, lastStream, block.toByteArray());
+    sendFrame(FrameRateLimiter.HEADERS, 4, lastStream, block.toByteArray());
     return lastStream;
   }
 
   /** Sends a message of at most 16,000 bytes in one frame. */
   void send(int stream, MessageLite message) {
-    frame(
+    sendFrame(
         FrameRateLimiter.DATA,
         0,
         stream,
@@ -103,7 +103,7 @@ final class RawHttp2Connection implements AutoCloseable {
   }
 
   /** Opens a client stream, sends its hello and returns the stream ID. */
-  int client() {
+  int openClientStream() {
     int stream = open(RpcMethods.CLIENT + "/" + RpcMethods.REQUESTS);
     send(
         stream,
@@ -117,9 +117,9 @@ final class RawHttp2Connection implements AutoCloseable {
   }
 
   /** Reads until the server closes the connection (true) or a read times out (false). */
-  boolean isClosedWithin(Duration patience) {
+  boolean isClosedWithin(Duration timeout) {
     try {
-      socket.setSoTimeout((int) patience.toMillis());
+      socket.setSoTimeout((int) timeout.toMillis());
       socket.getInputStream().transferTo(OutputStream.nullOutputStream());
       return true;
     } catch (IOException e) {
@@ -128,14 +128,14 @@ final class RawHttp2Connection implements AutoCloseable {
   }
 
   /** Reads until the given text arrives. */
-  void expect(String words) throws IOException {
+  void expect(String text) throws IOException {
     socket.setSoTimeout(20_000);
-    StringBuilder heard = new StringBuilder();
+    StringBuilder received = new StringBuilder();
     byte[] bytes = new byte[1 << 16];
-    while (heard.indexOf(words) < 0) {
+    while (received.indexOf(text) < 0) {
       int count = socket.getInputStream().read(bytes);
-      assertThat(count).as("closed before '%s'", words).isPositive();
-      heard.append(new String(bytes, 0, count, StandardCharsets.ISO_8859_1));
+      assertThat(count).as("closed before '%s'", text).isPositive();
+      received.append(new String(bytes, 0, count, StandardCharsets.ISO_8859_1));
     }
   }
 

@@ -21,12 +21,12 @@ class ShortLivedConnectionTest {
   private final ManualScheduler clock = new ManualScheduler();
 
   /** A proxy that counts connections and resets each one after a short time. */
-  private final class Reaper implements AutoCloseable {
+  private final class ResettingProxy implements AutoCloseable {
     final AtomicInteger attempts = new AtomicInteger();
     private final TcpProxy relay;
     private volatile boolean healed;
 
-    Reaper(String target) throws IOException {
+    ResettingProxy(String target) throws IOException {
       relay = new TcpProxy(target, this::accepted);
     }
 
@@ -60,11 +60,11 @@ class ShortLivedConnectionTest {
   }
 
   @Test
-  void theyAreDialledAtGrowingPausesAndFoundSoonAfterwards() throws IOException {
+  void backoffGrowsWhileConnectionsFailAndStaysBounded() throws IOException {
     try (TestHost n1 = TestHost.start("n1", clock).serve();
         TestHost n2 = TestHost.start("n2", clock).serve();
-        Reaper there = new Reaper(n2.transport.address());
-        Reaper back = new Reaper(n1.transport.address())) {
+        ResettingProxy there = new ResettingProxy(n2.transport.address());
+        ResettingProxy back = new ResettingProxy(n1.transport.address())) {
       n1.transport.peers(TestHost.GROUP, Map.of(n2.id, List.of(there.address())));
       n2.transport.peers(TestHost.GROUP, Map.of(n1.id, List.of(back.address())));
       clock.advanceUntil(() -> there.attempts.get() >= 6 && !n1.opened.isEmpty());

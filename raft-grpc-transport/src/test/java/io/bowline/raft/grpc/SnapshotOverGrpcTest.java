@@ -116,11 +116,11 @@ class SnapshotOverGrpcTest {
     calls.forEach(call -> call.orTimeout(60, TimeUnit.SECONDS).join());
   }
 
-  private boolean beginsLater(String id) {
+  private boolean isCompacted(String id) {
     return !Files.exists(root.resolve(id).resolve(FIRST_SEGMENT));
   }
 
-  private long received() {
+  private long receivedBytes() {
     try {
       return Files.size(root.resolve("n3/snapshots/received.tmp"));
     } catch (IOException e) {
@@ -130,11 +130,11 @@ class SnapshotOverGrpcTest {
 
   /** The node is also stopped during the transfer, and restarts with a partial snapshot on disk. */
   @Test
-  void whoWasDownTooLongComesBackByASnapshotAlsoIfItIsStoppedMeanwhile() throws Exception {
+  void laggingNodeInstallsSnapshotDespiteRestartDuringTransfer() throws Exception {
     start();
     write(10);
     stop("n3");
-    while (!beginsLater("n1") || !beginsLater("n2")) {
+    while (!isCompacted("n1") || !isCompacted("n2")) {
       write(200);
     }
 
@@ -142,9 +142,9 @@ class SnapshotOverGrpcTest {
     await()
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(1))
-        .until(() -> received() > STATE_BYTES / 3);
+        .until(() -> receivedBytes() > STATE_BYTES / 3);
     stop("n3");
-    long before = received();
+    long before = receivedBytes();
     restart("n3");
 
     await()

@@ -34,11 +34,11 @@ public final class TcpProxy implements AutoCloseable {
   private void accept() {
     try {
       while (true) {
-        Socket near = listening.accept();
-        accepted.accept(near);
-        Socket far = new Socket(target.host(), target.port());
-        run(() -> pump(near, far));
-        run(() -> pump(far, near));
+        Socket client = listening.accept();
+        accepted.accept(client);
+        Socket upstream = new Socket(target.host(), target.port());
+        run(() -> pump(client, upstream));
+        run(() -> pump(upstream, client));
       }
     } catch (IOException closed) {
       // The proxy or its target has closed.

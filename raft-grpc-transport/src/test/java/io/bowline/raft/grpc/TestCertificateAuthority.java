@@ -28,10 +28,10 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 /** A certificate authority that writes PEM files, as an operator's would. */
 final class TestCertificateAuthority {
   /** The certificate, key and CA files of one identity. */
-  record Held(Path certificate, Path key, Path authorities) {
-    static Held in(Path directory) throws IOException {
+  record PemFiles(Path certificate, Path key, Path authorities) {
+    static PemFiles in(Path directory) throws IOException {
       Files.createDirectories(directory);
-      return new Held(
+      return new PemFiles(
           directory.resolve("tls.crt"), directory.resolve("tls.key"), directory.resolve("ca.crt"));
     }
 
@@ -39,7 +39,7 @@ final class TestCertificateAuthority {
       return Tls.of(certificate, key, authorities);
     }
 
-    Held trusting(TestCertificateAuthority... all) throws IOException {
+    PemFiles trusting(TestCertificateAuthority... all) throws IOException {
       replace(
           authorities,
           Stream.of(all).map(authority -> authority.pem).collect(Collectors.joining()));
@@ -50,7 +50,7 @@ final class TestCertificateAuthority {
   private static final AtomicLong SERIALS = new AtomicLong();
 
   private final X500Name name;
-  private final KeyPair keys = pair("EC");
+  private final KeyPair keys = generateKeyPair("EC");
   private final String pem;
 
   /** The PEM certificates that follow an issued leaf; empty for a root CA. */
@@ -61,7 +61,7 @@ final class TestCertificateAuthority {
     this.name = new X500Name("CN=" + name);
     this.pem =
         signed(
-            begin(this.name, keys, -100, 100)
+            certificateBuilder(this.name, keys, -100, 100)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
   }
 
@@ -72,7 +72,7 @@ final class TestCertificateAuthority {
     this.pem =
         parent.signed(
             parent
-                .begin(this.name, keys, from, to, uris)
+                .certificateBuilder(this.name, keys, from, to, uris)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
     this.intermediates = pem + parent.intermediates;
   }
@@ -84,22 +84,24 @@ final class TestCertificateAuthority {
   }
 
   /** Writes this subordinate's own chain and key. */
-  Held asLeaf(Path directory) throws IOException {
+  PemFiles asLeaf(Path directory) throws IOException {
     return write(directory, intermediates, keys);
   }
 
   /** Issues a leaf that has the subject and key of {@code original}. */
-  Held issueLookalike(Path directory, TestCertificateAuthority original, String uri)
+  PemFiles issueLookalike(Path directory, TestCertificateAuthority original, String uri)
       throws Exception {
     return write(
-        directory, signed(begin(original.name, original.keys, -1, 30, uri)), original.keys);
+        directory,
+        signed(certificateBuilder(original.name, original.keys, -1, 30, uri)),
+        original.keys);
   }
 
   /** Issues a leaf with a single extended key usage. */
-  Held issueFor(KeyPurposeId usage, Path directory, String uri) throws Exception {
-    KeyPair own = pair("EC");
+  PemFiles issueFor(KeyPurposeId usage, Path directory, String uri) throws Exception {
+    KeyPair own = generateKeyPair("EC");
     X509v3CertificateBuilder certificate =
-        begin(new X500Name("CN=somebody"), own, -1, 30, uri)
+        certificateBuilder(new X500Name("CN=somebody"), own, -1, 30, uri)
             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usage));
     return write(directory, signed(certificate) + intermediates, own);
   }
@@ -108,7 +110,7 @@ final class TestCertificateAuthority {
    * Issues a certificate that is valid from yesterday until 30 days from now, with a CA file that
    * trusts this CA.
    */
-  Held issue(Path directory, String... uris) throws Exception {
+  PemFiles issue(Path directory, String... uris) throws Exception {
     return issue(directory, "EC", -1, 30, uris).trusting(this);
   }
 
@@ -116,20 +118,22 @@ final class TestCertificateAuthority {
    * Issues a certificate that is valid between the given days, counted from now. Leaves the CA file
    * unchanged.
    */
-  Held issue(Path directory, String kind, int from, double to, String... uris) throws Exception {
-    KeyPair own = pair(kind);
-    X509v3CertificateBuilder certificate = begin(new X500Name("CN=somebody"), own, from, to, uris);
+  PemFiles issue(Path directory, String kind, int from, double to, String... uris)
+      throws Exception {
+    KeyPair own = generateKeyPair(kind);
+    X509v3CertificateBuilder certificate =
+        certificateBuilder(new X500Name("CN=somebody"), own, from, to, uris);
     return write(directory, signed(certificate) + intermediates, own);
   }
 
-  private static Held write(Path directory, String chain, KeyPair own) throws IOException {
-    Held held = Held.in(directory);
-    replace(held.certificate, chain);
-    replace(held.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
-    return held;
+  private static PemFiles write(Path directory, String chain, KeyPair own) throws IOException {
+    PemFiles files = PemFiles.in(directory);
+    replace(files.certificate, chain);
+    replace(files.key, pem("PRIVATE KEY", own.getPrivate().getEncoded()));
+    return files;
   }
 
-  private X509v3CertificateBuilder begin(
+  private X509v3CertificateBuilder certificateBuilder(
       X500Name subject, KeyPair of, int from, double to, String... uris) throws IOException {
     X509v3CertificateBuilder certificate =
         new JcaX509v3CertificateBuilder(
@@ -161,7 +165,7 @@ final class TestCertificateAuthority {
             .getEncoded());
   }
 
-  private static KeyPair pair(String kind) throws Exception {
+  private static KeyPair generateKeyPair(String kind) throws Exception {
     return KeyPairGenerator.getInstance(kind).generateKeyPair();
   }
 

@@ -39,7 +39,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
 
   public record Received(GroupId group, Peer from, Message message) {}
 
-  public record Connected(GroupLink link, DirectoryState directory) {}
+  public record Connected(GroupLink link, DirectoryState replicaState) {}
 
   public record Gone(GroupId group, NodeId peer, long connection, int receivedBefore) {}
 
@@ -50,13 +50,13 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   public final Queue<GroupLink> opened = new ConcurrentLinkedQueue<>();
   public final Queue<GroupLink> closed = new ConcurrentLinkedQueue<>();
   public final Queue<Gone> gone = new ConcurrentLinkedQueue<>();
-  private final Map<GroupId, DirectoryState> directories = new ConcurrentHashMap<>();
-  private final Map<GroupLink, DirectoryState> heard = new ConcurrentHashMap<>();
+  private final Map<GroupId, DirectoryState> replicas = new ConcurrentHashMap<>();
+  private final Map<GroupLink, DirectoryState> remoteReplicas = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   final AtomicLong requests = new AtomicLong();
   private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
   volatile boolean holdAnswers;
-  public volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
+  public volatile Function<DirectoryState, @Nullable String> refusalPolicy = replicaState -> null;
   volatile Function<ClientRequest, ClientReply> answer =
       request -> new ClientReply.Unknown(request.id(), "default test reply");
 
@@ -94,7 +94,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   }
 
   /** Returns the replica state of a node with the given boot counter. */
-  static DirectoryState directory(String node, long start) {
+  static DirectoryState replicaState(String node, long start) {
     return new DirectoryState(
         new Incarnation(node.hashCode(), start),
         new StartPair(start, 99),
@@ -124,17 +124,17 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   }
 
   public TestHost serve(GroupId group, long start) {
-    directories.put(group, directory(id.value(), start));
+    replicas.put(group, replicaState(id.value(), start));
     transport.openGroup(group);
     return this;
   }
 
   public Peer peer(GroupId group) {
-    DirectoryState own = directories.getOrDefault(group, directory(id.value(), 1));
+    DirectoryState own = replicas.getOrDefault(group, replicaState(id.value(), 1));
     return new Peer(id, own.incarnation());
   }
 
-  public TestHost knows(TestHost... others) {
+  public TestHost setPeers(TestHost... others) {
     Map<NodeId, List<String>> addresses = new ConcurrentHashMap<>();
     for (TestHost other : others) {
       addresses.put(other.id, List.of(other.transport.address()));
@@ -154,45 +154,45 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   @Override
   public void opened(GroupLink link) {
     opened.add(link);
-    DirectoryState own = directories.get(link.group());
+    DirectoryState own = replicas.get(link.group());
     if (own != null) {
       link.say(new GroupWord.Hello(link.group(), numbers.incrementAndGet(), own));
     }
   }
 
   @Override
-  public void said(GroupLink link, GroupWord word) {
-    DirectoryState own = directories.get(link.group());
+  public void said(GroupLink link, GroupWord handshake) {
+    DirectoryState own = replicas.get(link.group());
     if (own == null) {
       link.refuse("no replica of this group");
-    } else if (word instanceof GroupWord.Hello hello) {
-      if (isWelcome(link, hello.self())) {
+    } else if (handshake instanceof GroupWord.Hello hello) {
+      if (acceptOrRefuse(link, hello.self())) {
         link.say(new GroupWord.Answer(link.group(), hello.number(), own, null));
       }
-    } else if (word instanceof GroupWord.Answer answer) {
-      if (isWelcome(link, answer.self())) {
+    } else if (handshake instanceof GroupWord.Answer answer) {
+      if (acceptOrRefuse(link, answer.self())) {
         link.say(new GroupWord.Confirm(link.group(), answer.number(), null));
       }
     } else {
-      DirectoryState directory = heard.get(link);
-      if (directory != null) {
-        link.admit(new Peer(link.peer(), directory.incarnation()));
-        if (word instanceof GroupWord.Confirm confirm) {
+      DirectoryState replicaState = remoteReplicas.get(link);
+      if (replicaState != null) {
+        link.admit(new Peer(link.peer(), replicaState.incarnation()));
+        if (handshake instanceof GroupWord.Confirm confirm) {
           link.say(new GroupWord.Confirmed(link.group(), confirm.number()));
         } else if (link.isForEntries()) {
-          connected.add(new Connected(link, directory));
+          connected.add(new Connected(link, replicaState));
         }
       }
     }
   }
 
-  private boolean isWelcome(GroupLink link, DirectoryState other) {
-    String refusal = judge.apply(other);
+  private boolean acceptOrRefuse(GroupLink link, DirectoryState other) {
+    String refusal = refusalPolicy.apply(other);
     if (refusal != null) {
       link.refuse(refusal);
       return false;
     }
-    heard.put(link, other);
+    remoteReplicas.put(link, other);
     return true;
   }
 

@@ -37,21 +37,23 @@ final class ThreeNodeCluster implements AutoCloseable {
   /** The node whose state machine throws on the next command, or null. */
   volatile @Nullable NodeId broken;
 
-  ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> more) throws RaftException {
-    this(directory, more, (id, transport) -> transport.plaintext());
+  ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> configureHost)
+      throws RaftException {
+    this(directory, configureHost, (id, transport) -> transport.plaintext());
   }
 
   ThreeNodeCluster(
       Path directory,
-      UnaryOperator<RaftHost.Builder> more,
-      BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> wire)
+      UnaryOperator<RaftHost.Builder> configureHost,
+      BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> configureTransport)
       throws RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
       GrpcTransport transport =
-          wire.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
+          configureTransport.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
       transports.add(transport);
       hosts.add(
-          more.apply(
+          configureHost
+              .apply(
                   RaftHost.builder()
                       .cluster(ClusterId.of("test"))
                       .node(NodeId.of(id))

@@ -3,7 +3,7 @@ package io.bowline.raft.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.net.ssl.SSLContext;
@@ -52,7 +52,7 @@ class TlsChainValidationTest {
     tls.context().reload();
 
     assertThat(tls.context().sslContext()).isSameAs(good);
-    assertThat(warnings.of("reload rejected")).hasSize(1);
+    assertThat(warnings.containing("reload rejected")).hasSize(1);
     assertThat(tls.context().problems()).singleElement().asString().contains("reload rejected");
 
     issueBy(root.subordinate("intermediate", -1, 50));
@@ -67,13 +67,13 @@ class TlsChainValidationTest {
   void startupReportsDefect(Defect defect) throws Exception {
     Tls tls = issueWith(defect).tls();
 
-    assertThat(warnings.of("will reject the certificate of node 'n1'")).hasSize(1);
+    assertThat(warnings.containing("will reject the certificate of node 'n1'")).hasSize(1);
     assertThat(tls.context().problems()).hasSize(1);
   }
 
   @Test
   void clientDoesNotNeedServerAuth() throws Exception {
-    Held files = root.issueFor(KeyPurposeId.id_kp_clientAuth, directory, CLIENT).trusting(root);
+    PemFiles files = root.issueFor(KeyPurposeId.id_kp_clientAuth, directory, CLIENT).trusting(root);
 
     assertThat(files.tls().context().problems()).isEmpty();
   }
@@ -113,7 +113,7 @@ class TlsChainValidationTest {
     tls.context().reload();
 
     assertThat(tls.daysLeft()).isCloseTo(2, within(0.01));
-    assertThat(warnings.of("renew the certificate of 'CN=intermediate'")).hasSize(1);
+    assertThat(warnings.containing("renew the certificate of 'CN=intermediate'")).hasSize(1);
     assertThat(root.issue(directory, "EC", -1, 500, NODE).tls().daysLeft())
         .isCloseTo(100, within(0.01));
   }
@@ -125,7 +125,7 @@ class TlsChainValidationTest {
     assertThat(tls.daysLeft()).isCloseTo(30, within(0.01));
   }
 
-  private Held issueWith(Defect defect) throws Exception {
+  private PemFiles issueWith(Defect defect) throws Exception {
     return switch (defect) {
       case UNKNOWN_CA -> issueBy(new TestCertificateAuthority("other"));
       case WRONG_CA_FILE -> issueBy(root).trusting(new TestCertificateAuthority("other"));
@@ -141,11 +141,11 @@ class TlsChainValidationTest {
     };
   }
 
-  private Held issueBy(TestCertificateAuthority issuer) throws Exception {
+  private PemFiles issueBy(TestCertificateAuthority issuer) throws Exception {
     return issuer.issue(directory, NODE).trusting(root);
   }
 
-  private static Held leafOnly(Held files) throws Exception {
+  private static PemFiles leafOnly(PemFiles files) throws Exception {
     String chain = Files.readString(files.certificate());
     Files.writeString(files.certificate(), chain.substring(0, chain.indexOf("-----BEGIN", 1)));
     return files;

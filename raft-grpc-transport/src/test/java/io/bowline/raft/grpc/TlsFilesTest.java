@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ConfigException;
@@ -25,21 +25,21 @@ class TlsFilesTest {
   private static final String N1 = "bowline://test/node/n1";
 
   @TempDir Path directory;
-  private final TestCertificateAuthority authority = new TestCertificateAuthority("ours");
+  private final TestCertificateAuthority ca = new TestCertificateAuthority("ours");
 
   TlsFilesTest() throws Exception {}
 
   @ParameterizedTest
   @ValueSource(strings = {"EC", "RSA", "Ed25519"})
   void keysOfEachKindAreRead(String kind) throws Exception {
-    assertThat(authority.issue(directory, kind, -1, 30, N1).trusting(authority).tls().daysLeft())
+    assertThat(ca.issue(directory, kind, -1, 30, N1).trusting(ca).tls().daysLeft())
         .isCloseTo(30, within(0.01));
   }
 
   @Test
-  void allThatIsWrongIsSaidAtOnce() throws Exception {
-    Held nameless = authority.issue(directory.resolve("a"), N1, "bowline://test/node/n2");
-    Held other = authority.issue(directory.resolve("b"), N1);
+  void reportsAllFileProblems() throws Exception {
+    PemFiles nameless = ca.issue(directory.resolve("a"), N1, "bowline://test/node/n2");
+    PemFiles other = ca.issue(directory.resolve("b"), N1);
 
     assertThatThrownBy(() -> Tls.of(nameless.certificate(), other.key(), directory.resolve("none")))
         .isInstanceOf(ConfigException.class)
@@ -55,9 +55,9 @@ class TlsFilesTest {
   }
 
   @Test
-  void aNodeDoesNotStartWithAnothersCertificate() throws Exception {
+  void startFailsWithAnotherNodesCertificate() throws Exception {
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().listen("127.0.0.1:0").tls(authority.issue(directory, N1).tls());
+        GrpcTransport.builder().listen("127.0.0.1:0").tls(ca.issue(directory, N1).tls());
 
     assertThatThrownBy(
             () ->
@@ -68,7 +68,7 @@ class TlsFilesTest {
   }
 
   @Test
-  void tokensAndRightsNeedTls() {
+  void tokensAndAuthorizerRequireTls() {
     assertThatThrownBy(() -> GrpcClientTransport.builder().token(() -> "secret").build())
         .hasMessageContaining("set tls");
     assertThatThrownBy(
@@ -81,19 +81,20 @@ class TlsFilesTest {
   }
 
   @Test
-  void newFilesAreTakenOnlyIfTheyFitHoldAndNameTheSameHolder() throws Exception {
-    Tls tls = authority.issue(directory, "EC", -95, 5, N1).trusting(authority).tls();
+  void reloadRequiresValidCertificateWithSameIdentity() throws Exception {
+    Tls tls = ca.issue(directory, "EC", -95, 5, N1).trusting(ca).tls();
     try (CapturedWarnings warnings = new CapturedWarnings(Tls.class)) {
       Runnable unwatch = tls.context().watch();
       try {
-        await().until(() -> !warnings.of("renew the certificate", "node 'n1'").isEmpty());
-        authority.issue(directory, "EC", -1, 40, "bowline://test/node/n2");
-        await().until(() -> !warnings.of("reload rejected", "identifies node 'n2'").isEmpty());
-        authority.issue(directory, "EC", 1, 50, N1);
-        await().until(() -> !warnings.of("reload rejected", "not valid yet").isEmpty());
+        await().until(() -> !warnings.containing("renew the certificate", "node 'n1'").isEmpty());
+        ca.issue(directory, "EC", -1, 40, "bowline://test/node/n2");
+        await()
+            .until(() -> !warnings.containing("reload rejected", "identifies node 'n2'").isEmpty());
+        ca.issue(directory, "EC", 1, 50, N1);
+        await().until(() -> !warnings.containing("reload rejected", "not valid yet").isEmpty());
         assertThat(tls.daysLeft()).isLessThan(6);
 
-        authority.issue(directory, "EC", -1, 60, N1);
+        ca.issue(directory, "EC", -1, 60, N1);
         await().until(() -> tls.daysLeft() > 59);
       } finally {
         unwatch.run();
@@ -102,17 +103,17 @@ class TlsFilesTest {
   }
 
   @Test
-  void aStrangerWhoChoosesItsWordsGetsTenLinesAMinute() {
+  void untrustedWarningsAreLimitedToTenPerMinute() {
     AtomicLong now = new AtomicLong();
     ThrottledWarnings bounded =
         new ThrottledWarnings(GuardedLogger.of(TlsFilesTest.class), now::get);
     try (CapturedWarnings warnings = new CapturedWarnings(TlsFilesTest.class)) {
-      IntStream.range(0, 1_000).forEach(i -> bounded.warnInSum("refused", "name " + i / 2));
-      assertThat(warnings.of("refused")).hasSize(10);
+      IntStream.range(0, 1_000).forEach(i -> bounded.warnUntrusted("refused", "name " + i / 2));
+      assertThat(warnings.containing("refused")).hasSize(10);
 
       now.addAndGet(Duration.ofMinutes(1).toNanos());
-      bounded.warnInSum("refused", "the next");
-      assertThat(warnings.of("the next", "suppressedBefore=981")).hasSize(1);
+      bounded.warnUntrusted("refused", "the next");
+      assertThat(warnings.containing("the next", "suppressedBefore=981")).hasSize(1);
     }
   }
 }

@@ -61,8 +61,8 @@ public final class TransportBench {
   public static void main(String[] args) throws Exception {
     double seconds = args.length > 0 ? Double.parseDouble(args[0]) : 3;
     int rounds = args.length > 1 ? Integer.parseInt(args[1]) : 4;
-    try (Pair pair = new Pair();
-        Raw raw = new Raw();
+    try (HostPair pair = new HostPair();
+        EchoBaseline raw = new EchoBaseline();
         Client direct = new Client(pair, false);
         Client handed = new Client(pair, true)) {
       for (int round = 0; round < rounds; round++) {
@@ -104,16 +104,16 @@ public final class TransportBench {
   }
 
   /** Two hosts: n1 sends AppendEntries and requests, n2 answers. */
-  private static final class Pair implements AutoCloseable {
+  private static final class HostPair implements AutoCloseable {
     final GrpcTransport n1 = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     final GrpcTransport n2 = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     final AtomicLong done = new AtomicLong();
     final Semaphore window = new Semaphore(0);
     final Semaphore connected = new Semaphore(0);
     final BlockingQueue<Runnable> stage = new ArrayBlockingQueue<>(100_000);
-    volatile boolean handOver;
+    volatile boolean replyOnWorker;
 
-    Pair() throws Exception {
+    HostPair() throws Exception {
       start(n1, "n1", new Handler(this, n1));
       start(n2, "n2", new Handler(this, n2));
       n1.peers(GROUP, Map.of(NodeId.of("n2"), List.of(n2.address())));
@@ -164,7 +164,7 @@ public final class TransportBench {
                   }
                   n1.send(
                       GROUP,
-                      new Peer(NodeId.of("n2"), TestHost.directory("n2", 1).incarnation()),
+                      new Peer(NodeId.of("n2"), TestHost.replicaState("n2", 1).incarnation()),
                       append);
                 }
               });
@@ -182,22 +182,22 @@ public final class TransportBench {
     }
   }
 
-  private record Handler(Pair pair, GrpcTransport own) implements TransportHandler {
+  private record Handler(HostPair pair, GrpcTransport own) implements TransportHandler {
     /** Returns the remote replica, derived from its node ID. */
     private static Peer other(GroupLink link) {
-      return new Peer(link.peer(), TestHost.directory(link.peer().value(), 1).incarnation());
+      return new Peer(link.peer(), TestHost.replicaState(link.peer().value(), 1).incarnation());
     }
 
     @Override
     public void opened(GroupLink link) {
       String self = link.peer().value().equals("n1") ? "n2" : "n1";
-      link.say(new GroupWord.Hello(GROUP, 1, TestHost.directory(self, 1)));
+      link.say(new GroupWord.Hello(GROUP, 1, TestHost.replicaState(self, 1)));
     }
 
     /** Performs a minimal handshake that admits every peer. */
     @Override
-    public void said(GroupLink link, GroupWord word) {
-      if (word instanceof GroupWord.Hello hello) {
+    public void said(GroupLink link, GroupWord handshake) {
+      if (handshake instanceof GroupWord.Hello hello) {
         link.admit(other(link));
         link.say(new GroupWord.Confirmed(GROUP, hello.number()));
       } else {
@@ -246,7 +246,7 @@ public final class TransportBench {
             }
             sink.reply(replies);
           };
-      if (pair.handOver) {
+      if (pair.replyOnWorker) {
         pair.stage.add(answer);
       } else {
         answer.run();
@@ -260,25 +260,25 @@ public final class TransportBench {
    */
   private static final class Client implements ClientTransport.Listener, AutoCloseable {
     private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
-    private final Pair pair;
-    private final boolean byThread;
+    private final HostPair pair;
+    private final boolean batched;
     private final AtomicLong done = new AtomicLong();
     private final Semaphore opened = new Semaphore(0);
     private final Payload payload = Payload.of(new byte[32]);
     private final BlockingQueue<Integer> answered = new ArrayBlockingQueue<>(WINDOW);
     private final ClientTransport.Connection connection;
     private volatile boolean running;
-    private final AtomicLong asked = new AtomicLong();
+    private final AtomicLong submitted = new AtomicLong();
 
-    Client(Pair pair, boolean byThread) throws InterruptedException {
+    Client(HostPair pair, boolean batched) throws InterruptedException {
       this.pair = pair;
-      this.byThread = byThread;
+      this.batched = batched;
       this.connection = transport.connect(pair.n1.address(), this);
       opened.acquire();
     }
 
     Rate run(double seconds) throws InterruptedException {
-      pair.handOver = byThread;
+      pair.replyOnWorker = batched;
       running = true;
       Thread submitter = new Thread(this::submitAll, "submitter");
       submitter.start();
@@ -287,7 +287,7 @@ public final class TransportBench {
       running = false;
       submitter.interrupt();
       submitter.join();
-      await().until(() -> done.get() == asked.get()); // Wait for the requests in flight.
+      await().until(() -> done.get() == submitted.get()); // Wait for the requests in flight.
       answered.clear();
       return rate;
     }
@@ -309,7 +309,7 @@ public final class TransportBench {
     private void submit(int n) {
       List<ClientRequest> batch = new ArrayList<>(n);
       for (int i = 0; i < n; i++) {
-        long id = asked.incrementAndGet();
+        long id = submitted.incrementAndGet();
         batch.add(
             new ClientRequest.Command(
                 id,
@@ -317,11 +317,11 @@ public final class TransportBench {
                 1_000_000_000,
                 new SessionHeader(9, new SessionKey(1, 2), id, id),
                 payload));
-        if (!byThread) {
+        if (!batched) {
           connection.send(List.of(batch.get(i)));
         }
       }
-      if (byThread) {
+      if (batched) {
         connection.send(batch);
       }
     }
@@ -337,7 +337,7 @@ public final class TransportBench {
       if (!running) {
         return;
       }
-      if (byThread) {
+      if (batched) {
         answered.add(replies.size());
       } else {
         submit(replies.size());
@@ -357,7 +357,7 @@ public final class TransportBench {
   }
 
   /** The baseline: a plain gRPC stream that echoes one byte array per message. */
-  private static final class Raw implements AutoCloseable {
+  private static final class EchoBaseline implements AutoCloseable {
     private static final MethodDescriptor.Marshaller<byte[]> BYTES =
         new MethodDescriptor.Marshaller<>() {
           @Override
@@ -386,13 +386,13 @@ public final class TransportBench {
     private final Semaphore window = new Semaphore(0);
     private final StreamObserver<byte[]> out;
 
-    Raw() throws IOException {
+    EchoBaseline() throws IOException {
       server =
           Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
               .directExecutor()
               .addService(
                   ServerServiceDefinition.builder("raw.Echo")
-                      .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(Raw::echo))
+                      .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(EchoBaseline::echo))
                       .build())
               .build()
               .start();

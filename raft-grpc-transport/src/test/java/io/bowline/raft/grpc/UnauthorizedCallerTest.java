@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.grpc.ClientConnectionTest.Told;
-import io.bowline.raft.grpc.TestCertificateAuthority.Held;
+import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
+import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
@@ -53,9 +53,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnauthorizedCallerTest {
   @TempDir Path directory;
   private final TestCertificateAuthority ours = new TestCertificateAuthority("ours");
-  private final CapturedWarnings ofTls = new CapturedWarnings(Tls.class);
-  private final CapturedWarnings ofTransport = new CapturedWarnings();
-  private final List<AutoCloseable> open = new ArrayList<>(List.of(ofTls, ofTransport));
+  private final CapturedWarnings tlsWarnings = new CapturedWarnings(Tls.class);
+  private final CapturedWarnings transportWarnings = new CapturedWarnings();
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(tlsWarnings, transportWarnings));
 
   UnauthorizedCallerTest() throws Exception {}
 
@@ -70,12 +70,14 @@ class UnauthorizedCallerTest {
     return ours.issue(Files.createTempDirectory(directory, "holder"), "bowline://" + uri).tls();
   }
 
-  private TestHost node(String id, UnaryOperator<GrpcTransport.Builder> more) throws Exception {
+  private TestHost node(String id, UnaryOperator<GrpcTransport.Builder> configure)
+      throws Exception {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().listen("127.0.0.1:0").tls(tls("test/node/" + id));
     TestHost host =
         TestHost.start(
-                more.apply(builder), new LocalNode(TestHost.CLUSTER, NodeId.of(id), 1, 1 << 20))
+                configure.apply(builder),
+                new LocalNode(TestHost.CLUSTER, NodeId.of(id), 1, 1 << 20))
             .serve();
     open.add(host);
     return host;
@@ -89,20 +91,21 @@ class UnauthorizedCallerTest {
 
   /** Connects a client that must be rejected, and returns the reason that it receives. */
   private String refusal(GrpcClientTransport.Builder client, String address) {
-    Told told = new Told();
-    clients(client).connect(address, told);
-    await().until(() -> !told.closed.isEmpty());
-    assertThat(told.opened).isFalse();
-    return told.closed.element();
+    RecordingListener observed = new RecordingListener();
+    clients(client).connect(address, observed);
+    await().until(() -> !observed.closed.isEmpty());
+    assertThat(observed.opened).isFalse();
+    return observed.closed.element();
   }
 
   private ClientReply answer(GrpcClientTransport.Builder client, TestHost node, GroupId group) {
-    Told told = new Told();
-    ClientTransport.Connection connection = clients(client).connect(node.transport.address(), told);
-    await().until(() -> told.opened);
+    RecordingListener observed = new RecordingListener();
+    ClientTransport.Connection connection =
+        clients(client).connect(node.transport.address(), observed);
+    await().until(() -> observed.opened);
     connection.send(List.of(new ClientRequest.Query(1, group, 1_000_000, Payload.EMPTY)));
-    await().until(() -> !told.replies.isEmpty());
-    return told.replies.element();
+    await().until(() -> !observed.replies.isEmpty());
+    return observed.replies.element();
   }
 
   @ParameterizedTest
@@ -112,25 +115,26 @@ class UnauthorizedCallerTest {
     "theirs, -1, 30, bowline://test/client/shop, does not chain to a trusted CA",
     "ours, -1, 30, bowline://staging/client/shop, this is cluster 'staging'"
   })
-  void aCertificateThatDoesNotHoldIsRefusedWithItsDates(
+  void invalidCertificateIsRejectedWithValidityDates(
       String issuer, int from, int to, String uri, String why) throws Exception {
     TestHost node = node("n1", builder -> builder);
-    Held held =
+    PemFiles held =
         (issuer.equals("ours") ? ours : new TestCertificateAuthority(issuer))
             .issue(directory, "EC", from, to, uri)
             .trusting(ours);
 
-    String told = refusal(GrpcClientTransport.builder().tls(held.tls()), node.transport.address());
+    String observed =
+        refusal(GrpcClientTransport.builder().tls(held.tls()), node.transport.address());
 
-    assertThat(told).containsPattern("valid from 20.* to 20");
-    await().until(() -> !ofTls.of("is refused", "valid from 20", why).isEmpty());
+    assertThat(observed).containsPattern("valid from 20.* to 20");
+    await().until(() -> !tlsWarnings.containing("is refused", "valid from 20", why).isEmpty());
     assertThat(node.requests).hasValue(0);
   }
 
   @Test
-  void aClientTalksToNoNodeOfAnotherAuthority() throws Exception {
+  void clientRejectsNodeFromUntrustedCa() throws Exception {
     TestHost node = node("n1", builder -> builder);
-    Held wary =
+    PemFiles wary =
         ours.issue(directory, "bowline://test/client/shop")
             .trusting(new TestCertificateAuthority("theirs"));
 
@@ -138,18 +142,21 @@ class UnauthorizedCallerTest {
         .contains("node 'n1'", "does not chain to a trusted CA");
     await()
         .until(
-            () -> !ofTransport.of("has refused this node", "node 'n1'", "valid from 20").isEmpty());
+            () ->
+                !transportWarnings
+                    .containing("has refused this node", "node 'n1'", "valid from 20")
+                    .isEmpty());
   }
 
   @Test
-  void plaintextAndTlsDoNotMeet() throws Exception {
+  void plaintextAndTlsCannotConnect() throws Exception {
     TestHost node = node("n1", builder -> builder);
     TestHost plain = TestHost.start("n2").serve();
     open.add(plain);
 
     assertThat(refusal(GrpcClientTransport.builder().plaintext(), node.transport.address()))
         .contains("is closed");
-    await().until(() -> !ofTransport.of("the remote side uses plaintext").isEmpty());
+    await().until(() -> !transportWarnings.containing("the remote side uses plaintext").isEmpty());
     assertThat(
             refusal(
                 GrpcClientTransport.builder().tls(tls("test/client/shop")),
@@ -158,14 +165,15 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void messagesSoLargeThatTheirSenderRestsAllArrive() throws Exception {
+  void largeMessagesArriveDespiteThrottling() throws Exception {
     TestHost node = node("n1", builder -> builder);
     GrpcClientTransport client =
         clients(GrpcClientTransport.builder().tls(tls("test/client/shop")));
-    List<Told> all = List.of(new Told(), new Told(), new Told());
+    List<RecordingListener> all =
+        List.of(new RecordingListener(), new RecordingListener(), new RecordingListener());
     List<ClientTransport.Connection> streams =
-        all.stream().map(told -> client.connect(node.transport.address(), told)).toList();
-    await().until(() -> all.stream().allMatch(told -> told.opened));
+        all.stream().map(observed -> client.connect(node.transport.address(), observed)).toList();
+    await().until(() -> all.stream().allMatch(observed -> observed.opened));
     Payload large = Payload.of(new byte[6 << 20]);
 
     streams.forEach(
@@ -173,12 +181,12 @@ class UnauthorizedCallerTest {
 
     await()
         .atMost(Duration.ofSeconds(60))
-        .failFast(() -> all.stream().anyMatch(told -> !told.closed.isEmpty()))
-        .until(() -> all.stream().noneMatch(told -> told.replies.isEmpty()));
+        .failFast(() -> all.stream().anyMatch(observed -> !observed.closed.isEmpty()))
+        .until(() -> all.stream().noneMatch(observed -> observed.replies.isEmpty()));
   }
 
   @Test
-  void anOlderTlsIsRefused() throws Exception {
+  void tls12IsRejected() throws Exception {
     HostPort at = HostPort.parse("address", node("n1", builder -> builder).transport.address());
     try (SSLSocket socket =
         (SSLSocket)
@@ -198,18 +206,20 @@ class UnauthorizedCallerTest {
    * Returns why the stream closed.
    */
   private String helloAsN2(TestHost node, Tls with) throws Exception {
-    AccessControl gate = new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
-    ManagedChannel channel = GrpcChannels.open(node.transport.address(), 1 << 20, gate);
+    AccessControl accessControl =
+        new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
+    ManagedChannel channel = GrpcChannels.open(node.transport.address(), 1 << 20, accessControl);
     open.add(channel::shutdownNow);
     ClientCall<OutgoingMessage, byte[]> call =
         channel.newCall(
-            RpcMethods.dialed(RpcMethods.PEER, ConnectionKind.CONTROL.rpc()), GrpcChannels.OPTIONS);
+            RpcMethods.clientMethod(RpcMethods.PEER, ConnectionKind.CONTROL.rpc()),
+            GrpcChannels.OPTIONS);
     CompletableFuture<String> ended = new CompletableFuture<>();
     call.start(
         new ClientCall.Listener<>() {
           @Override
           public void onClose(Status status, Metadata trailers) {
-            ended.complete(gate.describe(status, false));
+            ended.complete(accessControl.describe(status, false));
           }
         },
         new Metadata());
@@ -223,7 +233,7 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void nobodyIsAPeerButANodeUnderItsOwnId() throws Exception {
+  void peerNeedsNodeCertificateMatchingItsId() throws Exception {
     TestHost node = node("n1", builder -> builder.authenticator(Optional::of));
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
 
@@ -231,11 +241,11 @@ class UnauthorizedCallerTest {
         .contains("claims to be n2 but has the certificate of node 'n3'");
     assertThat(helloAsN2(node, tls("test/client/n2"))).contains("a peer needs a node certificate");
     assertThat(helloAsN2(node, none)).isEqualTo("UNAUTHENTICATED: refused");
-    assertThat(ofTransport.of("refused a peer")).hasSize(3);
+    assertThat(transportWarnings.containing("refused a peer")).hasSize(3);
   }
 
   @Test
-  void aTokenNamesAClientAndTheAuthorizerKeepsItToItsGroups() throws Exception {
+  void tokenIdentifiesClientAndAuthorizerRestrictsGroups() throws Exception {
     TestHost node =
         node(
             "n1",
@@ -254,8 +264,8 @@ class UnauthorizedCallerTest {
         .endsWith("UNAUTHENTICATED: refused");
     assertThat(refusal(GrpcClientTransport.builder().tls(none).token(() -> "guess"), address))
         .endsWith("UNAUTHENTICATED: refused");
-    assertThat(ofTransport.of("needs a certificate or a token")).hasSize(1);
-    assertThat(ofTransport.of("invalid token")).hasSize(1);
+    assertThat(transportWarnings.containing("needs a certificate or a token")).hasSize(1);
+    assertThat(transportWarnings.containing("invalid token")).hasSize(1);
     assertThat(
             answer(
                     GrpcClientTransport.builder().tls(none).token(() -> "secret"),
@@ -275,7 +285,7 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void withoutAnAuthenticatorNobodyGetsInWithoutACertificate() throws Exception {
+  void certificateIsRequiredWithoutAuthenticator() throws Exception {
     TestHost node = node("n1", builder -> builder);
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
 
@@ -286,12 +296,15 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void whoListensInPlaintextIsToldWhatIsExposed() throws IOException {
+  void plaintextListenerWarnsAboutExposure() throws IOException {
     open.add(TestHost.start("n1", "127.0.0.1:0", TestHost.CLUSTER, 1 << 20));
     open.add(TestHost.start("n2", "0.0.0.0:0", TestHost.CLUSTER, 1 << 20));
 
-    assertThat(ofTransport.of("node n1", "listening without TLS: any local user")).hasSize(1);
-    assertThat(ofTransport.of("node n2", "listening without TLS: anyone who can reach")).hasSize(1);
+    assertThat(transportWarnings.containing("node n1", "listening without TLS: any local user"))
+        .hasSize(1);
+    assertThat(
+            transportWarnings.containing("node n2", "listening without TLS: anyone who can reach"))
+        .hasSize(1);
   }
 
   @Test
@@ -304,7 +317,7 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void anOperatorIsNoClient() throws Exception {
+  void adminCertificateCannotUseClientService() throws Exception {
     TestHost node = node("n1", builder -> builder);
 
     assertThat(
@@ -315,17 +328,18 @@ class UnauthorizedCallerTest {
 
   @Test
   @Tag("slow")
-  void aStreamEndsWithItsCertificate() throws Exception {
+  void streamClosesWhenCertificateExpires() throws Exception {
     TestHost node = node("n1", builder -> builder);
-    Held brief =
+    PemFiles brief =
         ours.issue(directory, "EC", -1, 5 / 86_400.0, "bowline://test/client/shop").trusting(ours);
-    Told told = new Told();
+    RecordingListener observed = new RecordingListener();
 
-    clients(GrpcClientTransport.builder().tls(brief.tls())).connect(node.transport.address(), told);
+    clients(GrpcClientTransport.builder().tls(brief.tls()))
+        .connect(node.transport.address(), observed);
 
-    await().until(() -> !told.closed.isEmpty());
-    assertThat(told.opened).isTrue();
-    assertThat(told.closed.element()).contains("has expired: reconnect");
+    await().until(() -> !observed.closed.isEmpty());
+    assertThat(observed.opened).isTrue();
+    assertThat(observed.closed.element()).contains("has expired: reconnect");
   }
 
   @ParameterizedTest
@@ -344,12 +358,12 @@ class UnauthorizedCallerTest {
 
   @Test
   void bearerSchemeIsCaseInsensitive() throws Exception {
-    AccessControl gate =
+    AccessControl accessControl =
         new AccessControl(tls("test/node/n1").context(), Optional::of, Authorizer.ALL_GROUPS);
     Metadata headers = new Metadata();
     headers.put(AccessControl.AUTHORIZATION, "bearer shop");
 
-    assertThat(gate.caller(AccessControl.Door.CLIENT, Attributes.EMPTY, headers))
+    assertThat(accessControl.authenticate(AccessControl.Endpoint.CLIENT, Attributes.EMPTY, headers))
         .isEqualTo(new Caller(Caller.Role.CLIENT, "shop"));
   }
 
@@ -365,7 +379,10 @@ class UnauthorizedCallerTest {
     refusal(GrpcClientTransport.builder().tls(issued), node.transport.address());
 
     assertThat(node.requests).hasValue(1);
-    assertThat(ofTls.of("CA:TRUE", "client 'shop'")).as("from the client and the node").hasSize(2);
-    assertThat(ofTls.of("is refused", "an issuer carries a Bowline identity")).isNotEmpty();
+    assertThat(tlsWarnings.containing("CA:TRUE", "client 'shop'"))
+        .as("from the client and the node")
+        .hasSize(2);
+    assertThat(tlsWarnings.containing("is refused", "an issuer carries a Bowline identity"))
+        .isNotEmpty();
   }
 }

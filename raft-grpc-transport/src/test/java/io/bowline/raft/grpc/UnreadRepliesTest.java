@@ -41,7 +41,7 @@ class UnreadRepliesTest {
   private static final int QUERIES = 600;
 
   @TempDir Path directory;
-  private final AtomicInteger run = new AtomicInteger();
+  private final AtomicInteger executedQueries = new AtomicInteger();
   private final GrpcTransport transport =
       GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
   private RaftHost host;
@@ -65,7 +65,7 @@ class UnreadRepliesTest {
 
           @Override
           public String query(String any) {
-            run.incrementAndGet();
+            executedQueries.incrementAndGet();
             return "x".repeat(1 << 20);
           }
         };
@@ -85,8 +85,8 @@ class UnreadRepliesTest {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
-  void forOneWhoDoesNotReadTheyDoNotRun() throws IOException {
-    try (RawHttp2Connection deaf = new RawHttp2Connection("127.0.0.66", host.address())) {
+  void queriesAreRefusedWhenClientDoesNotReadReplies() throws IOException {
+    try (RawHttp2Connection nonReader = new RawHttp2Connection("127.0.0.66", host.address())) {
       for (int streams = 0; streams < 20; streams++) {
         ClientBatch.Builder batch = ClientBatch.newBuilder();
         batch.addRequestsBuilder().setId(1).setGroup(GROUP.value()).getGreetBuilder();
@@ -97,11 +97,11 @@ class UnreadRepliesTest {
               .setTimeoutNanos(10_000_000_000L)
               .setQuery(ByteString.EMPTY);
         }
-        deaf.send(deaf.client(), batch.build());
+        nonReader.send(nonReader.openClientStream(), batch.build());
       }
 
-      await().until(() -> run.get() + refused() == 2_000);
-      assertThat(run.get())
+      await().until(() -> executedQueries.get() + refused() == 2_000);
+      assertThat(executedQueries.get())
           .as("executed queries of 1 MiB each, with a budget of 48 MiB")
           .isBetween(16, 52);
     }
@@ -116,7 +116,7 @@ class UnreadRepliesTest {
   }
 
   @Test
-  void oneWhoReadsGetsThemAll() {
+  void readingClientReceivesAllReplies() {
     try (GrpcClientTransport clients = GrpcClientTransport.plaintext();
         RaftClient<String, String> client =
             RaftClient.builder()

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class MetricsPageTest {
   private static final Path OPERATIONS = Path.of("..", "docs", "operations");
 
-  private static Stream<String> found(String regex, Path file) {
+  private static Stream<String> findMatches(String regex, Path file) {
     try {
       return Pattern.compile(regex)
           .matcher(Files.readString(file))
@@ -30,21 +30,22 @@ class MetricsPageTest {
   }
 
   @Test
-  void eachFigureOfTheRuntimeHasADescription() throws IOException {
+  void everyMetricHasDescription() throws IOException {
     try (Stream<Path> sources =
         Files.walk(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
       assertThat(
               sources
                   .filter(Files::isRegularFile)
-                  .flatMap(file -> found("\"(bowline\\.[a-z.]+)\"", file)))
+                  .flatMap(file -> findMatches("\"(bowline\\.[a-z.]+)\"", file)))
           .hasSameElementsAs(MetricDescriptions.BY_NAME.keySet());
     }
   }
 
   @Test
-  void thePageHasARowForEach() {
+  void pageListsEveryMetric() {
     List<String> rows =
-        found("(?m)^\\| (`bowline\\.[a-z.]+` .*) \\|$", OPERATIONS.resolve("metrics.md")).toList();
+        findMatches("(?m)^\\| (`bowline\\.[a-z.]+` .*) \\|$", OPERATIONS.resolve("metrics.md"))
+            .toList();
 
     assertThat(rows).hasSameSizeAs(MetricDescriptions.BY_NAME.keySet());
     MetricDescriptions.BY_NAME.forEach(
@@ -54,13 +55,14 @@ class MetricsPageTest {
   }
 
   @Test
-  void theDashboardAsksWhatThePageLists() {
+  void dashboardUsesOnlyDocumentedQueries() {
     List<String> listed =
-        found("(?m)^\\| [^|`]+ \\| `([^`]*bowline_[^`]+)` \\|$", OPERATIONS.resolve("metrics.md"))
+        findMatches(
+                "(?m)^\\| [^|`]+ \\| `([^`]*bowline_[^`]+)` \\|$", OPERATIONS.resolve("metrics.md"))
             .toList();
 
     assertThat(
-            found("\"expr\": \"(.*)\",", OPERATIONS.resolve("dashboard.json"))
+            findMatches("\"expr\": \"(.*)\",", OPERATIONS.resolve("dashboard.json"))
                 .map(query -> query.replace("\\\"", "\"")))
         .isNotEmpty()
         .isSubsetOf(listed);

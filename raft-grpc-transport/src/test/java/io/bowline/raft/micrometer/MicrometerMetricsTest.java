@@ -19,7 +19,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void aGaugeShowsItsLastValueUnderGroupAndNode() {
+  void gaugeReportsLastValueWithGroupAndNodeTags() {
     sink.set("bowline.commit.index", 5);
     sink.set("bowline.commit.index", 7);
 
@@ -28,7 +28,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void aPeersGaugeBearsItsName() {
+  void peerGaugeHasPeerTag() {
     sink.set("bowline.peer.lag.entries", NodeId.of("n2"), 3);
     sink.set("bowline.peer.lag.entries", NodeId.of("n3"), 4);
 
@@ -39,7 +39,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void aCounterGrows() {
+  void counterAccumulates() {
     sink.add("bowline.proposals.appended.total", 64);
     sink.add("bowline.proposals.appended.total", 1);
 
@@ -47,7 +47,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void aTimerTakesNanosecondsWhateverItsName() {
+  void timerRecordsNanoseconds() {
     sink.time("bowline.log.fsync.seconds", 90_000);
 
     assertThat(registry.get("bowline.log.fsync.seconds").timer())
@@ -56,7 +56,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void aGroupThatIsOpenedAgainShowsItsOwnValues() {
+  void reopenedGroupGetsFreshMeters() {
     sink.set("bowline.commit.index", 5);
     sink.set("bowline.peer.lag.entries", NodeId.of("n2"), 3);
 
@@ -70,7 +70,7 @@ class MicrometerMetricsTest {
   }
 
   @Test
-  void nothingIsLeftOfAGroupThatIsClosed() {
+  void closingGroupRemovesItsMeters() {
     sink.set("bowline.commit.index", 5);
     sink.set("bowline.peer.lag.entries", NodeId.of("n2"), 3);
     sink.add("bowline.proposals.appended.total", 1);

@@ -59,22 +59,22 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   public synchronized RaftStorage bootstrap(
       ClusterId cluster, GroupId group, NodeId node, Membership list, RandomGenerator random)
       throws StorageException {
-    return make(cluster, group, node, list, Founding.FRESH, random);
+    return create(cluster, group, node, list, Founding.FRESH, random);
   }
 
   @Override
   public synchronized RaftStorage join(
       ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
       throws StorageException {
-    return make(cluster, group, node, self, Founding.JOINING, random);
+    return create(cluster, group, node, self, Founding.JOINING, random);
   }
 
-  private RaftStorage make(
+  private RaftStorage create(
       ClusterId cluster,
       GroupId group,
       NodeId node,
       Membership list,
-      Founding begins,
+      Founding bootstrapState,
       RandomGenerator random)
       throws StorageException {
     if (identity != null) {
@@ -83,7 +83,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
     Incarnation incarnation = Incarnation.draw(random);
     return start(
-        Identity.begun(cluster, group, node, incarnation, list, begins, random.nextLong()));
+        Identity.begun(cluster, group, node, incarnation, list, bootstrapState, random.nextLong()));
   }
 
   @Override
@@ -103,7 +103,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   private RaftStorage start(Identity owner) {
     identity = owner;
     open = true;
-    return new Opened(ballot, shape());
+    return new OpenStorage(ballot, shape());
   }
 
   private LogShape shape() {
@@ -120,11 +120,11 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     return new LogShape(EntryId.ZERO, terms.all(), memberships, lastTime);
   }
 
-  private final class Opened implements RaftStorage {
+  private final class OpenStorage implements RaftStorage {
     private final Ballot recovered;
     private final LogShape log;
 
-    Opened(Ballot recovered, LogShape log) {
+    OpenStorage(Ballot recovered, LogShape log) {
       this.recovered = recovered;
       this.log = log;
     }
@@ -172,7 +172,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
 
     /** Returns the error for writes to a fenced storage, or {@code null} if writes are allowed. */
-    private @Nullable StorageException refusal() {
+    private @Nullable StorageException fencedError() {
       Identity now = identity();
       now.requireFounded();
       return now.fence() == null ? null : new StorageException("fenced: " + now.fence());
@@ -195,30 +195,30 @@ public final class NonDurableMemoryStorage implements StorageProvider {
 
     @Override
     public void saveBallot(Ballot next, Completion done) {
-      StorageException refusal = refusal();
-      if (refusal == null) {
+      StorageException fencedError = fencedError();
+      if (fencedError == null) {
         synchronized (NonDurableMemoryStorage.this) {
           ballot = next;
         }
       }
-      done.completed(refusal);
+      done.completed(fencedError);
     }
 
     @Override
     public void append(List<EntryBatch> more, long commitIndex, Completion done) {
-      StorageException refusal = refusal();
-      if (refusal == null) {
+      StorageException fencedError = fencedError();
+      if (fencedError == null) {
         synchronized (NonDurableMemoryStorage.this) {
           for (EntryBatch batch : more) {
-            dropFrom(batch.firstIndex());
+            truncateFrom(batch.firstIndex());
             batches.add(batch);
           }
         }
       }
-      done.completed(refusal);
+      done.completed(fencedError);
     }
 
-    private void dropFrom(long index) {
+    private void truncateFrom(long index) {
       int i = batches.size() - 1;
       while (i >= 0 && batches.get(i).firstIndex() >= index) {
         batches.remove(i--);

@@ -76,7 +76,9 @@ public record RunPlan(
    * provided that the cluster size is random and all fault areas are enabled.
    */
   boolean hasManyGroups() {
-    return nodes == 0 && areas.size() == FaultArea.values().length && ManyGroupsRun.isDrawnBy(seed);
+    return nodes == 0
+        && areas.size() == FaultArea.values().length
+        && ManyGroupsRun.isSelectedFor(seed);
   }
 
   /** Returns a copy with the given seed. */
@@ -95,8 +97,8 @@ public record RunPlan(
   }
 
   /** Returns a copy that injects faults only from the given areas. */
-  public RunPlan withAreas(Set<FaultArea> some) {
-    return new RunPlan(seed, nodes, clients, some, schedule, maxOperations, length);
+  public RunPlan withAreas(Set<FaultArea> enabledAreas) {
+    return new RunPlan(seed, nodes, clients, enabledAreas, schedule, maxOperations, length);
   }
 
   /** Returns a copy that injects the given faults, or random faults if {@code null}. */
@@ -105,8 +107,8 @@ public record RunPlan(
   }
 
   /** Returns a copy with the given limit on client operations. */
-  public RunPlan withMaxOperations(long most) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, most, length);
+  public RunPlan withMaxOperations(long limit) {
+    return new RunPlan(seed, nodes, clients, areas, schedule, limit, length);
   }
 
   /** Returns a copy with the given virtual duration, or a random duration if {@code null}. */

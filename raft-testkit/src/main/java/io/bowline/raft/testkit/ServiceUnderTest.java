@@ -31,14 +31,14 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   private final Supplier<? extends M> machine;
   private final Codec<C> commands;
   private final Codec<R> replies;
-  private BiFunction<RandomGenerator, Long, C> asks =
+  private BiFunction<RandomGenerator, Long, C> commandGenerator =
       (random, serial) -> {
         throw new IllegalStateException("no command generator is set: call asking(...)");
       };
   private Function<RandomGenerator, @Nullable C> queries = random -> null;
   private Consumer<? super M> invariant = any -> {};
   private ToLongFunction<? super M> hash = any -> 0;
-  private Consumer<? super RunEnd<C, R>> atEnd = any -> {};
+  private Consumer<? super RunEnd<C, R>> finalCheck = any -> {};
   private @Nullable Model<?, Request<C>, R> model;
   private @Nullable UnaryOperator<M> recovery;
 
@@ -69,7 +69,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
    * clients.
    */
   public ServiceUnderTest<C, R, M> asking(BiFunction<RandomGenerator, Long, C> command) {
-    asks = command;
+    commandGenerator = command;
     return this;
   }
 
@@ -139,8 +139,8 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
       S initial,
       BiFunction<? super S, ? super C, ? extends S> change,
       BiFunction<? super S, ? super C, ? extends R> answer) {
-    Answer<S, C, R> behind = (before, after, asked) -> answer.apply(after, asked);
-    return explainedBy(initial, change, behind);
+    Answer<S, C, R> fromNewState = (before, after, request) -> answer.apply(after, request);
+    return explainedBy(initial, change, fromNewState);
   }
 
   /**
@@ -167,12 +167,12 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
      * Returns the expected reply, given the states before and after the request. For a query, both
      * states are the same.
      */
-    R of(S before, S after, C asked);
+    R of(S before, S after, C request);
   }
 
   /** Sets a check of the client outcomes and replica states at the end of a run. */
   public ServiceUnderTest<C, R, M> endingWith(Consumer<? super RunEnd<C, R>> condition) {
-    atEnd = condition;
+    finalCheck = condition;
     return this;
   }
 
@@ -196,7 +196,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
 
   @Override
   public C command(RandomGenerator random, long serial) {
-    return asks.apply(random, serial);
+    return commandGenerator.apply(random, serial);
   }
 
   @Override
@@ -211,6 +211,6 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
 
   @Override
   public void checkEnd(RunEnd<C, R> end) {
-    atEnd.accept(end);
+    finalCheck.accept(end);
   }
 }

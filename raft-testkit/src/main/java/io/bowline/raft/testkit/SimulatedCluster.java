@@ -55,12 +55,12 @@ public final class SimulatedCluster {
 
   private final Simulation simulation;
   private ClusterSettings settings;
-  private final List<Runnable> undone = new ArrayList<>();
+  private final List<Runnable> undoActions = new ArrayList<>();
   private @Nullable Cluster running;
 
   private SimulatedCluster(int nodes, long seed) {
     this.simulation = new Simulation(seed);
-    this.settings = ClusterSettings.calm(nodes, CLIENTS);
+    this.settings = ClusterSettings.faultFree(nodes, CLIENTS);
   }
 
   /**
@@ -94,7 +94,7 @@ public final class SimulatedCluster {
     if (running != null) {
       throw new IllegalStateException("call withSpares(...) before serve(...)");
     }
-    settings = settings.withSpares(Collections.nCopies(count, NodeSettings.calm()));
+    settings = settings.withSpares(Collections.nCopies(count, NodeSettings.faultFree()));
     return this;
   }
 
@@ -139,7 +139,7 @@ public final class SimulatedCluster {
    * @throws AssertionError if no leader is elected in time, for example because a majority is down
    */
   public NodeId leader() {
-    await("have a leader", () -> leads(cluster().leaderSlot()));
+    await("have a leader", () -> isLeaderWithQuorum(cluster().leaderSlot()));
     return cluster().id(cluster().leaderSlot());
   }
 
@@ -179,22 +179,22 @@ public final class SimulatedCluster {
    * respond and catch up.
    */
   public MembershipOutcome change(MemberChange... changes) {
-    return outcome(begin(changes));
+    return awaitOutcome(beginChange(changes));
   }
 
-  OperatorRequest begin(MemberChange... changes) {
+  OperatorRequest beginChange(MemberChange... changes) {
     leader();
     List<MemberIncarnations.Committed> history = cluster().protocol().members().history();
     MemberIncarnations.Committed read = history.get(history.size() - 1);
-    RequestedMembershipChange wish =
+    RequestedMembershipChange change =
         new RequestedMembershipChange(
             List.of(changes), read.membership(), read.index(), false, simulation.now());
-    return cluster().operators().ask(wish, Duration.ofSeconds(10));
+    return cluster().operators().submit(change, Duration.ofSeconds(10));
   }
 
-  MembershipOutcome outcome(OperatorRequest errand) {
-    await("answer " + errand.wish(), errand::isEnded);
-    return Objects.requireNonNull(errand.outcome());
+  MembershipOutcome awaitOutcome(OperatorRequest request) {
+    await("answer " + request.change(), request::isEnded);
+    return Objects.requireNonNull(request.outcome());
   }
 
   /** Partitions a node from all other nodes and the client. Its process keeps running. */
@@ -216,14 +216,14 @@ public final class SimulatedCluster {
 
   /** Injects a fault, which lasts until {@link #heal()}. */
   public void strike(Fault fault) {
-    undone.add(fault.strike(cluster()));
+    undoActions.add(fault.strike(cluster()));
   }
 
   /** Undoes all injected faults: removes partitions and restarts crashed nodes. */
   public void heal() {
-    List<Runnable> wrong = List.copyOf(undone);
-    undone.clear();
-    wrong.forEach(Runnable::run);
+    List<Runnable> actions = List.copyOf(undoActions);
+    undoActions.clear();
+    actions.forEach(Runnable::run);
   }
 
   /** Advances virtual time by the given duration. */
@@ -240,10 +240,10 @@ public final class SimulatedCluster {
    */
   public void settle() {
     leader();
-    await("settle", this::isAtRest);
+    await("settle", this::isSettled);
     for (SimulatedNode node : cluster().nodes()) {
       if (mustFollow(node.slot())) {
-        node.requireWhole();
+        node.requireCommittedOnDisk();
       }
     }
     SnapshotRoundTrip.check(cluster().service());
@@ -283,22 +283,22 @@ public final class SimulatedCluster {
   }
 
   /** Advances time until the condition holds. Fails if the liveness bound expires first. */
-  void await(String what, BooleanSupplier condition) {
+  void await(String goal, BooleanSupplier condition) {
     LivenessBound bound = LivenessBound.of(cluster(), settings);
     long limit = simulation.now() + bound.nanos();
     while (!condition.getAsBoolean()) {
       if (!simulation.stepBefore(limit)) {
-        throw simulation.failure("LIVENESS", "the cluster does not " + what + " within " + bound);
+        throw simulation.failure("LIVENESS", "the cluster does not " + goal + " within " + bound);
       }
     }
   }
 
-  private boolean leads(int slot) {
+  private boolean isLeaderWithQuorum(int slot) {
     RaftNode<?, ?> node = slot < 0 ? null : cluster().node(slot).node();
     if (node == null || !node.isLeader()) {
       return false;
     }
-    return cluster().protocol().foundings().isQuorum(peer -> reaches(slot, peer));
+    return cluster().protocol().bootstrap().isQuorum(peer -> reaches(slot, peer));
   }
 
   private boolean reaches(int slot, int other) {
@@ -309,21 +309,22 @@ public final class SimulatedCluster {
 
   private boolean mustFollow(int slot) {
     return reaches(cluster().leaderSlot(), slot)
-        && !cluster().protocol().foundings().staysOut(slot);
+        && !cluster().protocol().bootstrap().isNonMember(slot);
   }
 
-  private boolean isAtRest() {
+  private boolean isSettled() {
     return cluster().history().pending() == 0
-        && leads(cluster().leaderSlot())
-        && cluster().nodes().stream().allMatch(node -> !mustFollow(node.slot()) || follows(node));
+        && isLeaderWithQuorum(cluster().leaderSlot())
+        && cluster().nodes().stream()
+            .allMatch(node -> !mustFollow(node.slot()) || isCaughtUp(node));
   }
 
   /** Returns whether the node knows the current leader and has all committed entries. */
-  private boolean follows(SimulatedNode machine) {
+  private boolean isCaughtUp(SimulatedNode machine) {
     RaftNode<?, ?> node = machine.node();
     return node != null
         && cluster().id(cluster().leaderSlot()).equals(node.leader())
-        && machine.lastApplied() >= cluster().ghost().lastIndex()
-        && cluster().protocol().hasAll(machine.slot());
+        && machine.lastApplied() >= cluster().referenceLog().lastIndex()
+        && cluster().protocol().hasAllCommitted(machine.slot());
   }
 }

@@ -50,16 +50,16 @@ public final class SimulatedRun {
   private static final long SECOND = 1_000_000_000L;
 
   /** The number of new calls that must succeed after the cluster is healed. */
-  private static final int FRESH_CALLS = 3;
+  private static final int CALLS_AFTER_HEALING = 3;
 
   /** The maximum number of attempts at the final leadership transfer. */
-  private static final int TRANSFERS = 5;
+  private static final int MAX_TRANSFER_ATTEMPTS = 5;
 
   /** One seed in this many also runs a black-box linearizability check on the client history. */
-  private static final int ONE_IN = 10;
+  private static final int HISTORY_CHECK_ONE_IN = 10;
 
   /** The command size limit for a user's application; equal to a node's default. */
-  private static final int ANY_COMMAND_BYTES = 4 << 20;
+  private static final int DEFAULT_MAX_COMMAND_BYTES = 4 << 20;
 
   /** The cluster sizes to choose from, weighted towards those common in production. */
   private static final int[] SIZES = {1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 7};
@@ -106,18 +106,18 @@ public final class SimulatedRun {
     simulation.observe(observer);
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
-    int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : ANY_COMMAND_BYTES;
-    ClusterSettings founders =
+    int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : DEFAULT_MAX_COMMAND_BYTES;
+    ClusterSettings initialSettings =
         ClusterSettings.draw(simulation.random("settings"), nodes, plan.clients(), commandBytes);
     this.settings =
         plan.areas().contains(FaultArea.OPERATOR)
-            ? founders.withDrawnSpares(simulation.random("spares"), commandBytes)
-            : founders;
+            ? initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes)
+            : initialSettings;
     observer.machines(settings.nodes().size());
     this.cluster = new Cluster(simulation, settings, served);
     this.nemesis = new Nemesis(cluster, plan.areas(), plan.schedule());
     cluster.history().limit(plan.maxOperations());
-    cluster.operators().checks().knowsAllWishes();
+    cluster.operators().checks().forbidUnrequestedChanges();
   }
 
   /**
@@ -125,7 +125,7 @@ public final class SimulatedRun {
    * service is deterministic.
    */
   public long appliedHash() {
-    return cluster.ghost().appliedHash();
+    return cluster.referenceLog().appliedHash();
   }
 
   Simulation simulation() {
@@ -141,14 +141,14 @@ public final class SimulatedRun {
   }
 
   /** Returns the slots of the members that are healed and have undamaged disks. */
-  List<Integer> core() {
+  List<Integer> healthySlots() {
     ProtocolChecks protocol = cluster.protocol();
     return IntStream.range(0, cluster.size())
         .filter(
             slot ->
                 !broken.contains(slot)
-                    && !protocol.isSpoilt(slot)
-                    && !protocol.foundings().staysOut(slot))
+                    && !protocol.isCorrupted(slot)
+                    && !protocol.bootstrap().isNonMember(slot))
         .boxed()
         .toList();
   }
@@ -161,7 +161,7 @@ public final class SimulatedRun {
   public RunReport run() {
     SimulationFailure failure = null;
     try {
-      play();
+      runOrThrow();
       if (served instanceof Ledger && plan.hasManyGroups()) {
         new RestoredHostRun(plan.seed()).run();
         long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
@@ -177,7 +177,7 @@ public final class SimulatedRun {
    *
    * @throws SimulationFailure if a check fails
    */
-  void play() {
+  void runOrThrow() {
     Duration length = length();
     nemesis.begin(length); // Register delayed starts before any node starts.
     simulation.run(cluster::start);
@@ -190,17 +190,18 @@ public final class SimulatedRun {
       checkEnd(application);
       SnapshotRoundTrip.check(cluster.service());
     }
-    if (simulation.random("black box").nextInt(ONE_IN) == 0) {
+    if (simulation.random("black box").nextInt(HISTORY_CHECK_ONE_IN) == 0) {
       cluster.service().checkHistory();
     }
-    new IdleResourceChecks(simulation, cluster).check(core());
+    new IdleResourceChecks(simulation, cluster).check(healthySlots());
   }
 
   /** Runs the application's final check on the settled cluster. */
   private <C, R> void checkEnd(Application<C, R> application) {
     @SuppressWarnings("unchecked") // The cluster was created with this application.
     ServiceRunContext<C, R> service = (ServiceRunContext<C, R>) cluster.service();
-    RunEnd<C, R> end = new RunEnd<>(service.calls(), service.replicas(core()), nemesis.schedule());
+    RunEnd<C, R> end =
+        new RunEnd<>(service.calls(), service.replicas(healthySlots()), nemesis.schedule());
     try {
       application.checkEnd(end);
     } catch (RuntimeException | AssertionError broken) {
@@ -217,18 +218,19 @@ public final class SimulatedRun {
 
   /** Heals all nodes or, half of the time when that is safe, only a subset that forms a quorum. */
   private void heal(Prng random) {
-    List<Integer> whole = core();
+    List<Integer> healthy = healthySlots();
     // Bootstrap needs every initial member; a quorum is not enough.
-    boolean founded = cluster.protocol().foundings().isComplete();
+    boolean bootstrapped = cluster.protocol().bootstrap().isComplete();
     // A node without an intact snapshot needs a leader that has one.
     boolean haveSnapshots =
-        whole.stream().allMatch(slot -> cluster.node(slot).disk().counts().rotten == 0);
-    boolean alone = cluster.neighbour() == null; // A second group may still be bootstrapping.
+        healthy.stream()
+            .allMatch(slot -> cluster.node(slot).disk().counts().snapshotsCorrupted == 0);
+    boolean singleGroup = cluster.neighbour() == null; // A second group may still be bootstrapping.
     boolean allAreNeeded =
         !cluster.operators().areDone()
-            || !founded
+            || !bootstrapped
             || !haveSnapshots
-            || !alone
+            || !singleGroup
             || dispensable().isEmpty();
     if (allAreNeeded || random.nextBoolean()) {
       cluster.heal();
@@ -244,19 +246,19 @@ public final class SimulatedRun {
 
   /** Returns the healthy members that could each fail without the loss of a quorum. */
   private List<Integer> dispensable() {
-    List<Integer> core = core();
-    return core.stream()
+    List<Integer> healthySlots = healthySlots();
+    return healthySlots.stream()
         .filter(
             slot ->
                 cluster
                     .protocol()
-                    .foundings()
-                    .isQuorum(other -> other != slot && core.contains(other)))
+                    .bootstrap()
+                    .isQuorum(other -> other != slot && healthySlots.contains(other)))
         .toList();
   }
 
-  private SortedMap<String, Long> marks() {
-    cluster.countMarks();
+  private SortedMap<String, Long> coverageCounts() {
+    cluster.recordCoverage();
     return simulation.marks().seen();
   }
 
@@ -268,10 +270,10 @@ public final class SimulatedRun {
         simulation.now(),
         cluster.history().calls().size(),
         new TreeMap<>(nemesis.struck()),
-        marks(),
+        coverageCounts(),
         nemesis.schedule(),
         failure,
-        settings.founders(),
+        settings.initialMemberCount(),
         settings.clients().size());
   }
 
@@ -281,68 +283,76 @@ public final class SimulatedRun {
    */
   private void settle() {
     ServiceRunContext<?, ?> neighbour = cluster.neighbour();
-    serveAgain(cluster.history(), "serve");
+    awaitSuccessfulCalls(cluster.history(), "serve");
     if (neighbour != null) {
-      serveAgain(neighbour.history(), "serve the second group");
+      awaitSuccessfulCalls(neighbour.history(), "serve the second group");
     }
-    await("finish its membership changes", this::changesAreOver);
+    await("finish its membership changes", this::membershipChangesFinished);
     cluster.history().end();
     if (neighbour != null) {
       neighbour.history().end();
     }
-    await("settle", () -> isAtRest() && neighbourIsAtRest());
-    if (broken.isEmpty() && cluster.operators().haveWorked()) {
-      changeAtRest();
+    await("settle", () -> isSettled() && isSecondGroupSettled());
+    if (broken.isEmpty() && cluster.operators().hasRequestedChange()) {
+      checkFinalMembershipChange();
     }
     if (broken.isEmpty() && plan.areas().contains(FaultArea.OPERATOR)) {
-      transferAtRest(simulation.random("last transfer"));
+      checkFinalTransfer(simulation.random("last transfer"));
     }
     await(
         "transfer leadership to the preferred node",
-        () -> !cluster.operators().transfers().leaderWouldYieldTo(core()) && isAtRest());
-    core().forEach(slot -> cluster.node(slot).requireWhole());
+        () -> !cluster.operators().transfers().leaderWouldYieldTo(healthySlots()) && isSettled());
+    healthySlots().forEach(slot -> cluster.node(slot).requireCommittedOnDisk());
   }
 
   /**
    * In one run in four, checks that a random voter can take over leadership despite any earlier
    * aborted transfers.
    */
-  private void transferAtRest(Prng random) {
+  private void checkFinalTransfer(Prng random) {
     Membership members = cluster.protocol().members().committed();
     if (members == null || random.nextInt(4) > 0) {
       return;
     }
     List<Integer> voters =
         ReferenceQuorum.incoming(members).stream()
-            .filter(cluster.protocol().foundings()::isThere) // The machine may now host a learner.
+            .filter(
+                cluster.protocol().bootstrap()
+                    ::replicaExists) // The machine may now host a learner.
             .map(voter -> cluster.slot(voter.id()))
-            .filter(core()::contains)
+            .filter(healthySlots()::contains)
             .toList();
     int successor = voters.get(random.nextInt(voters.size()));
     // Long-delayed messages can make an attempt fail.
-    for (int attempt = 0; attempt < TRANSFERS && cluster.leaderSlot() != successor; attempt++) {
+    for (int attempt = 0;
+        attempt < MAX_TRANSFER_ATTEMPTS && cluster.leaderSlot() != successor;
+        attempt++) {
       LeadershipTransferOperator.Transfer asked =
-          cluster.operators().transfers().ask(cluster.leaderSlot(), cluster.id(successor));
+          cluster.operators().transfers().request(cluster.leaderSlot(), cluster.id(successor));
       await("answer " + asked, () -> asked == null || asked.isEnded());
       if (cluster.leaderSlot() != successor) {
-        simulation.runUntil(simulation.now() + 2 * cluster.calm().patienceNanos());
+        simulation.runUntil(
+            simulation.now() + 2 * cluster.faultFreePhases().maxElectionTimeoutNanos());
       }
     }
     if (cluster.leaderSlot() != successor) {
       throw simulation.failure(
           "LIVENESS",
-          cluster.id(successor) + " is not the leader after " + TRANSFERS + " transfer attempts");
+          cluster.id(successor)
+              + " is not the leader after "
+              + MAX_TRANSFER_ATTEMPTS
+              + " transfer attempts");
     }
     await(
         "settle after a leadership transfer",
-        () -> cluster.protocol().committedTerm() == simulation.marks().newestTerm && isAtRest());
+        () -> cluster.protocol().committedTerm() == simulation.marks().newestTerm && isSettled());
   }
 
   /**
    * Returns whether all membership changes have finished and any leader that they removed or
    * demoted has a successor.
    */
-  private boolean changesAreOver() {
+  private boolean membershipChangesFinished() {
     Membership now = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
     Member self = now == null || leader < 0 ? null : now.member(cluster.id(leader));
@@ -350,64 +360,65 @@ public final class SimulatedRun {
         self != null
             && self.role() == Role.VOTER
             && cluster.protocol().committedTerm() == simulation.marks().newestTerm;
-    return !cluster.operators().haveWorked() || (cluster.operators().rest() && leads);
+    return !cluster.operators().hasRequestedChange() || (cluster.operators().isIdle() && leads);
   }
 
   /**
    * Checks that a new membership change succeeds without client writes, despite any earlier aborted
    * changes.
    */
-  private void changeAtRest() {
-    OperatorRequest errand = cluster.operators().askAnything(simulation.random("last wish"));
-    if (errand == null) {
+  private void checkFinalMembershipChange() {
+    OperatorRequest request =
+        cluster.operators().submitRandomChange(simulation.random("last wish"));
+    if (request == null) {
       return;
     }
-    await("complete " + errand.wish(), errand::isEnded);
-    if (!(errand.outcome() instanceof MembershipOutcome.Done)) {
-      throw simulation.failure("LIVENESS", errand.wish() + " failed with " + errand.outcome());
+    await("complete " + request.change(), request::isEnded);
+    if (!(request.outcome() instanceof MembershipOutcome.Done)) {
+      throw simulation.failure("LIVENESS", request.change() + " failed with " + request.outcome());
     }
-    await("settle after " + errand.wish(), () -> changesAreOver() && isAtRest());
+    await("settle after " + request.change(), () -> membershipChangesFinished() && isSettled());
   }
 
-  private void serveAgain(CheckedCallHistory<?, ?> history, String what) {
-    history.countFromNow();
-    await(what, () -> history.isEnded() || history.counted() >= FRESH_CALLS);
+  private void awaitSuccessfulCalls(CheckedCallHistory<?, ?> history, String goal) {
+    history.resetSuccessCount();
+    await(goal, () -> history.isEnded() || history.successCount() >= CALLS_AFTER_HEALING);
   }
 
-  private boolean neighbourIsAtRest() {
+  private boolean isSecondGroupSettled() {
     ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     if (neighbour == null) {
       return true;
     }
-    for (int slot = 0; slot < cluster.protocol().foundings().founders(); slot++) {
-      if (cluster.node(slot).neighbourApplied() < neighbour.ghost().lastIndex()) {
+    for (int slot = 0; slot < cluster.protocol().bootstrap().initialMemberCount(); slot++) {
+      if (cluster.node(slot).neighbourApplied() < neighbour.referenceLog().lastIndex()) {
         return false;
       }
     }
     return neighbour.history().pending() == 0;
   }
 
-  private void await(String what, BooleanSupplier condition) {
+  private void await(String goal, BooleanSupplier condition) {
     LivenessBound bound = LivenessBound.of(cluster, settings);
     long limit = simulation.now() + bound.nanos();
     while (!condition.getAsBoolean()) {
       if (!simulation.stepBefore(limit)) {
-        throw simulation.failure("LIVENESS", bound.missed(what, cluster, core()));
+        throw simulation.failure("LIVENESS", bound.failureMessage(goal, cluster, healthySlots()));
       }
     }
   }
 
-  private boolean isAtRest() {
+  private boolean isSettled() {
     if (cluster.history().pending() > 0) {
       return false;
     }
-    return core().stream().allMatch(this::hasAll);
+    return healthySlots().stream().allMatch(this::isCaughtUp);
   }
 
-  private boolean hasAll(int slot) {
+  private boolean isCaughtUp(int slot) {
     SimulatedNode node = cluster.node(slot);
     return node.isUp()
-        && node.lastApplied() >= cluster.ghost().lastIndex()
-        && cluster.protocol().hasAll(slot);
+        && node.lastApplied() >= cluster.referenceLog().lastIndex()
+        && cluster.protocol().hasAllCommitted(slot);
   }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedService<C, R> {
   /** A running client or node, with the functions that submit commands and queries to it. */
-  private record Way<C, R>(
+  private record Endpoint<C, R>(
       int slot,
       Life life,
       long timeoutNanos,
@@ -41,13 +41,13 @@ public final class SimulatedService<C, R> {
 
   private final SimulatedCluster cluster;
   private final ServiceRunContext<C, R> service;
-  private final @Nullable NodeId asked;
+  private final @Nullable NodeId targetNode;
 
   SimulatedService(
-      SimulatedCluster cluster, ServiceRunContext<C, R> service, @Nullable NodeId asked) {
+      SimulatedCluster cluster, ServiceRunContext<C, R> service, @Nullable NodeId targetNode) {
     this.cluster = cluster;
     this.service = service;
-    this.asked = asked;
+    this.targetNode = targetNode;
   }
 
   /** Returns a handle that calls the given node directly, as code in the node's process would. */
@@ -62,7 +62,7 @@ public final class SimulatedService<C, R> {
    * @throws AssertionError if the command is rejected or its outcome is unknown
    */
   public R write(C command) {
-    return reply("write " + command, tryToWrite(command));
+    return requireCommitted("write " + command, tryToWrite(command));
   }
 
   /**
@@ -72,12 +72,12 @@ public final class SimulatedService<C, R> {
    * @throws AssertionError if the read fails
    */
   public R read(C query) {
-    return reply("read " + query, tryToRead(query));
+    return requireCommitted("read " + query, tryToRead(query));
   }
 
   /** Submits a command, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToWrite(C command) {
-    return outcome(submit(command));
+    return awaitOutcome(submit(command));
   }
 
   /** Starts a linearizable read, advances time until it completes, and returns the outcome. */
@@ -87,7 +87,7 @@ public final class SimulatedService<C, R> {
 
   /** Starts a read in the given mode, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToRead(C query, ReadMode mode) {
-    return outcome(ask(new Request<>(query, true), mode));
+    return awaitOutcome(send(new Request<>(query, true), mode));
   }
 
   /**
@@ -95,7 +95,7 @@ public final class SimulatedService<C, R> {
    * advances.
    */
   public CompletableFuture<Outcome<R>> submit(C command) {
-    return ask(new Request<>(command, false), ReadMode.linearizable());
+    return send(new Request<>(command, false), ReadMode.linearizable());
   }
 
   /**
@@ -120,60 +120,60 @@ public final class SimulatedService<C, R> {
     }
   }
 
-  private R reply(String what, Outcome<R> outcome) {
+  private R requireCommitted(String what, Outcome<R> outcome) {
     if (outcome instanceof Outcome.Committed<R> done) {
       return done.reply();
     }
     throw new AssertionError(what + " ended with " + outcome);
   }
 
-  private Outcome<R> outcome(CompletableFuture<Outcome<R>> call) {
+  private Outcome<R> awaitOutcome(CompletableFuture<Outcome<R>> call) {
     cluster.await("answer", call::isDone);
     return call.join();
   }
 
-  private CompletableFuture<Outcome<R>> ask(Request<C> request, ReadMode mode) {
-    Way<C, R> way = asked == null ? client() : node(asked);
+  private CompletableFuture<Outcome<R>> send(Request<C> request, ReadMode mode) {
+    Endpoint<C, R> endpoint = targetNode == null ? client() : node(targetNode);
     CheckedCallHistory<C, R> history = service.history();
-    CompletableFuture<Outcome<R>> told = new CompletableFuture<>();
+    CompletableFuture<Outcome<R>> result = new CompletableFuture<>();
     service
         .simulation()
         .run(
             () -> {
               long serial = history.calls().size() + 1L;
-              RecordedCall<C> call = history.invoked(way.slot, request, serial, mode);
-              call.endsWithin(way.timeoutNanos);
+              RecordedCall<C> call = history.invoked(endpoint.slot, request, serial, mode);
+              call.setTimeout(endpoint.timeoutNanos);
               CompletableFuture<Outcome<R>> future =
                   request.query()
-                      ? way.queries.apply(request.value(), mode)
-                      : way.commands.apply(request.value());
+                      ? endpoint.queries.apply(request.value(), mode)
+                      : endpoint.commands.apply(request.value());
               history.sent(call);
               var unused =
                   future.whenComplete(
                       (outcome, thrown) -> {
-                        if (!way.life.isDead()) {
+                        if (!endpoint.life.isDead()) {
                           history.returned(call, outcome, thrown);
-                          told.complete(outcome);
+                          result.complete(outcome);
                         }
                       });
             });
-    return told;
+    return result;
   }
 
   @SuppressWarnings("unchecked") // The cluster was created with this service.
-  private Way<C, R> client() {
+  private Endpoint<C, R> client() {
     SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
     RaftClient<C, R> client = machine.client();
     Life life = machine.life();
     if (client == null || life == null || life.isDead()) {
       throw new IllegalStateException("the client is not running");
     }
-    long timeout = ClientSettings.LONGEST_CALL_NANOS;
-    return new Way<>(machine.slot(), life, timeout, client::submit, client::query);
+    long timeout = ClientSettings.MAX_CALL_NANOS;
+    return new Endpoint<>(machine.slot(), life, timeout, client::submit, client::query);
   }
 
   @SuppressWarnings("unchecked") // The cluster was created with this service.
-  private Way<C, R> node(NodeId id) {
+  private Endpoint<C, R> node(NodeId id) {
     SimulatedNode machine = cluster.cluster().node(cluster.cluster().slot(id));
     RaftNode<C, R> node = (RaftNode<C, R>) machine.node();
     Life life = machine.life();
@@ -181,6 +181,6 @@ public final class SimulatedService<C, R> {
       throw new IllegalStateException(id + " is not running");
     }
     long timeout = ServedGroup.PROPOSAL_TIMEOUT.toNanos();
-    return new Way<>(machine.slot(), life, timeout, node::propose, node::read);
+    return new Endpoint<>(machine.slot(), life, timeout, node::propose, node::read);
   }
 }

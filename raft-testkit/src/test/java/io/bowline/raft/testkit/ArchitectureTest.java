@@ -27,7 +27,7 @@ class ArchitectureTest {
    * Exempt classes: the zlib wrapper, and the real environments and disk that the simulator
    * replaces.
    */
-  private static final List<String> DOORS =
+  private static final List<String> PLATFORM_ADAPTERS =
       List.of(
           "io.bowline.raft.disk.FileDisk",
           "io.bowline.raft.disk.LockFile",
@@ -52,7 +52,7 @@ class ArchitectureTest {
           .that(not(describe("the testkit", c -> c.getPackageName().contains(".testkit"))));
 
   /** Forbidden methods, written as {@code Class.method}. */
-  private static final Set<String> CALLS =
+  private static final Set<String> FORBIDDEN_METHODS =
       Set.of(
           "java.lang.System.nanoTime",
           "java.lang.System.currentTimeMillis",
@@ -78,7 +78,7 @@ class ArchitectureTest {
           "java.util.concurrent.CompletableFuture.delayedExecutor");
 
   /** Classes that the library must not depend on. */
-  private static final List<String> CLASSES =
+  private static final List<String> FORBIDDEN_CLASSES =
       List.of(
           "java.lang.ProcessHandle",
           "java.lang.Runtime",
@@ -106,12 +106,12 @@ class ArchitectureTest {
           "java.nio.channels.SocketChannel",
           "java.util.zip.Deflater");
 
-  private static DescribedPredicate<JavaClass> insideTheDoors() {
-    return describe("are not platform adapters", c -> !isDoor(c));
+  private static DescribedPredicate<JavaClass> notPlatformAdapters() {
+    return describe("are not platform adapters", c -> !isPlatformAdapter(c));
   }
 
-  private static boolean isDoor(JavaClass c) {
-    return DOORS.stream()
+  private static boolean isPlatformAdapter(JavaClass c) {
+    return PLATFORM_ADAPTERS.stream()
         .anyMatch(door -> c.getName().equals(door) || c.getName().startsWith(door + "$"));
   }
 
@@ -122,27 +122,27 @@ class ArchitectureTest {
   }
 
   @Test
-  void theLibraryIsThere() {
+  void importFindsLibraryClasses() {
     assertThat(LIBRARY).extracting(JavaClass::getName).contains("io.bowline.raft.core.RaftCore");
   }
 
   @Test
-  void theWorldIsTouchedThroughTheEnvironmentOnly() {
+  void onlyAdaptersUseClocksRandomnessAndIo() {
     noClasses()
-        .that(insideTheDoors())
+        .that(notPlatformAdapters())
         .should()
-        .accessTargetWhere(aCallOf(CALLS))
+        .accessTargetWhere(aCallOf(FORBIDDEN_METHODS))
         .orShould()
-        .dependOnClassesThat(describe("banned", c -> CLASSES.contains(c.getName())))
+        .dependOnClassesThat(describe("banned", c -> FORBIDDEN_CLASSES.contains(c.getName())))
         .orShould()
         .dependOnClassesThat(describe("sockets", c -> c.getPackageName().equals("java.net")))
         .check(LIBRARY);
   }
 
   @Test
-  void noThreadIsMadeAndNobodyWaitsInOne() {
+  void onlyAdaptersCreateThreadsOrSleep() {
     noClasses()
-        .that(insideTheDoors())
+        .that(notPlatformAdapters())
         .should()
         .callConstructorWhere(
             describe("a thread", c -> isNamed(c.getTargetOwner(), "java.lang.Thread")))
@@ -182,7 +182,7 @@ class ArchitectureTest {
    * thread timing.
    */
   @Test
-  void nothingIteratesInAnOrderThatDiffersFromRunToRun() {
+  void collectionsHaveDeterministicIterationOrder() {
     Set<String> unordered =
         Set.of(
             "java.util.HashMap",
@@ -190,7 +190,7 @@ class ArchitectureTest {
             "java.util.concurrent.ConcurrentHashMap",
             "java.util.concurrent.ConcurrentSkipListMap");
     noClasses()
-        .that(insideTheDoors())
+        .that(notPlatformAdapters())
         .and()
         .resideInAnyPackage(
             "io.bowline.raft.core",
@@ -206,7 +206,7 @@ class ArchitectureTest {
 
   /** Formatted text must not depend on the machine's locale. */
   @Test
-  void nothingIsFormattedForTheLocalLocale() {
+  void formattingNeverUsesDefaultLocale() {
     noClasses()
         .should()
         .callMethodWhere(

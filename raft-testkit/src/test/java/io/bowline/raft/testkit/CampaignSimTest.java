@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
  * the checked invariants.
  */
 class CampaignSimTest {
-  private final Seeds seeds = new Seeds(CampaignSimTest.class);
-  private final Map<String, Long> struck = new TreeMap<>();
+  private final SeedRangeRunner seeds = new SeedRangeRunner(CampaignSimTest.class);
+  private final Map<String, Long> faultCounts = new TreeMap<>();
   private long committed;
   private long refused;
   private long unknown;
@@ -27,12 +27,12 @@ class CampaignSimTest {
   private long deathsInCall;
 
   private synchronized void count(SimulatedRun run) {
-    run.nemesis().struck().forEach((fault, times) -> struck.merge(fault, times, Long::sum));
+    run.nemesis().struck().forEach((fault, times) -> faultCounts.merge(fault, times, Long::sum));
     committed += run.cluster().history().count(CheckedCallHistory.State.COMMITTED);
     refused += run.cluster().history().count(CheckedCallHistory.State.REFUSED);
     unknown += run.cluster().history().count(CheckedCallHistory.State.UNKNOWN);
     terms += run.cluster().wire().termsWithLeader();
-    deathsInCall += run.cluster().deaths().inCall();
+    deathsInCall += run.cluster().crashCoverage().diskOperationCrashes();
   }
 
   /** A prefix of each range that the slow tier runs in full. */
@@ -47,7 +47,7 @@ class CampaignSimTest {
 
   @Test
   @Tag("slow")
-  void threeNodesKeepTheirPromises() {
+  void threeNodeClusterViolatesNoInvariant() {
     seeds.run(0x1000, 60, 3, this::count);
 
     assumeThat(System.getProperty("seed"))
@@ -56,7 +56,7 @@ class CampaignSimTest {
     assumeThat(System.getProperty("seeds"))
         .as("coverage is not checked when -Dseeds is set")
         .isNull();
-    assertThat(struck.keySet())
+    assertThat(faultCounts.keySet())
         .contains(
             "Bridge",
             "Crash",
@@ -76,7 +76,7 @@ class CampaignSimTest {
 
   @Test
   @Tag("slow")
-  void oneAndFiveNodesKeepThemToo() {
+  void oneAndFiveNodeClustersViolateNoInvariant() {
     seeds.run(0x2000, 10, 1, this::count);
     seeds.run(0x3000, 8, 5, this::count);
 
@@ -85,11 +85,11 @@ class CampaignSimTest {
 
   @Test
   @Tag("slow")
-  void theSameSeedGivesTheSameTraceWhateverRanBefore() {
+  void traceIsIndependentOfEarlierRuns() {
     List<Long> hashes = new ArrayList<>();
     for (long seed : new long[] {0x51, 0x52, 0x51}) {
       SimulatedRun run = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE);
-      run.play();
+      run.runOrThrow();
       hashes.add(run.simulation().trace().hash());
     }
 
@@ -98,14 +98,14 @@ class CampaignSimTest {
 
   @Test
   @Tag("slow")
-  void theWrittenTraceIsTheSameByteForByteAndChangesNothing() {
+  void textTraceIsReproducibleAndDoesNotAffectRun() {
     StringBuilder first = new StringBuilder();
     StringBuilder second = new StringBuilder();
     SimulatedRun silent = new SimulatedRun(RunPlan.of(0x53), RunObserver.NONE);
-    silent.play();
+    silent.runOrThrow();
     for (StringBuilder text : List.of(first, second)) {
       SimulatedRun run = new SimulatedRun(RunPlan.of(0x53), RunObserver.NONE, text);
-      run.play();
+      run.runOrThrow();
       assertThat(run.simulation().trace().hash()).isEqualTo(silent.simulation().trace().hash());
     }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class DeterminismTest {
   private static final long FIRST = 0x70;
 
-  private static List<String> here(int seeds) {
+  private static List<String> hashesInThisJvm(int seeds) {
     List<String> lines = new ArrayList<>();
     for (long seed = FIRST; seed < FIRST + seeds; seed++) {
       lines.add(Hashes.line(seed));
@@ -33,7 +33,7 @@ class DeterminismTest {
     return lines;
   }
 
-  private static List<String> elsewhere(Path javaHome, int seeds, String... options)
+  private static List<String> hashesInChildJvm(Path javaHome, int seeds, String... options)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(javaHome.resolve("bin").resolve("java").toString());
@@ -71,13 +71,13 @@ class DeterminismTest {
   private static Path otherJava() throws IOException {
     String given = System.getProperty("bowline.otherJava");
     Path beside = thisJava().toRealPath().resolveSibling("");
-    Optional<Path> other = given == null ? newestBeside(beside) : Optional.of(Path.of(given));
+    Optional<Path> other = given == null ? newestOtherJdkIn(beside) : Optional.of(Path.of(given));
     assumeTrue(
         other.isPresent(), "no second JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
     return other.orElseThrow();
   }
 
-  private static Optional<Path> newestBeside(Path directory) throws IOException {
+  private static Optional<Path> newestOtherJdkIn(Path directory) throws IOException {
     try (Stream<Path> all = Files.list(directory)) {
       return all.filter(DeterminismTest::isOtherVersion).max(Comparator.naturalOrder());
     }
@@ -94,30 +94,32 @@ class DeterminismTest {
   }
 
   @Test
-  void aFreshJvmWithAlikeIdentityHashesGivesTheSameHashes() throws Exception {
-    assertThat(elsewhere(thisJava(), 2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
-        .isEqualTo(here(2));
+  void constantIdentityHashesDoNotChangeTrace() throws Exception {
+    assertThat(
+            hashesInChildJvm(thisJava(), 2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
+        .isEqualTo(hashesInThisJvm(2));
   }
 
   @Test
   void anotherJdkWithAnotherCollectorGivesTheSameHashes() throws Exception {
-    assertThat(elsewhere(otherJava(), 2, "-XX:+UseParallelGC")).isEqualTo(here(2));
+    assertThat(hashesInChildJvm(otherJava(), 2, "-XX:+UseParallelGC"))
+        .isEqualTo(hashesInThisJvm(2));
   }
 
   @Test
   @Tag("long")
-  void manySeedsGiveTheSameHashesWhateverRunsThem() throws Exception {
-    List<String> expected = here(20);
+  void traceHashesMatchAcrossJvmConfigurations() throws Exception {
+    List<String> expected = hashesInThisJvm(20);
 
-    assertThat(elsewhere(thisJava(), 20, "-XX:+UseSerialGC")).isEqualTo(expected);
-    assertThat(elsewhere(thisJava(), 20, "-XX:+UseG1GC")).isEqualTo(expected);
-    assertThat(elsewhere(otherJava(), 20)).isEqualTo(expected);
-    assertThat(elsewhere(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
+    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseSerialGC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseG1GC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(otherJava(), 20)).isEqualTo(expected);
+    assertThat(hashesInChildJvm(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
   }
 
   /** Simulations must exercise the production log rather than an in-memory substitute. */
   @Test
-  void noStorageInMemoryIsLoaded() throws Exception {
+  void simulationLoadsNoInMemoryStorage() throws Exception {
     List<String> loaded = new ArrayList<>();
     List<String> command =
         List.of(

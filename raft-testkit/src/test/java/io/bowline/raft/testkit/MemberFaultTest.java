@@ -27,14 +27,14 @@ class MemberFaultTest {
     cluster.settle();
   }
 
-  private Set<String> marksBehind(Fault storm) {
-    cluster.strike(storm);
+  private Set<String> coverageAfter(Fault fault) {
+    cluster.strike(fault);
     cluster.letPass(Duration.ofSeconds(12));
     return cluster.cluster().simulation().marks().seen().keySet();
   }
 
   @Test
-  void theLastOfTwoIsElectedAsALearnerAndAllVoteAgain() {
+  void leaderWithUncommittedDemotionCampaignsAndVotersAreRestored() {
     int leader = Names.slot(cluster.leader());
     List<Long> terms = new ArrayList<>();
     cluster
@@ -42,7 +42,7 @@ class MemberFaultTest {
         .network()
         .observe(
             (from, to, message) -> {
-              Membership own = cluster.cluster().protocol().node(from).effective();
+              Membership own = cluster.cluster().protocol().node(from).effectiveMembership();
               if (from == leader
                   && message instanceof Message.RequestVote
                   && own != null
@@ -52,7 +52,7 @@ class MemberFaultTest {
               }
             });
 
-    assertThat(marksBehind(new MemberFault.LastOfTwo()))
+    assertThat(coverageAfter(new MemberFault.LastOfTwo()))
         .contains(MembershipCoverage.PROMOTED.text());
 
     assertThat(terms).isNotEmpty();
@@ -60,8 +60,8 @@ class MemberFaultTest {
   }
 
   @Test
-  void allOthersAreReplaced() {
-    assertThat(marksBehind(new MemberFault.Exodus(1)))
+  void exodusReplacesAllVotersExceptIsolatedOne() {
+    assertThat(coverageAfter(new MemberFault.Exodus(1)))
         .contains(MembershipCoverage.ALL_OTHERS_REPLACED.text());
   }
 }

@@ -41,19 +41,19 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class MutatedHistoriesSimTest {
   /** A completed client call and its log index. */
-  private record Seen(
+  private record ObservedCall(
       int slot,
       Request<LedgerOp> request,
       LedgerAnswer reply,
       long asked,
       long answered,
       long index) {
-    Seen replying(LedgerAnswer other, long at) {
-      return new Seen(slot, request, other, asked, answered, at);
+    ObservedCall replying(LedgerAnswer other, long at) {
+      return new ObservedCall(slot, request, other, asked, answered, at);
     }
 
-    Seen during(long from, long to) {
-      return new Seen(slot, request, reply, from, to, index);
+    ObservedCall during(long from, long to) {
+      return new ObservedCall(slot, request, reply, from, to, index);
     }
 
     int account() {
@@ -62,44 +62,44 @@ class MutatedHistoriesSimTest {
   }
 
   /** Shorter histories offer too few calls to mutate. */
-  private static final int FEW = 60;
+  private static final int MIN_HISTORY_SIZE = 60;
 
   /** Large enough to reach a verdict, but too small to spend time minimizing counterexamples. */
   private static final Budget VERDICTS_ONLY = new Budget(20_000, 64L << 20);
 
-  private final Map<String, Integer> spoilt = new TreeMap<>();
+  private final Map<String, Integer> mutationCounts = new TreeMap<>();
 
   @Test
-  void spoiltHistoriesAreRejectedByBothChecks() {
+  void bothCheckersRejectMutatedHistories() {
     Prng random = new Prng(0x5107);
     int rejected = 0;
     for (long seed = 0x700; rejected < 500; seed++) {
-      List<Seen> good = goodRun(seed);
-      if (good.size() < FEW) {
+      List<ObservedCall> good = goodRun(seed);
+      if (good.size() < MIN_HISTORY_SIZE) {
         continue; // An unanswered command cut the history short.
       }
       assertThat(isAcceptedByIndex(good, good)).as("seed %x", seed).isTrue();
-      assertThat(isAcceptedWithout(good)).as("seed %x", seed).isTrue();
+      assertThat(isAcceptedBySearch(good)).as("seed %x", seed).isTrue();
       for (int i = 0; i < 25; i++) {
-        List<Seen> bad = spoil(good, random);
+        List<ObservedCall> bad = mutate(good, random);
         if (bad.isEmpty()) {
           continue; // The chosen mutation fits no call in this history.
         }
         assertThat(isAcceptedByIndex(good, bad))
-            .as("seed %x, %s, by index", seed, spoilt)
+            .as("seed %x, %s, by index", seed, mutationCounts)
             .isFalse();
-        assertThat(isAcceptedWithout(bad))
-            .as("seed %x, %s, black-box search", seed, spoilt)
+        assertThat(isAcceptedBySearch(bad))
+            .as("seed %x, %s, black-box search", seed, mutationCounts)
             .isFalse();
         rejected++;
       }
     }
-    System.out.println("mutated histories rejected by both checkers: " + spoilt);
-    assertThat(spoilt.values()).hasSize(5).allMatch(count -> count >= 40);
+    System.out.println("mutated histories rejected by both checkers: " + mutationCounts);
+    assertThat(mutationCounts.values()).hasSize(5).allMatch(count -> count >= 40);
   }
 
   /** Runs without faults, so that the log can be reconstructed from the replies. */
-  private static List<Seen> goodRun(long seed) {
+  private static List<ObservedCall> goodRun(long seed) {
     RunPlan plan =
         RunPlan.of(seed)
             .withNodes(3)
@@ -107,29 +107,37 @@ class MutatedHistoriesSimTest {
             .withSchedule(FaultSchedule.none())
             .withLength(Duration.ofSeconds(10)); // Only the first replies are used.
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
-    run.play();
-    List<Seen> seen = new ArrayList<>();
+    run.runOrThrow();
+    List<ObservedCall> seen = new ArrayList<>();
     for (RecordedCall<?> call : run.cluster().history().calls()) {
       if (!call.mayBeStale()
           && call.reply() instanceof LedgerAnswer reply
           && call.value() instanceof LedgerOp op) {
         Request<LedgerOp> request = new Request<>(op, call.isQuery());
         seen.add(
-            new Seen(call.slot(), request, reply, call.asked(), call.answered(), call.index()));
+            new ObservedCall(
+                call.slot(),
+                request,
+                reply,
+                call.invokePosition(),
+                call.returnPosition(),
+                call.index()));
       }
     }
-    return explained(seen);
+    return selfContainedPrefix(seen);
   }
 
   /**
    * Returns up to 150 calls in log order, stopping at the first reply that depends on an unanswered
    * command.
    */
-  private static List<Seen> explained(List<Seen> seen) {
-    seen.sort(Comparator.comparingLong(Seen::index).thenComparing(each -> each.request().query()));
+  private static List<ObservedCall> selfContainedPrefix(List<ObservedCall> seen) {
+    seen.sort(
+        Comparator.comparingLong(ObservedCall::index)
+            .thenComparing(each -> each.request().query()));
     Map<Integer, LedgerAnswer> states = new TreeMap<>();
-    List<Seen> some = new ArrayList<>();
-    for (Seen each : seen.subList(0, Math.min(150, seen.size()))) {
+    List<ObservedCall> some = new ArrayList<>();
+    for (ObservedCall each : seen.subList(0, Math.min(150, seen.size()))) {
       LedgerAnswer state = states.getOrDefault(each.account(), LedgerAnswer.EMPTY);
       state = each.request().query() ? state : state.after(each.request().value());
       if (!state.equals(each.reply())) {
@@ -141,33 +149,33 @@ class MutatedHistoriesSimTest {
     return some;
   }
 
-  private List<Seen> spoil(List<Seen> good, Prng random) {
+  private List<ObservedCall> mutate(List<ObservedCall> good, Prng random) {
     String[] kinds = {"doubled", "exchanged", "lost", "out of time", "stale"};
     String kind = kinds[random.nextInt(kinds.length)];
     for (int tries = 0; tries < 20; tries++) { // A mutation does not fit every call.
-      List<Seen> bad = new ArrayList<>(good);
+      List<ObservedCall> bad = new ArrayList<>(good);
       int at = random.nextInt(bad.size());
-      if (spoil(kind, bad, at)) {
-        spoilt.merge(kind, 1, Integer::sum);
+      if (mutate(kind, bad, at)) {
+        mutationCounts.merge(kind, 1, Integer::sum);
         return bad;
       }
     }
     return List.of();
   }
 
-  private static boolean spoil(String kind, List<Seen> bad, int at) {
-    Seen one = bad.get(at);
+  private static boolean mutate(String kind, List<ObservedCall> bad, int at) {
+    ObservedCall one = bad.get(at);
     return switch (kind) {
-      case "doubled" -> doubled(bad, at, one);
-      case "exchanged" -> exchanged(bad, at, one);
-      case "lost" -> lost(bad, one);
-      case "out of time" -> outOfTime(bad, at, one);
-      default -> stale(bad, at, one);
+      case "doubled" -> applyTwice(bad, at, one);
+      case "exchanged" -> swapReplies(bad, at, one);
+      case "lost" -> loseCommand(bad, one);
+      case "out of time" -> violateRealTimeOrder(bad, at, one);
+      default -> makeReadStale(bad, at, one);
     };
   }
 
   /** Changes a reply as if its command had been applied twice. */
-  private static boolean doubled(List<Seen> bad, int at, Seen one) {
+  private static boolean applyTwice(List<ObservedCall> bad, int at, ObservedCall one) {
     if (!one.request().query()) {
       bad.set(at, one.replying(one.reply().after(one.request().value()), one.index()));
     }
@@ -175,9 +183,9 @@ class MutatedHistoriesSimTest {
   }
 
   /** Swaps the replies of two commands on the same account. */
-  private static boolean exchanged(List<Seen> bad, int at, Seen one) {
+  private static boolean swapReplies(List<ObservedCall> bad, int at, ObservedCall one) {
     for (int i = 0; i < bad.size() && !one.request().query(); i++) {
-      Seen other = bad.get(i);
+      ObservedCall other = bad.get(i);
       if (i != at && other.account() == one.account() && !other.request().query()) {
         bad.set(at, one.replying(other.reply(), one.index()));
         bad.set(i, other.replying(one.reply(), other.index()));
@@ -191,15 +199,17 @@ class MutatedHistoriesSimTest {
    * Changes later replies as if the command had been lost. Returns whether a subsequent call
    * observes the loss.
    */
-  private static boolean lost(List<Seen> bad, Seen one) {
+  private static boolean loseCommand(List<ObservedCall> bad, ObservedCall one) {
     if (one.request().query()) {
       return false;
     }
-    List<Seen> order = new ArrayList<>(bad);
-    order.sort(Comparator.comparingLong(Seen::index).thenComparing(seen -> seen.request().query()));
+    List<ObservedCall> order = new ArrayList<>(bad);
+    order.sort(
+        Comparator.comparingLong(ObservedCall::index)
+            .thenComparing(seen -> seen.request().query()));
     LedgerAnswer state = LedgerAnswer.EMPTY;
     boolean seen = false;
-    for (Seen each : order) {
+    for (ObservedCall each : order) {
       if (each.account() == one.account() && !each.equals(one)) {
         state = each.request().query() ? state : state.after(each.request().value());
         if (each.index() > one.index() && each.asked() > one.answered()) {
@@ -217,10 +227,10 @@ class MutatedHistoriesSimTest {
    * Moves a command's invocation to after the acknowledgement of a command that follows it in the
    * log.
    */
-  private static boolean outOfTime(List<Seen> bad, int at, Seen one) {
-    for (Seen later : bad) {
-      boolean behind = later.index() > one.index() && later.account() == one.account();
-      if (behind && !later.request().query() && !one.request().query()) {
+  private static boolean violateRealTimeOrder(List<ObservedCall> bad, int at, ObservedCall one) {
+    for (ObservedCall later : bad) {
+      boolean followsInLog = later.index() > one.index() && later.account() == one.account();
+      if (followsInLog && !later.request().query() && !one.request().query()) {
         bad.set(at, one.during(later.answered() + 1, later.answered() + 2));
         return true;
       }
@@ -229,8 +239,8 @@ class MutatedHistoriesSimTest {
   }
 
   /** Makes a query miss a write that was acknowledged before the query started. */
-  private static boolean stale(List<Seen> bad, int at, Seen one) {
-    for (Seen write : bad) {
+  private static boolean makeReadStale(List<ObservedCall> bad, int at, ObservedCall one) {
+    for (ObservedCall write : bad) {
       boolean before = write.answered() < one.asked() && write.account() == one.account();
       if (one.request().query() && before && !write.request().query()) {
         bad.set(at, one.replying(before(bad, write), write.index() - 1));
@@ -240,45 +250,46 @@ class MutatedHistoriesSimTest {
     return false;
   }
 
-  private static LedgerAnswer before(List<Seen> all, Seen write) {
-    List<Seen> order = new ArrayList<>(all);
+  private static LedgerAnswer before(List<ObservedCall> all, ObservedCall write) {
+    List<ObservedCall> order = new ArrayList<>(all);
     order.removeIf(seen -> seen.request().query() || seen.account() != write.account());
-    order.sort(Comparator.comparingLong(Seen::index));
+    order.sort(Comparator.comparingLong(ObservedCall::index));
     int place = order.indexOf(write);
     return place == 0 ? LedgerAnswer.EMPTY : order.get(place - 1).reply();
   }
 
   /** Loads the real log into the reference state, then checks the given history against it. */
-  private static boolean isAcceptedByIndex(List<Seen> truth, List<Seen> said) {
+  private static boolean isAcceptedByIndex(List<ObservedCall> truth, List<ObservedCall> observed) {
     ServiceRunContext<LedgerOp, LedgerAnswer> service =
         new ServiceRunContext<>(new Simulation(1), new Ledger(), Names.GROUP);
     try {
-      List<Seen> log = new ArrayList<>(truth);
+      List<ObservedCall> log = new ArrayList<>(truth);
       log.removeIf(seen -> seen.request().query());
-      log.sort(Comparator.comparingLong(Seen::index));
-      for (Seen seen : log) {
+      log.sort(Comparator.comparingLong(ObservedCall::index));
+      for (ObservedCall seen : log) {
         long serial = truth.indexOf(seen) + 1L;
         service
-            .ghost()
+            .referenceLog()
             .applied(
                 0,
                 new ReferenceLog.Applied(seen.index(), 0, serial, 0, 0),
                 seen.request().value(),
                 seen.reply());
       }
-      reenact(said, service.history());
+      replay(observed, service.history());
       return true;
     } catch (SimulationFailure failure) {
       return false;
     }
   }
 
-  private static void reenact(List<Seen> said, CheckedCallHistory<LedgerOp, LedgerAnswer> history) {
+  private static void replay(
+      List<ObservedCall> observed, CheckedCallHistory<LedgerOp, LedgerAnswer> history) {
     record Moment(long at, Runnable what) {}
     List<Moment> moments = new ArrayList<>();
-    for (int i = 0; i < said.size(); i++) {
+    for (int i = 0; i < observed.size(); i++) {
       long serial = i + 1L;
-      Seen seen = said.get(i);
+      ObservedCall seen = observed.get(i);
       Outcome<LedgerAnswer> outcome =
           new Outcome.Committed<>(new FoundingId(0, 0), seen.index(), seen.reply());
       AtomicReference<RecordedCall<LedgerOp>> call = new AtomicReference<>();
@@ -293,9 +304,9 @@ class MutatedHistoriesSimTest {
     moments.forEach(moment -> moment.what().run());
   }
 
-  private static boolean isAcceptedWithout(List<Seen> said) {
+  private static boolean isAcceptedBySearch(List<ObservedCall> observed) {
     List<Operation<Request<LedgerOp>, LedgerAnswer>> history = new ArrayList<>();
-    for (Seen seen : said) {
+    for (ObservedCall seen : observed) {
       history.add(
           new Operation<>(
               seen.slot(),

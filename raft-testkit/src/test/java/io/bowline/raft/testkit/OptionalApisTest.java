@@ -52,7 +52,7 @@ class OptionalApisTest {
 
   /** Otherwise unrelated classes would fail to load without JUnit or jqwik. */
   @Test
-  void nothingElseNeedsThesePackages() {
+  void noOtherPackageDependsOnIntegrationPackages() {
     noClasses()
         .that()
         .resideOutsideOfPackages(FOR_JUNIT, FOR_JQWIK)
@@ -63,7 +63,7 @@ class OptionalApisTest {
   }
 
   @Test
-  void thesePackagesAreLookedAt() {
+  void importIncludesIntegrationPackages() {
     assertThat(SHIPPED)
         .extracting(JavaClass::getName)
         .contains(
@@ -74,7 +74,7 @@ class OptionalApisTest {
   }
 
   @Test
-  void whoRequiresTheTestkitNeedNotHaveThem() throws IOException {
+  void moduleAndPomDeclareFrameworksOptional() throws IOException {
     String module = Files.readString(Path.of("src", "main", "java", "module-info.java"));
     String pom = Files.readString(Path.of("pom.xml"));
 

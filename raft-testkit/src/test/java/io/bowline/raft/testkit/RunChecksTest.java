@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
@@ -38,29 +38,29 @@ import org.junit.jupiter.api.Test;
  */
 class RunChecksTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
-  private static final LedgerOp ASK = new LedgerOp(0, 0, 0, 0);
+  private static final LedgerOp QUERY = new LedgerOp(0, 0, 0, 0);
   private static final LedgerAnswer AFTER_FIRST = LedgerAnswer.EMPTY.after(FIRST);
 
   private final Simulation simulation = new Simulation(1);
 
-  private Cluster serving(Served<?, ?> application) {
-    Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 1), application);
+  private Cluster startCluster(Served<?, ?> application) {
+    Cluster cluster = new Cluster(simulation, ClusterSettings.faultFree(3, 1), application);
     cluster.start();
     return cluster;
   }
 
-  private Cluster servingFor(Duration time) {
-    Cluster cluster = serving(new Ledger());
+  private Cluster startAndRunFor(Duration time) {
+    Cluster cluster = startCluster(new Ledger());
     simulation.run(time);
-    assertThat(cluster.ghost().lastIndex()).isPositive();
+    assertThat(cluster.referenceLog().lastIndex()).isPositive();
     return cluster;
   }
 
   /** A ledger whose state machine throws on its tenth batch. */
-  private static final class Broken extends ForwardingLedger {
+  private static final class ThrowingLedger extends ForwardingLedger {
     @Override
     public Replica<LedgerOp, LedgerAnswer> replica() {
-      Replica<LedgerOp, LedgerAnswer> whole = super.replica();
+      Replica<LedgerOp, LedgerAnswer> delegate = super.replica();
       return new Replica<>() {
         private int applied;
 
@@ -69,38 +69,38 @@ class RunChecksTest {
           if (++applied == 10) {
             throw new IllegalStateException("injected failure");
           }
-          whole.apply(batch);
+          delegate.apply(batch);
         }
 
         @Override
         public LedgerAnswer query(LedgerOp op) throws Exception {
-          return whole.query(op);
+          return delegate.query(op);
         }
       };
     }
   }
 
   @Test
-  void aNodeThatHaltsIsSeen() {
-    Cluster cluster = serving(new Broken());
+  void detectsUnexpectedHalt() {
+    Cluster cluster = startCluster(new ThrowingLedger());
 
-    assertSeen("NODE_RUNS", () -> simulation.run(Duration.ofSeconds(20)));
+    assertViolation("NODE_RUNS", () -> simulation.run(Duration.ofSeconds(20)));
     assertThat(cluster.size()).isEqualTo(3);
   }
 
   @Test
-  void aNodeThatDoesNotStartIsSeen() {
-    Cluster cluster = servingFor(Duration.ofSeconds(10));
+  void detectsFailedRecovery() {
+    Cluster cluster = startAndRunFor(Duration.ofSeconds(10));
     cluster.crash(1);
     cluster.restart(1);
     simulation.run(Duration.ofSeconds(5));
     assertThat(cluster.node(1).isUp()).isTrue();
     DurableStateModel durable = cluster.protocol().node(1).durable();
-    assertThat(durable.canRot()).isTrue();
+    assertThat(durable.canCorruptBlock()).isTrue();
     cluster.powerCut(1, 0);
-    durable.rot(1, new Prng(5)); // The checkers are not told about this corruption.
+    durable.corruptBlock(1, new Prng(5)); // The checkers are not told about this corruption.
 
-    assertSeen("RECOVERY", () -> restart(cluster));
+    assertViolation("RECOVERY", () -> restart(cluster));
   }
 
   private void restart(Cluster cluster) {
@@ -109,8 +109,8 @@ class RunChecksTest {
   }
 
   @Test
-  void theLastOneThatDiesLeavesNobodyUp() {
-    Cluster cluster = servingFor(Duration.ofSeconds(2));
+  void crashesRecordQuorumDownAndAllDownCoverage() {
+    Cluster cluster = startAndRunFor(Duration.ofSeconds(2));
     int half = cluster.size() / 2;
     for (int slot = 0; slot < cluster.size(); slot++) {
       assertThat(simulation.marks().seen()).doesNotContainKey("all down");
@@ -122,34 +122,34 @@ class RunChecksTest {
   }
 
   @Test
-  void aDiskThatIsSaidToBeForeignMustNotStart() {
-    Cluster cluster = servingFor(Duration.ofSeconds(10));
+  void detectsStartFromDiskMarkedAsClone() {
+    Cluster cluster = startAndRunFor(Duration.ofSeconds(10));
     cluster.node(1).script().mustNotStart();
     cluster.crash(1);
 
-    assertSeen("CLONE_ACCEPTED", () -> restart(cluster));
+    assertViolation("CLONE_ACCEPTED", () -> restart(cluster));
   }
 
   @Test
-  void aClusterThatDoesNotServeBehindTheHealingIsSeen() {
+  void detectsUnavailabilityAfterHealing() {
     RunPlan plan = RunPlan.of(0x77).withNodes(3).withSchedule(FaultSchedule.none());
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
-    cutAgainAndAgain(run);
+    partitionPermanently(run);
 
-    assertSeen("LIVENESS", run::play);
+    assertViolation("LIVENESS", run::runOrThrow);
     assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
   /** Keeps all nodes partitioned, even after the run heals the network. */
-  private static void cutAgainAndAgain(SimulatedRun run) {
+  private static void partitionPermanently(SimulatedRun run) {
     Cluster cluster = run.cluster();
     for (int from = 0; from < cluster.size(); from++) {
       for (int to = 0; to < cluster.size(); to++) {
-        cluster.network().cutForGood(from, to);
+        cluster.network().blockPermanently(from, to);
       }
     }
     Simulation world = run.simulation();
-    world.world(world.now() + 100_000_000L, -1, "cut again", () -> cutAgainAndAgain(run));
+    world.world(world.now() + 100_000_000L, -1, "cut again", () -> partitionPermanently(run));
   }
 
   // Checks of client outcomes.
@@ -159,7 +159,9 @@ class RunChecksTest {
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history = service.history();
 
   private void applyFirstAt(long index) {
-    service.ghost().applied(0, new ReferenceLog.Applied(index, 1, 1, 1, 1), FIRST, AFTER_FIRST);
+    service
+        .referenceLog()
+        .applied(0, new ReferenceLog.Applied(index, 1, 1, 1, 1), FIRST, AFTER_FIRST);
   }
 
   private RecordedCall<LedgerOp> command() {
@@ -167,7 +169,7 @@ class RunChecksTest {
   }
 
   private RecordedCall<LedgerOp> query() {
-    return history.invoked(4, new Request<>(ASK, true), 9);
+    return history.invoked(4, new Request<>(QUERY, true), 9);
   }
 
   private void answer(RecordedCall<LedgerOp> call, long index, LedgerAnswer reply) {
@@ -175,17 +177,17 @@ class RunChecksTest {
   }
 
   @Test
-  void aCallThatEndsTwiceOrWithAnExceptionIsSeen() {
+  void detectsCallCompletedTwiceOrExceptionally() {
     RecordedCall<LedgerOp> call = query();
 
-    assertSeen(
+    assertViolation(
         "THREE_OUTCOMES", () -> history.returned(call, null, new IllegalStateException("no")));
     answer(call, 0, LedgerAnswer.EMPTY);
-    assertSeen("THREE_OUTCOMES", () -> answer(call, 0, LedgerAnswer.EMPTY));
+    assertViolation("THREE_OUTCOMES", () -> answer(call, 0, LedgerAnswer.EMPTY));
   }
 
   @Test
-  void aQueryOfBeforeWhatWasAcknowledgedIsSeen() {
+  void detectsStaleRead() {
     applyFirstAt(5);
     RecordedCall<LedgerOp> early = query();
     answer(command(), 5, AFTER_FIRST);
@@ -193,38 +195,40 @@ class RunChecksTest {
     RecordedCall<LedgerOp> later = query();
 
     answer(early, 4, LedgerAnswer.EMPTY); // Legal: the query started before the write.
-    assertSeen("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
+    assertViolation("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
     answer(later, 5, AFTER_FIRST);
   }
 
   @Test
-  void anAnswerThatIsNotTheStateAtItsIndexIsSeen() {
+  void detectsReplyThatContradictsStateAtItsIndex() {
     applyFirstAt(5);
 
-    assertSeen("LINEARIZABLE", () -> answer(query(), 5, LedgerAnswer.EMPTY));
+    assertViolation("LINEARIZABLE", () -> answer(query(), 5, LedgerAnswer.EMPTY));
     answer(query(), 5, AFTER_FIRST);
   }
 
   @Test
-  void aCommandBeforeWhatWasAcknowledgedBeforeItIsSeen() {
+  void detectsCommandThatViolatesRealTimeOrder() {
     applyFirstAt(5);
     answer(query(), 7, AFTER_FIRST);
     RecordedCall<LedgerOp> asked = command();
 
-    assertSeen("LINEARIZABLE", () -> answer(asked, 5, AFTER_FIRST));
+    assertViolation("LINEARIZABLE", () -> answer(asked, 5, AFTER_FIRST));
   }
 
   @Test
-  void aHistoryThatNoOrderExplainsIsSeen() {
+  void detectsNonLinearizableHistory() {
     applyFirstAt(5);
     answer(command(), 5, AFTER_FIRST);
 
     ClientHistory.check(service, new LedgerModel());
-    assertSeen("HISTORY_LINEARIZABLE", () -> ClientHistory.check(service, new Refusing()));
+    assertViolation(
+        "HISTORY_LINEARIZABLE", () -> ClientHistory.check(service, new RejectingModel()));
   }
 
   /** A model that rejects every operation. */
-  private static final class Refusing implements Model<Long, Request<LedgerOp>, LedgerAnswer> {
+  private static final class RejectingModel
+      implements Model<Long, Request<LedgerOp>, LedgerAnswer> {
     @Override
     public Long initial() {
       return 0L;

@@ -20,20 +20,20 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void theSameStoryIsTheSameEachTimeAndAnotherSeedIsAnotherOne() {
-    assertThat(nanosOfAStory(7)).isEqualTo(nanosOfAStory(7)).isNotEqualTo(nanosOfAStory(8));
+  void seedDeterminesScenarioTiming() {
+    assertThat(scenarioNanos(7)).isEqualTo(scenarioNanos(7)).isNotEqualTo(scenarioNanos(8));
   }
 
-  private static long nanosOfAStory(long seed) {
-    SimulatedCluster told = SimulatedCluster.of(3, seed);
-    var diary = told.serve(Diary::new, Codec.utf8(), Codec.utf8());
-    told.crash(told.leader());
+  private static long scenarioNanos(long seed) {
+    SimulatedCluster seeded = SimulatedCluster.of(3, seed);
+    var diary = seeded.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    seeded.crash(seeded.leader());
     diary.write("rain");
-    return told.cluster().simulation().now();
+    return seeded.cluster().simulation().now();
   }
 
   @Test
-  void replicasThatDifferFailTheStoryAlthoughItComparesNothing() {
+  void divergingReplicasFailTestWithoutExplicitAssertion() {
     AtomicInteger made = new AtomicInteger();
     var differing =
         cluster.serve(() -> new Numbered(made.incrementAndGet()), Codec.utf8(), Codec.utf8());
@@ -63,7 +63,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void aWriteThatIsNotAcknowledgedFailsTheStory() {
+  void unacknowledgedWriteThrows() {
     var diary = diary();
     cluster.followers().forEach(cluster::crash);
 
@@ -73,7 +73,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void aNodeThatIsDownIsNotAsked() {
+  void callToCrashedNodeThrows() {
     var diary = diary();
     NodeId down = cluster.leader();
     cluster.crash(down);
@@ -84,7 +84,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void aClusterServesOneThing() {
+  void requiresExactlyOneServiceAndValidSize() {
     assertThatThrownBy(cluster::leader).hasMessageContaining("call serve(...)");
     diary();
     assertThatThrownBy(this::diary).hasMessageContaining("already runs a service");

@@ -13,25 +13,26 @@ import org.junit.jupiter.api.Test;
 /** Tests the routing of log output from simulated nodes. */
 class SimulatedLogTest {
   @Test
-  void intoTheTraceAndNotWhereThoseOfTheHostGo() {
-    List<String> hosts = new ArrayList<>();
+  void nodesLogToTraceInsteadOfProcessLogger() {
+    List<String> processLog = new ArrayList<>();
     StringBuilder trace = new StringBuilder();
-    GuardedLogger.Diversion before = GuardedLogger.divert((level, text) -> hosts.add(text.get()));
+    GuardedLogger.Diversion before =
+        GuardedLogger.divert((level, text) -> processLog.add(text.get()));
     try {
       new SimulatedRun(
               RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3)), RunObserver.NONE, trace)
-          .play();
-      SimulatedCluster story = SimulatedCluster.of(3);
-      story.serve(Diary::new, Codec.utf8(), Codec.utf8());
-      story.crash(story.leader());
-      story.heal();
-      story.settle();
+          .runOrThrow();
+      SimulatedCluster scripted = SimulatedCluster.of(3);
+      scripted.serve(Diary::new, Codec.utf8(), Codec.utf8());
+      scripted.crash(scripted.leader());
+      scripted.heal();
+      scripted.settle();
       GuardedLogger.of(getClass()).info("the host's own");
     } finally {
       GuardedLogger.divert(before);
     }
 
-    assertThat(hosts).containsExactly("the host's own");
+    assertThat(processLog).containsExactly("the host's own");
     assertThat(trace).containsPattern("INFO node n1, group \\w+, term 0: started");
   }
 }

@@ -42,7 +42,7 @@ public interface Applier {
     ByteBuffer command();
 
     /** Sets whether the codec is running, so that an exception is attributed to the right code. */
-    void decoding(boolean now);
+    void setDecoding(boolean decoding);
 
     /** Sets the reply to this command. Must be called exactly once per command. */
     void reply(Object reply);

@@ -30,7 +30,7 @@ final class ApplyCursor implements Applier.Commands {
 
   private final EntryBatch.Cursor entries;
   private final long firstIndex;
-  private final @Nullable Proposal @Nullable [] owners;
+  private final @Nullable Proposal @Nullable [] proposals;
   private final SessionTable sessions;
   private final Applier applier;
   private final CompletionBatch outcomes;
@@ -39,9 +39,9 @@ final class ApplyCursor implements Applier.Commands {
 
   // Results, held until the whole batch is applied. The arrays are indexed by position in the
   // batch.
-  private final @Nullable Object[] replyOf;
-  private final @Nullable Payload[] encodedOf;
-  private final List<Runnable> verdicts = new ArrayList<>(0);
+  private final @Nullable Object[] replies;
+  private final @Nullable Payload[] encodedReplies;
+  private final List<Runnable> deferredCompletions = new ArrayList<>(0);
 
   private boolean awaitsReply;
   private boolean exhausted;
@@ -52,13 +52,13 @@ final class ApplyCursor implements Applier.Commands {
   private int duplicates;
   private int expired;
   private int overBounds;
-  private @Nullable Throwable unencodable;
+  private @Nullable Throwable encodingFailure;
   private @Nullable List<StateRecord> records;
 
   /** {@code stored} is null unless the state machine is durable. */
   ApplyCursor(
       EntryBatch batch,
-      @Nullable Proposal @Nullable [] owners,
+      @Nullable Proposal @Nullable [] proposals,
       SessionTable sessions,
       Applier applier,
       CompletionBatch outcomes,
@@ -67,13 +67,13 @@ final class ApplyCursor implements Applier.Commands {
     this.stored = stored;
     this.entries = batch.cursor();
     this.firstIndex = batch.firstIndex();
-    this.owners = owners;
+    this.proposals = proposals;
     this.sessions = sessions;
     this.applier = applier;
     this.outcomes = outcomes;
-    int told = owners == null ? 0 : owners.length;
-    this.replyOf = new Object[told];
-    this.encodedOf = new Payload[told];
+    int resultCount = proposals == null ? 0 : proposals.length;
+    this.replies = new Object[resultCount];
+    this.encodedReplies = new Payload[resultCount];
   }
 
   @Override
@@ -86,21 +86,21 @@ final class ApplyCursor implements Applier.Commands {
       }
       if (type == EntryType.SESSION_COMMAND) {
         ByteBuffer payload = entries.payload();
-        SessionHeader of = SessionHeader.decode(payload);
-        if (isFresh(of)) {
-          return command(payload.slice(), of);
+        SessionHeader sessionHeader = SessionHeader.decode(payload);
+        if (isFresh(sessionHeader)) {
+          return command(payload.slice(), sessionHeader);
         }
       } else {
-        applyOwn(type);
+        applyInternalEntry(type);
       }
     }
     exhausted = true;
     return false;
   }
 
-  private boolean command(ByteBuffer payload, @Nullable SessionHeader of) {
+  private boolean command(ByteBuffer payload, @Nullable SessionHeader sessionHeader) {
     command = payload;
-    header = of;
+    header = sessionHeader;
     decoding = false;
     awaitsReply = true;
     commands++;
@@ -119,9 +119,9 @@ final class ApplyCursor implements Applier.Commands {
   /**
    * Applies an entry that is not a user command: group settings, or opening or closing a session.
    */
-  private void applyOwn(EntryType type) {
+  private void applyInternalEntry(EntryType type) {
     long index = entries.index();
-    Proposal owner = owner();
+    Proposal proposal = currentProposal();
     Refusal refusal = null;
     long answer = index;
     if (type == EntryType.MEMBERSHIP) {
@@ -129,16 +129,16 @@ final class ApplyCursor implements Applier.Commands {
     } else if (type == EntryType.SESSION_OPEN) {
       SessionOpening opening = SessionOpening.decode(entries.payload());
       refusal = sessions.open(index, opening, entries.time());
-      answer = refusal == null ? sessions.opened(opening.key()) : index;
+      answer = refusal == null ? sessions.sessionIdOf(opening.key()) : index;
     } else if (type == EntryType.SESSION_CLOSE) {
       sessions.close(SessionHeader.decode(entries.payload()), entries.time());
     }
     Refusal why = refusal;
     long at = answer;
-    if (owner != null && why != null) {
-      verdicts.add(() -> outcomes.refused(owner, why));
-    } else if (owner != null) {
-      verdicts.add(() -> outcomes.committed(owner, at, null, Payload.EMPTY));
+    if (proposal != null && why != null) {
+      deferredCompletions.add(() -> outcomes.refused(proposal, why));
+    } else if (proposal != null) {
+      deferredCompletions.add(() -> outcomes.committed(proposal, at, null, Payload.EMPTY));
     }
   }
 
@@ -146,28 +146,29 @@ final class ApplyCursor implements Applier.Commands {
    * Returns whether to apply the command. If not, queues the cached reply or a refusal for its
    * proposer.
    */
-  private boolean isFresh(SessionHeader of) {
-    SessionTable.Verdict verdict = sessions.lookup(of, entries.time());
+  private boolean isFresh(SessionHeader sessionHeader) {
+    SessionTable.Verdict verdict = sessions.lookup(sessionHeader, entries.time());
     if (verdict == SessionTable.Verdict.Plain.FRESH) {
       return true;
     }
     count(verdict);
-    Proposal owner = owner();
-    if (owner == null) {
+    Proposal proposal = currentProposal();
+    if (proposal == null) {
       return false;
     }
     if (verdict instanceof SessionTable.Verdict.Duplicate before) {
-      verdicts.add(() -> duplicate(owner, before));
+      deferredCompletions.add(() -> completeDuplicate(proposal, before));
     } else if (verdict instanceof SessionTable.Verdict.OverBytes over) {
       Refusal refusal = new Refusal.Overloaded("maxReplyBytes", over.allowed(), over.kept());
-      verdicts.add(() -> outcomes.refused(owner, refusal));
+      deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
     } else if (verdict == SessionTable.Verdict.Plain.BEYOND_WINDOW) {
-      long ahead = of.sequence() - of.lowestWanted();
+      long ahead = sessionHeader.sequence() - sessionHeader.lowestWanted();
       Refusal refusal =
           new Refusal.Overloaded("maxRepliesPerSession", sessions.maxReplies(), ahead);
-      verdicts.add(() -> outcomes.refused(owner, refusal));
+      deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
     } else { // expired or forgotten; an earlier attempt may still have been applied
-      verdicts.add(() -> outcomes.refused(owner, new Refusal.SessionExpired(of.session())));
+      deferredCompletions.add(
+          () -> outcomes.refused(proposal, new Refusal.SessionExpired(sessionHeader.session())));
     }
     return false;
   }
@@ -183,22 +184,22 @@ final class ApplyCursor implements Applier.Commands {
     }
   }
 
-  private void duplicate(Proposal owner, SessionTable.Verdict.Duplicate before) {
+  private void completeDuplicate(Proposal proposal, SessionTable.Verdict.Duplicate before) {
     if (SessionTable.isUnencodable(before.reply())) {
-      withoutReply(owner, before.index());
+      completeWithoutReply(proposal, before.index());
     } else {
-      outcomes.committed(owner, before.index(), null, before.reply());
+      outcomes.committed(proposal, before.index(), null, before.reply());
     }
   }
 
-  private void withoutReply(Proposal owner, long index) {
+  private void completeWithoutReply(Proposal proposal, long index) {
     outcomes.unknown(
-        owner,
+        proposal,
         "the command was applied at index " + index + ", but the codec failed to encode its reply");
   }
 
-  private @Nullable Proposal owner() {
-    return owners == null ? null : owners[(int) (entries.index() - firstIndex)];
+  private @Nullable Proposal currentProposal() {
+    return proposals == null ? null : proposals[(int) (entries.index() - firstIndex)];
   }
 
   @Override
@@ -225,7 +226,7 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   @Override
-  public void decoding(boolean now) {
+  public void setDecoding(boolean now) {
     decoding = now;
   }
 
@@ -242,15 +243,15 @@ final class ApplyCursor implements Applier.Commands {
     awaitsReply = false;
     decoding = false;
     Payload encoded = null;
-    SessionHeader of = header;
-    if (of != null) {
+    SessionHeader sessionHeader = header;
+    if (sessionHeader != null) {
       encoded = encode(reply);
-      sessions.record(of, entries.index(), encoded);
+      sessions.record(sessionHeader, entries.index(), encoded);
     }
-    if (owners != null) {
+    if (proposals != null) {
       int at = (int) (entries.index() - firstIndex);
-      replyOf[at] = reply;
-      encodedOf[at] = encoded;
+      replies[at] = reply;
+      encodedReplies[at] = encoded;
     }
   }
 
@@ -265,7 +266,7 @@ final class ApplyCursor implements Applier.Commands {
       if (e instanceof Error error && UserCodeGuard.isFatal(error)) {
         throw error;
       }
-      unencodable = e;
+      encodingFailure = e;
       return SessionTable.UNENCODABLE;
     }
   }
@@ -277,7 +278,7 @@ final class ApplyCursor implements Applier.Commands {
       throw new IllegalStateException("call records() only after next() has returned false");
     }
     if (records == null) {
-      records = stored == null ? List.of() : stored.after(batch);
+      records = stored == null ? List.of() : stored.recordsFor(batch);
     }
     return records;
   }
@@ -286,20 +287,20 @@ final class ApplyCursor implements Applier.Commands {
    * Completes the proposals. Deferred until now so that a failed batch reports no command as
    * committed.
    */
-  void tell() {
-    for (int at = 0; at < replyOf.length; at++) {
-      Proposal owner = owners == null ? null : owners[at];
-      Object reply = replyOf[at];
-      if (owner == null || reply == null) {
+  void completeProposals() {
+    for (int at = 0; at < replies.length; at++) {
+      Proposal proposal = proposals == null ? null : proposals[at];
+      Object reply = replies[at];
+      if (proposal == null || reply == null) {
         continue;
       }
-      if (owner.replyBuffer != null && SessionTable.isUnencodable(encodedOf[at])) {
-        withoutReply(owner, firstIndex + at);
+      if (proposal.replyBuffer != null && SessionTable.isUnencodable(encodedReplies[at])) {
+        completeWithoutReply(proposal, firstIndex + at);
       } else {
-        outcomes.committed(owner, firstIndex + at, reply, encodedOf[at]);
+        outcomes.committed(proposal, firstIndex + at, reply, encodedReplies[at]);
       }
     }
-    verdicts.forEach(Runnable::run);
+    deferredCompletions.forEach(Runnable::run);
   }
 
   /**
@@ -331,12 +332,12 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   /** Reports the numbers of applied, duplicate and rejected commands. */
-  void measure(NodeMetrics metrics) {
+  void publishMetrics(NodeMetrics metrics) {
     metrics.countCommands(commands, duplicates, expired, overBounds);
   }
 
   /** The last exception from encoding a reply, or null. */
-  @Nullable Throwable unencodable() {
-    return unencodable;
+  @Nullable Throwable encodingFailure() {
+    return encodingFailure;
   }
 }

@@ -10,7 +10,7 @@ final class ApplyFailureMessages {
   static String reason(ApplyCursor cursor, Throwable thrown) {
     long index = cursor.failedAt();
     if (UserCodeGuard.isFatal(thrown)) {
-      return thrown + " while applying the entry at index " + index + ": " + way(thrown);
+      return thrown + " while applying the entry at index " + index + ": " + remedy(thrown);
     }
     if (cursor.isDecoding()) {
       return "decoding the command at index "
@@ -34,11 +34,11 @@ final class ApplyFailureMessages {
         + lastApplied
         + ": "
         + (UserCodeGuard.isFatal(thrown)
-            ? way(thrown)
+            ? remedy(thrown)
             : "this is a bug in Bowline; restart the process");
   }
 
-  private static String way(Throwable thrown) {
+  private static String remedy(Throwable thrown) {
     return thrown instanceof OutOfMemoryError
         ? "give the process more memory or use smaller requests, and restart"
         : "restart the process";

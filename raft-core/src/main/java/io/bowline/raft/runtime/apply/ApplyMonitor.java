@@ -17,53 +17,57 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplyMonitor {
   private static final long SLOW_NANOS = 500_000_000L;
-  private static final long TOLD_AGAIN_NANOS = 60_000_000_000L;
+  private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
 
   private final NodeMetrics metrics;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final GuardedLogger log;
-  private final boolean traces;
-  private final LogThrottle slowWarnings = new LogThrottle(TOLD_AGAIN_NANOS);
-  private TimedEvent applies = TimedEvent.NONE;
+  private final boolean tracing;
+  private final LogThrottle slowWarnings = new LogThrottle(WARNING_INTERVAL_NANOS);
+  private TimedEvent applyEvent = TimedEvent.NONE;
   private long beganNanos;
 
-  public ApplyMonitor(NodeMetrics metrics, GuardedEnvironment world, boolean traces) {
-    this.traces = traces;
+  public ApplyMonitor(NodeMetrics metrics, GuardedEnvironment environment, boolean tracing) {
+    this.tracing = tracing;
     this.metrics = metrics;
-    this.foreign = world.foreign();
-    this.log = world.log(ApplyMonitor.class);
+    this.guard = environment.guard();
+    this.log = environment.log(ApplyMonitor.class);
   }
 
   /** Called just before the state machine receives a batch. */
-  void begins(long nowNanos) {
+  void onBatchStarted(long nowNanos) {
     beganNanos = nowNanos;
-    applies = metrics.begin(TimedEvent.Kind.APPLY);
+    applyEvent = metrics.begin(TimedEvent.Kind.APPLY);
   }
 
   /** Called after the state machine returns and before the proposals are completed. */
-  void ended(
-      EntryBatch batch, ApplyCursor cursor, @Nullable Proposal @Nullable [] owners, long nowNanos) {
-    applies.end(batch.lastIndex(), batch.count());
+  void onBatchApplied(
+      EntryBatch batch,
+      ApplyCursor cursor,
+      @Nullable Proposal @Nullable [] proposals,
+      long nowNanos) {
+    applyEvent.end(batch.lastIndex(), batch.count());
     long took = nowNanos - beganNanos;
     metrics.recordApply(took);
     if (took >= SLOW_NANOS) {
-      slow(batch, took, nowNanos);
+      warnSlowBatch(batch, took, nowNanos);
     }
-    Throwable threw = cursor.unencodable();
-    if (threw != null) {
-      foreign.tell("failed to encode a reply; the caller receives the outcome Unknown", threw);
+    Throwable failure = cursor.encodingFailure();
+    if (failure != null) {
+      guard.reportFailure(
+          "failed to encode a reply; the caller receives the outcome Unknown", failure);
     }
-    if (traces && owners != null) {
-      for (Proposal owner : owners) {
-        if (owner != null && owner.trace != null) {
-          owner.trace.applied(beganNanos, nowNanos);
+    if (tracing && proposals != null) {
+      for (Proposal proposal : proposals) {
+        if (proposal != null && proposal.trace != null) {
+          proposal.trace.onApplied(beganNanos, nowNanos);
         }
       }
     }
   }
 
   /** Logs at most once a minute, with the number of suppressed warnings. */
-  private void slow(EntryBatch batch, long took, long nowNanos) {
+  private void warnSlowBatch(EntryBatch batch, long took, long nowNanos) {
     long suppressed = slowWarnings.acquire(nowNanos);
     if (suppressed == LogThrottle.SUPPRESSED) {
       return;

@@ -44,8 +44,8 @@ public final class ApplyPipeline extends Actor {
   private final long maxApplyBytes;
   private final NodeMetrics metrics;
   private final NodeEnvironment environment;
-  private final ApplyDelayEstimator pace;
-  private final ApplyMonitor watch;
+  private final ApplyDelayEstimator delayEstimator;
+  private final ApplyMonitor monitor;
   private final Executor callbacks;
   private final Runnable onApplied;
 
@@ -56,7 +56,7 @@ public final class ApplyPipeline extends Actor {
   private final WaitingReads reads;
 
   private volatile long target;
-  private boolean wakesNextTurn; // owned by the Raft stage
+  private boolean wakeupPostponed; // owned by the Raft stage
   private volatile long lastApplied;
   private volatile boolean stopped;
 
@@ -73,11 +73,11 @@ public final class ApplyPipeline extends Actor {
       PendingProposals pending,
       AdmissionControl admission,
       NodeMetrics metrics,
-      ApplyMonitor watch,
+      ApplyMonitor monitor,
       Runnable onApplied,
       Consumer<Boolean> onStateLost,
       HaltHandler node) {
-    super(state.stage());
+    super(state.executor());
     this.state = state;
     this.levels = levels;
     this.tail = tail;
@@ -86,10 +86,10 @@ public final class ApplyPipeline extends Actor {
     this.maxApplyBytes = maxApplyBytes;
     this.metrics = metrics;
     this.environment = environment;
-    this.pace = admission.pace();
-    this.watch = watch;
+    this.delayEstimator = admission.delayEstimator();
+    this.monitor = monitor;
     this.outcomes = new CompletionBatch(admission);
-    this.reads = new WaitingReads(environment, pace, outcomes);
+    this.reads = new WaitingReads(environment, delayEstimator, outcomes);
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.onApplied = onApplied;
     this.onStateLost = onStateLost;
@@ -99,28 +99,28 @@ public final class ApplyPipeline extends Actor {
   /**
    * Starts the stage, restoring the newest snapshot if needed. Must be called first, and only once.
    */
-  public void begin(Membership founding) {
-    state.begin(founding);
-    if (!isAble(new MembershipAt(EntryId.ZERO, founding))) {
+  public void start(Membership bootstrapMembership) {
+    state.initialize(bootstrapMembership);
+    if (!checkLevelsOrHalt(new MembershipAt(EntryId.ZERO, bootstrapMembership))) {
       return;
     }
-    levels.applied(state.settings());
-    SnapshotMeta held = state.held();
-    if (held != null) {
-      restored(held);
+    levels.update(state.settings());
+    SnapshotMeta persisted = state.persistedPrefix();
+    if (persisted != null) {
+      onRestored(persisted);
     }
-    wakeIfWanted();
+    wakeIfNeeded();
   }
 
-  private void wakeIfWanted() {
+  private void wakeIfNeeded() {
     if (hasWork()) {
       wake();
     }
   }
 
   /** Signals that a leader's snapshot has been received and verified. Thread-safe. */
-  public void snapshotCame() {
-    if (state.came()) {
+  public void onSnapshotReceived() {
+    if (state.onSnapshotReceived()) {
       wake();
     }
   }
@@ -128,9 +128,9 @@ public final class ApplyPipeline extends Actor {
   /**
    * Requests a snapshot even if none is due, and passes the outcome to the receiver. Thread-safe.
    */
-  public void askSnapshot(Consumer<SnapshotOutcome> receiver) {
-    state.ask(receiver);
-    wakeIfWanted();
+  public void requestSnapshot(Consumer<SnapshotOutcome> receiver) {
+    state.requestSnapshot(receiver);
+    wakeIfNeeded();
   }
 
   /**
@@ -143,17 +143,17 @@ public final class ApplyPipeline extends Actor {
    *     iteration, usually the one in which the write completes.
    */
   public void applyTo(long index, boolean diskFirst) {
-    boolean isNews = index > target;
-    if (isNews) {
+    boolean advanced = index > target;
+    if (advanced) {
       target = index;
-      pace.target(index);
+      delayEstimator.setTargetIndex(index);
     }
-    if (wakesNextTurn) {
-      wakesNextTurn = false;
+    if (wakeupPostponed) {
+      wakeupPostponed = false;
       wake();
-    } else if (isNews && diskFirst) {
-      wakesNextTurn = true;
-    } else if (isNews) {
+    } else if (advanced && diskFirst) {
+      wakeupPostponed = true;
+    } else if (advanced) {
       wake();
     }
   }
@@ -178,28 +178,31 @@ public final class ApplyPipeline extends Actor {
   }
 
   /** Whether no snapshot is being written. */
-  public boolean writesNoSnapshot() {
-    return state.isStill();
+  public boolean isSnapshotWriterIdle() {
+    return state.isIdle();
   }
 
   @Override
   public boolean hasWork() {
     return !stopped
         && !state.isLost()
-        && (state.mustRestore() || lastApplied < target || reads.wantsTurn() || state.isAsked());
+        && (state.mustRestore()
+            || lastApplied < target
+            || reads.hasWork()
+            || state.isSnapshotRequested());
   }
 
   @Override
-  public void turn() {
+  public void runIteration() {
     if (stopped) {
       return;
     }
-    UserCodeGuard.clean("a task that shares the apply stage's thread");
+    UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
     try {
       if (state.mustRestore()) {
         restore();
       } else {
-        work();
+        applyAndServeReads();
       }
     } finally {
       outcomes.deliver(callbacks);
@@ -212,11 +215,11 @@ public final class ApplyPipeline extends Actor {
     try {
       SnapshotMeta restored = state.restore(lastApplied);
       if (restored != null) {
-        restored(restored);
+        onRestored(restored);
       }
-      long needed = Math.max(target, state.logBegins());
+      long needed = Math.max(target, state.initialCompactedIndex());
       isLost =
-          state.isTorn()
+          state.isRestoreIncomplete()
               || (lastApplied < needed && committed.next(lastApplied + 1, needed, 1) == null);
     } catch (Exception | Error e) {
       if (!stopped) {
@@ -224,24 +227,24 @@ public final class ApplyPipeline extends Actor {
         node.halt("the state cannot be restored from a snapshot: " + e, e);
       }
     } finally {
-      if (state.restored(lastApplied, isLost)) {
+      if (state.finishRestore(lastApplied, isLost)) {
         onStateLost.accept(isLost);
       }
     }
   }
 
-  private void restored(SnapshotMeta meta) {
-    levels.applied(state.settings());
-    pending.covered(meta.last(), outcomes);
+  private void onRestored(SnapshotMeta meta) {
+    levels.update(state.settings());
+    pending.onSnapshotRestored(meta.last(), outcomes);
     lastApplied = meta.last().index();
-    pace.restored(lastApplied);
-    tail.applied(lastApplied);
-    measure();
+    delayEstimator.onRestored(lastApplied);
+    tail.setAppliedIndex(lastApplied);
+    publishMetrics();
     onApplied.run();
   }
 
-  private void work() {
-    reads.takeIn();
+  private void applyAndServeReads() {
+    reads.drainIncoming();
     long goal = target;
     if (lastApplied < goal) {
       EntryBatch batch = fetch(lastApplied + 1, goal);
@@ -250,17 +253,18 @@ public final class ApplyPipeline extends Actor {
       }
     }
     reads.answer(lastApplied);
-    state.takeIfDue();
+    state.snapshotIfDue();
   }
 
   private @Nullable EntryBatch fetch(long first, long last) {
-    long most = Math.min(last, first + Math.min(pace.turnEntries(), last - first + 1) - 1);
+    long batchEnd =
+        Math.min(last, first + Math.min(delayEstimator.maxBatchEntries(), last - first + 1) - 1);
     try {
-      EntryBatch next = committed.next(first, most, maxApplyBytes);
-      if (next == null && !state.lacksEntries()) {
+      EntryBatch next = committed.next(first, batchEnd, maxApplyBytes);
+      if (next == null && !state.requestRestore()) {
         throw new StorageException("the entry is in neither the log nor a snapshot");
       }
-      return next == null ? null : belowHigherLevels(next);
+      return next == null ? null : supportedPrefix(next);
     } catch (StorageException e) {
       stop();
       node.halt(
@@ -278,75 +282,76 @@ public final class ApplyPipeline extends Actor {
    * Cuts the batch before the first entry that requires an unsupported level. If the batch starts
    * with such an entry, halts the node and returns null.
    */
-  private @Nullable EntryBatch belowHigherLevels(EntryBatch batch) {
+  private @Nullable EntryBatch supportedPrefix(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
       long index = entry.id().index();
-      if (index > batch.firstIndex() && levels.lack(entry) != null) {
+      if (index > batch.firstIndex() && levels.describeUnsupported(entry) != null) {
         return batch.range(batch.firstIndex(), index - 1);
-      } else if (!isAble(entry)) {
+      } else if (!checkLevelsOrHalt(entry)) {
         return null;
       }
     }
     return batch;
   }
 
-  private boolean isAble(MembershipAt committed) {
-    String lack = levels.lack(committed);
-    if (lack != null) {
+  private boolean checkLevelsOrHalt(MembershipAt committed) {
+    String unsupported = levels.describeUnsupported(committed);
+    if (unsupported != null) {
       stop();
-      node.halt(lack, null);
+      node.halt(unsupported, null);
     }
-    return lack == null;
+    return unsupported == null;
   }
 
   private boolean apply(EntryBatch batch) {
-    @Nullable Proposal @Nullable [] owners = pending.claim(batch, outcomes);
-    ApplyCursor cursor = state.cursor(batch, owners, outcomes);
+    @Nullable Proposal @Nullable [] proposals = pending.claim(batch, outcomes);
+    ApplyCursor cursor = state.cursor(batch, proposals, outcomes);
     long began = environment.nanoTime();
-    pace.begins(began);
-    watch.begins(began);
+    delayEstimator.onCallStarted(began);
+    monitor.onBatchStarted(began);
     try {
       state.apply(cursor);
     } catch (Exception | Error e) {
       // Skipping the entry could make the replicas diverge permanently, so halt instead.
       stop();
-      abandon(owners);
+      completeAsUnknown(proposals);
       node.halt(ApplyFailureMessages.reason(cursor, e), e);
       return false;
     }
-    watch.ended(batch, cursor, owners, environment.nanoTime());
-    levels.applied(state.settings());
-    cursor.tell();
-    pending.applied(batch.last(), outcomes);
+    monitor.onBatchApplied(batch, cursor, proposals, environment.nanoTime());
+    levels.update(state.settings());
+    cursor.completeProposals();
+    pending.onApplied(batch.last(), outcomes);
     lastApplied = batch.lastIndex();
-    pace.applied(batch.count(), lastApplied, environment.nanoTime());
-    tail.applied(lastApplied);
-    state.applied(batch);
-    cursor.measure(metrics);
-    measure();
+    delayEstimator.onApplied(batch.count(), lastApplied, environment.nanoTime());
+    tail.setAppliedIndex(lastApplied);
+    state.onApplied(batch);
+    cursor.publishMetrics(metrics);
+    publishMetrics();
     onApplied.run();
     return true;
   }
 
-  private void measure() {
-    state.measure(metrics);
+  private void publishMetrics() {
+    state.publishMetrics(metrics);
     metrics.setCacheBytes(tail.bytes());
     metrics.setApplyIndex(lastApplied); // last, so the other metrics are at least as recent
   }
 
-  private void abandon(@Nullable Proposal @Nullable [] owners) {
-    if (owners != null) {
-      for (Proposal owner : owners) {
-        if (owner != null) {
+  private void completeAsUnknown(@Nullable Proposal @Nullable [] proposals) {
+    if (proposals != null) {
+      for (Proposal proposal : proposals) {
+        if (proposal != null) {
           outcomes.unknown(
-              owner, "the state machine threw while applying the batch that contains this command");
+              proposal,
+              "the state machine threw while applying the batch that contains this command");
         }
       }
     }
   }
 
   @Override
-  public void failed(Throwable cause) {
+  public void onFailure(Throwable cause) {
     stop();
     node.halt(ApplyFailureMessages.reason(lastApplied, cause), cause);
   }

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the apply stage and readable from any thread.
  */
 public final class CompatibilityLevels {
-  private final int ownApplication;
+  private final int supportedApplicationLevel;
   private volatile int feature = 1;
   private volatile int application = 1;
 
-  public CompatibilityLevels(int ownApplication) {
-    this.ownApplication = ownApplication;
+  public CompatibilityLevels(int supportedApplicationLevel) {
+    this.supportedApplicationLevel = supportedApplicationLevel;
   }
 
   /** The feature level, which selects the entry, message and file formats that may be written. */
-  int feature() {
+  public int feature() {
     return feature;
   }
 
@@ -35,41 +35,42 @@ public final class CompatibilityLevels {
   }
 
   /** Adopts the levels of the most recently applied settings. */
-  void applied(GroupSettings settings) {
+  void update(GroupSettings settings) {
     feature = settings.featureLevel();
     application = settings.applicationLevel();
   }
 
   /** Explains why this node cannot support the membership's levels, or returns null if it can. */
-  @Nullable String lack(MembershipAt committed) {
+  @Nullable String describeUnsupported(MembershipAt committed) {
     GroupSettings settings = committed.membership().settings();
     String group = "the group, at index " + committed.id().index() + ",";
-    return lack(settings.featureLevel(), settings.applicationLevel(), group);
+    return describeUnsupported(settings.featureLevel(), settings.applicationLevel(), group);
   }
 
   /**
    * Explains why this node is too old for the given levels, or returns null if it supports them.
    */
-  public @Nullable String lack(int featureLevel, int applicationLevel, String what) {
+  public @Nullable String describeUnsupported(
+      public int featureLevel, int applicationLevel, String subject) {
     if (featureLevel > Membership.FEATURE_LEVEL) {
-      return new NewerFormatException(what, featureLevel).getMessage();
+      return new NewerFormatException(subject, featureLevel).getMessage();
     }
-    if (applicationLevel > ownApplication) {
-      return what
+    if (applicationLevel > supportedApplicationLevel) {
+      return subject
           + " needs application level "
           + applicationLevel
           + ", and this application has level "
-          + ownApplication
+          + supportedApplicationLevel
           + ": start a newer version; see docs/operations/upgrade.md";
     }
     return null;
   }
 
   /** Throws if this node does not support the membership's levels. */
-  void require(MembershipAt committed) throws StorageException {
-    String lack = lack(committed);
-    if (lack != null) {
-      throw new StorageException(lack);
+  void requireSupported(MembershipAt committed) throws StorageException {
+    String unsupported = describeUnsupported(committed);
+    if (unsupported != null) {
+      throw new StorageException(unsupported);
     }
   }
 }

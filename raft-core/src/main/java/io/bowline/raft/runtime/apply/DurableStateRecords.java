@@ -49,13 +49,13 @@ final class DurableStateRecords {
   private final SessionTable sessions;
 
   /** The log prefix that the stored state covered at startup, or null if it covered none. */
-  private final @Nullable SnapshotMeta held;
+  private final @Nullable SnapshotMeta persistedPrefix;
 
   /** Whether a restore was interrupted, leaving a mix of old and new state. */
-  private final boolean torn;
+  private final boolean restoreIncomplete;
 
   private MembershipAt membership;
-  private @Nullable FoundingId founding;
+  private @Nullable FoundingId bootstrapId;
 
   /**
    * Loads and validates the state machine's records, without modifying them.
@@ -70,19 +70,19 @@ final class DurableStateRecords {
     List<StateRecord> stored = load();
     this.membership = new MembershipAt(EntryId.ZERO, initial);
     try {
-      this.held = position(stored);
-      this.torn = held == null && !stored.isEmpty();
+      this.persistedPrefix = position(stored);
+      this.restoreIncomplete = persistedPrefix == null && !stored.isEmpty();
       this.sessions = SessionTable.load(membership.membership().settings(), stored, changes);
     } catch (IllegalArgumentException e) {
       throw new StorageException(
-          "the state machine's records cannot be read (" + e.getMessage() + "): " + WAY_OUT, e);
+          "the state machine's records cannot be read (" + e.getMessage() + "): " + REMEDY, e);
     }
-    if (held != null) {
-      requireFits(held.last(), storage.log());
+    if (persistedPrefix != null) {
+      requireMatchesLog(persistedPrefix.last(), storage.log());
     }
   }
 
-  private static final String WAY_OUT =
+  private static final String REMEDY =
       "provide the state that belongs to this data directory, or an empty state, "
           + "which will be rebuilt";
 
@@ -92,7 +92,7 @@ final class DurableStateRecords {
     } catch (Exception e) {
       throw new StorageException("the state machine failed to return its stored records: " + e, e);
     } finally {
-      UserCodeGuard.clean("the state machine's stored()");
+      UserCodeGuard.clearInterrupt("the state machine's stored()");
     }
   }
 
@@ -112,13 +112,13 @@ final class DurableStateRecords {
     if (in.remaining() != POSITION_BYTES || in.get() < MIN_VERSION) {
       throw new IllegalArgumentException("the position record has an unknown version or length");
     }
-    boolean isTorn = in.get() != 0;
+    boolean incomplete = in.get() != 0;
     EntryId last = new EntryId(in.getLong(), in.getLong());
     long time = in.getLong();
     EntryId changed = new EntryId(in.getLong(), in.getLong());
-    requireFounding(new FoundingId(in.getLong(), in.getLong()), last);
+    requireBootstrapId(new FoundingId(in.getLong(), in.getLong()), last);
     Membership first = storage.identity().founding().record();
-    if (isTorn || first == null) {
+    if (incomplete || first == null) {
       return null;
     }
     ByteBuffer newest = find(MEMBERSHIP, stored);
@@ -135,7 +135,7 @@ final class DurableStateRecords {
     return null;
   }
 
-  private void requireFounding(FoundingId id, EntryId last) throws StorageException {
+  private void requireBootstrapId(FoundingId id, EntryId last) throws StorageException {
     FoundingId own = storage.identity().founding().id();
     // After a recovery, state from the previous bootstrap ID stays valid up to the last index that
     // the recovery kept (identity 19).
@@ -148,25 +148,25 @@ final class DurableStateRecords {
               + ", but this data directory has bootstrap ID "
               + own
               + ": "
-              + WAY_OUT);
+              + REMEDY);
     }
   }
 
-  private static void requireFits(EntryId last, LogShape log) throws StorageException {
+  private static void requireMatchesLog(EntryId last, LogShape log) throws StorageException {
     boolean isAbove = last.index() > log.last().index();
-    boolean isAnother = last.index() == log.before().index() && !last.equals(log.before());
+    boolean conflicts = last.index() == log.before().index() && !last.equals(log.before());
     for (TermRun run : log.runs()) {
-      isAnother |=
+      conflicts |=
           run.first() <= last.index() && last.index() <= run.last() && run.term() != last.term();
     }
-    if (isAbove || isAnother) {
+    if (isAbove || conflicts) {
       throw new StorageException(
           "the state machine has applied entries up to "
               + last
               + ", but the log "
               + (isAbove ? "ends at " + log.last() : "has another entry at that index")
               + ": "
-              + WAY_OUT);
+              + REMEDY);
     }
   }
 
@@ -176,20 +176,20 @@ final class DurableStateRecords {
   }
 
   /** The log prefix that the stored state covered at startup, or null if it covered none. */
-  @Nullable SnapshotMeta held() {
-    return held;
+  @Nullable SnapshotMeta persistedPrefix() {
+    return persistedPrefix;
   }
 
   /** Whether the previous process exited in the middle of a restore. */
-  boolean isTorn() {
-    return torn;
+  boolean isRestoreIncomplete() {
+    return restoreIncomplete;
   }
 
   // ---- updates
 
   /** Returns the records to store in the transaction of a fully applied batch. */
-  List<StateRecord> after(EntryBatch batch) {
-    List<StateRecord> all = changes.take();
+  List<StateRecord> recordsFor(EntryBatch batch) {
+    List<StateRecord> all = changes.drain();
     for (MembershipAt entry : batch.memberships()) {
       membership = entry;
       all.add(StateRecord.put(MEMBERSHIP, entry.membership().encode()));
@@ -198,17 +198,17 @@ final class DurableStateRecords {
     return all;
   }
 
-  private StateRecord position(EntryId last, long time, boolean isTorn) {
-    FoundingId id = founding;
+  private StateRecord position(EntryId last, long time, boolean incomplete) {
+    FoundingId id = bootstrapId;
     if (id == null) {
       id = storage.identity().founding().id();
-      founding = id;
+      bootstrapId = id;
     }
     if (id == null) {
       throw new IllegalStateException("entries were applied before bootstrap completed");
     }
     ByteBuffer out = ByteBuffer.allocate(POSITION_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    out.put(VERSION).put((byte) (isTorn ? 1 : 0));
+    out.put(VERSION).put((byte) (incomplete ? 1 : 0));
     out.putLong(last.index()).putLong(last.term()).putLong(time);
     out.putLong(membership.id().index()).putLong(membership.id().term());
     out.putLong(id.high()).putLong(id.low());
@@ -216,23 +216,23 @@ final class DurableStateRecords {
   }
 
   /** Deletes the records and durably marks the state as invalid until the restore finishes. */
-  void restores() throws Exception {
-    List<StateRecord> begins = new ArrayList<>();
+  void beginRestore() throws Exception {
+    List<StateRecord> updates = new ArrayList<>();
     for (StateRecord old : machine.stored()) {
-      begins.add(StateRecord.delete(old.key()));
+      updates.add(StateRecord.delete(old.key()));
     }
-    begins.add(position(EntryId.ZERO, 0, true));
-    machine.store(begins);
+    updates.add(position(EntryId.ZERO, 0, true));
+    machine.store(updates);
   }
 
   /**
    * Stores the restored snapshot's position, membership and sessions, which makes the state valid.
    */
-  void restored(SnapshotMeta meta, SessionTable restored) throws Exception {
+  void finishRestore(SnapshotMeta meta, SessionTable restored) throws Exception {
     membership = meta.membership();
-    changes.take();
-    restored.keep(changes);
-    List<StateRecord> all = changes.take();
+    changes.drain();
+    restored.persistTo(changes);
+    List<StateRecord> all = changes.drain();
     all.add(StateRecord.put(MEMBERSHIP, membership.membership().encode()));
     all.add(position(meta.last(), meta.replicatedTime(), false));
     machine.store(all);

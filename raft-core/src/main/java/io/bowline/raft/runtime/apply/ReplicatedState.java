@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicatedState {
   /** The step that must finish before more entries can be applied. */
-  private enum Need {
+  private enum Prerequisite {
     NOTHING,
     /** Restore a local snapshot that is ahead of the applied index. */
     RESTORE,
@@ -55,16 +55,16 @@ public final class ReplicatedState {
   private final Applier applier;
   private final CompatibilityLevels levels;
   private final IntConsumer sessionCount;
-  private final @Nullable SnapshotCreator job;
-  private final @Nullable SnapshotRestorer restore;
+  private final @Nullable SnapshotCreator snapshotCreator;
+  private final @Nullable SnapshotRestorer restorer;
   private final @Nullable DurableStateRecords stored;
 
   /** Whether a restore started but did not finish. No entry may be applied to a partial state. */
-  private boolean torn;
+  private boolean restoreIncomplete;
 
-  private final long logBegins;
+  private final long initialCompactedIndex;
   private SessionTable sessions;
-  private volatile Need need = Need.NOTHING;
+  private volatile Prerequisite prerequisite = Prerequisite.NOTHING;
   private volatile boolean stopped;
   private boolean wasLost;
 
@@ -77,7 +77,7 @@ public final class ReplicatedState {
       Membership initial,
       CompatibilityLevels levels,
       SnapshotThrottle throttle,
-      SnapshotProgress board,
+      SnapshotProgress progress,
       NodeMetrics metrics,
       IntConsumer sessionCount,
       Runnable compact)
@@ -89,21 +89,21 @@ public final class ReplicatedState {
     Applier.Durable durable = applier.durable();
     this.stored = durable == null ? null : new DurableStateRecords(durable, storage, initial);
     this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
-    this.logBegins = storage.log().before().index();
+    this.initialCompactedIndex = storage.log().before().index();
     SnapshotFiles files = storage.snapshots();
     Applier.Snapshots machine = applier.snapshots();
-    Applier.Snapshots source = machine == null ? null : new Guarded(machine);
-    this.torn = stored != null && stored.isTorn();
+    Applier.Snapshots source = machine == null ? null : new RestoreTrackingSnapshots(machine);
+    this.restoreIncomplete = stored != null && stored.isRestoreIncomplete();
     if (files == null || source == null) {
-      this.job = null;
-      this.restore = null;
+      this.snapshotCreator = null;
+      this.restorer = null;
     } else {
-      this.job =
+      this.snapshotCreator =
           new SnapshotCreator(
-              files, source, storage, environment, config, throttle, board, compact, metrics);
-      this.restore =
+              files, source, storage, environment, config, throttle, progress, compact, metrics);
+      this.restorer =
           new SnapshotRestorer(
-              files, source, environment, throttle, board, config.compression(), levels);
+              files, source, environment, throttle, progress, config.compression(), levels);
     }
   }
 
@@ -111,12 +111,14 @@ public final class ReplicatedState {
    * The apply stage's executor. Restores are slow, so they run on the {@code STATE} executor
    * instead.
    */
-  Executor stage() {
-    return turn ->
+  Executor executor() {
+    return task ->
         environment
             .executor(
-                need == Need.RESTORE ? NodeEnvironment.Stage.STATE : NodeEnvironment.Stage.APPLY)
-            .execute(turn);
+                prerequisite == Prerequisite.RESTORE
+                    ? NodeEnvironment.Stage.STATE
+                    : NodeEnvironment.Stage.APPLY)
+            .execute(task);
   }
 
   // ---- applying entries
@@ -132,18 +134,18 @@ public final class ReplicatedState {
       applier.apply(cursor);
       cursor.requireExhausted();
     } finally {
-      UserCodeGuard.clean("the state machine's apply");
+      UserCodeGuard.clearInterrupt("the state machine's apply");
     }
   }
 
   /** Records that the batch has been fully applied. */
-  void applied(EntryBatch batch) {
-    if (job != null) {
-      job.applied(batch);
+  void onApplied(EntryBatch batch) {
+    if (snapshotCreator != null) {
+      snapshotCreator.onApplied(batch);
     }
   }
 
-  void measure(NodeMetrics metrics) {
+  void publishMetrics(NodeMetrics metrics) {
     sessionCount.accept(sessions.size());
     metrics.setSessions(sessions.size(), sessions.hash());
   }
@@ -152,33 +154,36 @@ public final class ReplicatedState {
 
   /** Whether the state machine and the storage support snapshots. Thread-safe. */
   public boolean canRestore() {
-    return restore != null;
+    return restorer != null;
   }
 
   /**
    * Selects the initial state: the newest snapshot, or the state machine's own persisted state if
    * that is more recent. Called once, before anything is applied.
    */
-  void begin(Membership founding) {
-    SnapshotMeta held = held();
-    if (held == null) {
-      sessions.settings(founding.settings()); // a joining node learns them only now
+  void initialize(Membership bootstrap) {
+    SnapshotMeta persistedPrefix = persistedPrefix();
+    if (persistedPrefix == null) {
+      sessions.settings(bootstrap.settings()); // a joining node learns them only now
     }
-    long index = held == null ? 0 : held.last().index();
-    if (restore != null && (logBegins > index || restore.isAhead(index) || torn)) {
-      need = Need.RESTORE;
+    long index = persistedPrefix == null ? 0 : persistedPrefix.last().index();
+    if (restorer != null
+        && (initialCompactedIndex > index
+            || restorer.hasSnapshotAfter(index)
+            || restoreIncomplete)) {
+      prerequisite = Prerequisite.RESTORE;
     }
-    if (job != null) {
-      job.begin();
+    if (snapshotCreator != null) {
+      snapshotCreator.publishInitialMetrics();
     }
-    if (held != null && job != null) {
-      job.restored(held);
+    if (persistedPrefix != null && snapshotCreator != null) {
+      snapshotCreator.onRestored(persistedPrefix);
     }
   }
 
   /** The log prefix that a durable state machine covered at startup, or null. */
-  @Nullable SnapshotMeta held() {
-    return stored == null ? null : stored.held();
+  @Nullable SnapshotMeta persistedPrefix() {
+    return stored == null ? null : stored.persistedPrefix();
   }
 
   /**
@@ -187,20 +192,21 @@ public final class ReplicatedState {
    *
    * @throws StorageException if that prefix or the bootstrap membership needs an unsupported level
    */
-  public @Nullable SnapshotMeta committed(RaftStorage storage) throws StorageException {
+  public @Nullable SnapshotMeta committedAtStartup(RaftStorage storage) throws StorageException {
     SnapshotFiles snapshots = storage.snapshots();
     SnapshotMeta newest = snapshots == null ? null : snapshots.newest();
-    SnapshotMeta held = held();
-    boolean isMore =
-        held != null && (newest == null || held.last().index() > newest.last().index());
-    SnapshotMeta most = isMore ? held : newest;
-    Founding founding = storage.identity().founding();
-    if (most != null) {
-      levels.require(most.membership());
-    } else if (founding.isComplete() && founding.record() != null) {
-      levels.require(new MembershipAt(EntryId.ZERO, founding.record()));
+    SnapshotMeta persistedPrefix = persistedPrefix();
+    boolean persistedIsNewer =
+        persistedPrefix != null
+            && (newest == null || persistedPrefix.last().index() > newest.last().index());
+    SnapshotMeta latest = persistedIsNewer ? persistedPrefix : newest;
+    Founding bootstrap = storage.identity().founding();
+    if (latest != null) {
+      levels.requireSupported(latest.membership());
+    } else if (bootstrap.isComplete() && bootstrap.record() != null) {
+      levels.requireSupported(new MembershipAt(EntryId.ZERO, bootstrap.record()));
     }
-    return most;
+    return latest;
   }
 
   /** The settings of the last applied membership. */
@@ -208,15 +214,15 @@ public final class ReplicatedState {
     return sessions.settings();
   }
 
-  boolean isTorn() {
-    return torn;
+  boolean isRestoreIncomplete() {
+    return restoreIncomplete;
   }
 
   /** Wraps the snapshot operations to mark the state as incomplete when a restore starts. */
-  private final class Guarded implements Applier.Snapshots {
+  private final class RestoreTrackingSnapshots implements Applier.Snapshots {
     private final Applier.Snapshots machine;
 
-    Guarded(Applier.Snapshots machine) {
+    RestoreTrackingSnapshots(Applier.Snapshots machine) {
       this.machine = machine;
     }
 
@@ -227,9 +233,9 @@ public final class ReplicatedState {
 
     @Override
     public void restore(InputStream state) throws Exception {
-      torn = true;
+      restoreIncomplete = true;
       if (stored != null) {
-        stored.restores();
+        stored.beginRestore();
       }
       machine.restore(state);
     }
@@ -237,21 +243,21 @@ public final class ReplicatedState {
 
   /** Whether a snapshot must be restored before applying continues. Thread-safe. */
   boolean mustRestore() {
-    return need == Need.RESTORE;
+    return prerequisite == Prerequisite.RESTORE;
   }
 
   /** Whether only a leader's snapshot can restore the state. Thread-safe. */
   boolean isLost() {
-    return need == Need.WAIT;
+    return prerequisite == Prerequisite.WAIT;
   }
 
   /**
    * Requests a restore because the log lacks the next entry. Returns false if snapshots are
    * unsupported.
    */
-  boolean lacksEntries() {
-    if (restore != null) {
-      need = Need.RESTORE;
+  boolean requestRestore() {
+    if (restorer != null) {
+      prerequisite = Prerequisite.RESTORE;
     }
     return mustRestore();
   }
@@ -260,10 +266,10 @@ public final class ReplicatedState {
    * Handles a leader's snapshot, and returns whether the apply stage was waiting for it.
    * Thread-safe.
    */
-  boolean came() {
+  boolean onSnapshotReceived() {
     boolean waited = isLost();
     if (waited) {
-      need = Need.RESTORE;
+      prerequisite = Prerequisite.RESTORE;
     }
     return waited;
   }
@@ -275,18 +281,18 @@ public final class ReplicatedState {
    * @throws Exception if the state machine or the storage fails
    */
   @Nullable SnapshotMeta restore(long applied) throws Exception {
-    SnapshotRestorer.Restored restored = restore == null ? null : restore.restore(applied);
+    SnapshotRestorer.Restored restored = restorer == null ? null : restorer.restore(applied);
     if (restored == null) {
       return null;
     }
     sessions = restored.sessions();
     sessionCount.accept(sessions.size());
     if (stored != null) {
-      stored.restored(restored.meta(), sessions);
+      stored.finishRestore(restored.meta(), sessions);
     }
-    torn = false;
-    if (job != null) {
-      job.restored(restored.meta());
+    restoreIncomplete = false;
+    if (snapshotCreator != null) {
+      snapshotCreator.onRestored(restored.meta());
     }
     return restored.meta();
   }
@@ -296,64 +302,64 @@ public final class ReplicatedState {
    *
    * @return whether {@code isLost} differs from the previous attempt
    */
-  boolean restored(long applied, boolean isLost) {
-    boolean isNews = isLost != wasLost;
+  boolean finishRestore(long applied, boolean isLost) {
+    boolean changed = isLost != wasLost;
     wasLost = isLost;
-    need = isLost ? Need.WAIT : Need.NOTHING;
-    if (isLost && restore != null && restore.isAhead(applied)) {
-      need = Need.RESTORE; // a leader's snapshot arrived during the attempt
+    prerequisite = isLost ? Prerequisite.WAIT : Prerequisite.NOTHING;
+    if (isLost && restorer != null && restorer.hasSnapshotAfter(applied)) {
+      prerequisite = Prerequisite.RESTORE; // a leader's snapshot arrived during the attempt
     }
-    return isNews;
+    return changed;
   }
 
   /** The index just before the first log entry at startup. */
-  long logBegins() {
-    return logBegins;
+  long initialCompactedIndex() {
+    return initialCompactedIndex;
   }
 
   // ---- taking snapshots
 
   /** Requests a snapshot. The caller must then wake the apply stage. Thread-safe. */
-  void ask(Consumer<SnapshotOutcome> receiver) {
-    if (job == null) {
+  void requestSnapshot(Consumer<SnapshotOutcome> receiver) {
+    if (snapshotCreator == null) {
       receiver.accept(
           new NotTaken(
               Reason.NOT_SUPPORTED, "the state machine or the storage does not support snapshots"));
       return;
     }
-    job.ask(receiver);
+    snapshotCreator.request(receiver);
     if (stopped) {
-      job.stop();
+      snapshotCreator.stop();
     }
   }
 
   /** Whether a snapshot request is pending. Thread-safe. */
-  boolean isAsked() {
-    return job != null && job.isAsked();
+  boolean isSnapshotRequested() {
+    return snapshotCreator != null && snapshotCreator.isRequested();
   }
 
   /** Takes a snapshot if one is due or requested. Called between batches. */
-  void takeIfDue() {
-    if (job != null) {
-      job.takeIfDue(sessions);
+  void snapshotIfDue() {
+    if (snapshotCreator != null) {
+      snapshotCreator.takeIfDue(sessions);
     }
   }
 
   /** The bytes of entries applied after the snapshot at this index. Thread-safe. */
-  public long logBytesBehind(long index) {
-    return job == null ? 0 : job.logBytesBehind(index);
+  public long logBytesAfter(long index) {
+    return snapshotCreator == null ? 0 : snapshotCreator.logBytesAfter(index);
   }
 
   /** Fails pending and future snapshot requests. Thread-safe. */
   void stop() {
     stopped = true;
-    if (job != null) {
-      job.stop();
+    if (snapshotCreator != null) {
+      snapshotCreator.stop();
     }
   }
 
   /** Whether no snapshot is being written. Thread-safe. */
-  boolean isStill() {
-    return job == null || job.isStill();
+  boolean isIdle() {
+    return snapshotCreator == null || snapshotCreator.isIdle();
   }
 }

@@ -49,34 +49,34 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotCreator {
 
   /** A failed snapshot is retried after the configured snapshot interval divided by this number. */
-  private static final int RETRIES = 8;
+  private static final int RETRY_INTERVAL_DIVISOR = 8;
 
   private final SnapshotFiles files;
   private final Applier.Snapshots source;
   private final RaftStorage storage;
   private final NodeEnvironment environment;
   private final GuardedLogger log;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final Executor stage;
   private final RandomGenerator random;
   private final RuntimeConfig config;
-  private final SnapshotThrottle pace;
-  private final SnapshotProgress board;
+  private final SnapshotThrottle throttle;
+  private final SnapshotProgress progress;
   private final Runnable compact;
   private final NodeMetrics metrics;
-  private final long foundBytes;
-  private final ConcurrentLinkedQueue<Consumer<SnapshotOutcome>> asked =
+  private final long initialSnapshotBytes;
+  private final ConcurrentLinkedQueue<Consumer<SnapshotOutcome>> requests =
       new ConcurrentLinkedQueue<>();
   private volatile boolean writing;
 
   /** Bytes of entries applied since the start, written by the apply stage. */
-  private volatile long applied;
+  private volatile long appliedBytes;
 
-  /** The value of {@link #applied} at each snapshot index. Guarded by its own lock. */
-  private final TreeMap<Long, Long> appliedAt = new TreeMap<>();
+  /** The value of {@link #appliedBytes} at each snapshot index. Guarded by its own lock. */
+  private final TreeMap<Long, Long> appliedBytesByIndex = new TreeMap<>();
 
-  /** The value of {@link #applied} at which the next snapshot is due. */
-  private volatile long due;
+  /** The value of {@link #appliedBytes} at which the next snapshot is due. */
+  private volatile long dueAtBytes;
 
   // Confined to the apply stage.
   private @Nullable MembershipAt membership;
@@ -90,8 +90,8 @@ final class SnapshotCreator {
       RaftStorage storage,
       GuardedEnvironment environment,
       RuntimeConfig config,
-      SnapshotThrottle pace,
-      SnapshotProgress board,
+      SnapshotThrottle throttle,
+      SnapshotProgress progress,
       Runnable compact,
       NodeMetrics metrics) {
     this.files = files;
@@ -99,21 +99,21 @@ final class SnapshotCreator {
     this.storage = storage;
     this.environment = environment;
     this.log = environment.log(SnapshotCreator.class);
-    this.foreign = environment.foreign();
+    this.guard = environment.guard();
     this.stage = environment.executor(NodeEnvironment.Stage.STATE);
     this.random = environment.random("snapshots");
     this.config = config;
-    this.pace = pace;
-    this.board = board;
+    this.throttle = throttle;
+    this.progress = progress;
     this.compact = compact;
     this.metrics = metrics;
-    this.foundBytes = files.newestBytes();
-    this.due = interval(foundBytes);
+    this.initialSnapshotBytes = files.newestBytes();
+    this.dueAtBytes = interval(initialSnapshotBytes);
   }
 
   /** Publishes the size of the snapshot found at startup. */
-  void begin() {
-    metrics.setSnapshotBytes(foundBytes);
+  void publishInitialMetrics() {
+    metrics.setSnapshotBytes(initialSnapshotBytes);
   }
 
   /**
@@ -122,58 +122,58 @@ final class SnapshotCreator {
    * snapshots at the same index.
    */
   private long interval(long snapshotBytes) {
-    long least = Math.max(config.snapshotLogBytes(), snapshotBytes);
-    return least + random.nextLong(least / 4 + 1);
+    long minimum = Math.max(config.snapshotLogBytes(), snapshotBytes);
+    return minimum + random.nextLong(minimum / 4 + 1);
   }
 
   /** Requests a snapshot. The caller must then wake the apply stage. Thread-safe. */
-  void ask(Consumer<SnapshotOutcome> receiver) {
-    asked.add(receiver);
+  void request(Consumer<SnapshotOutcome> receiver) {
+    requests.add(receiver);
   }
 
-  boolean isAsked() {
-    return !asked.isEmpty();
+  boolean isRequested() {
+    return !requests.isEmpty();
   }
 
   /** Continues from the position of a restored snapshot. */
-  void restored(SnapshotMeta meta) {
+  void onRestored(SnapshotMeta meta) {
     membership = meta.membership();
     last = meta.last();
     lastTime = meta.replicatedTime();
   }
 
   /** Advances the position and the byte count past an applied batch. */
-  void applied(EntryBatch batch) {
+  void onApplied(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
       membership = entry;
     }
     last = batch.last();
     lastTime = batch.lastTime();
-    long sum = applied + batch.byteLength();
-    applied = sum;
+    long sum = appliedBytes + batch.byteLength();
+    appliedBytes = sum;
   }
 
   /** Takes a snapshot if one is due or requested. Called between batches. */
   void takeIfDue(SessionTable sessions) {
     if (writing) {
-      tellAsked(new NotTaken(Reason.IN_PROGRESS, "another snapshot is being written"));
+      completeRequests(new NotTaken(Reason.IN_PROGRESS, "another snapshot is being written"));
     } else if (last.index() == 0) {
-      tellAsked(new NotTaken(Reason.NOTHING_APPLIED, "no entry has been applied yet"));
-    } else if (isAsked() || applied >= due) {
+      completeRequests(new NotTaken(Reason.NOTHING_APPLIED, "no entry has been applied yet"));
+    } else if (isRequested() || appliedBytes >= dueAtBytes) {
       take(sessions);
     }
   }
 
   private void take(SessionTable sessions) {
-    List<Consumer<SnapshotOutcome>> receivers = receivers();
+    List<Consumer<SnapshotOutcome>> receivers = drainRequests();
     Applier.Captured state;
     try {
       state = source.capture();
     } catch (Exception | Error e) { // not fatal: the state and the log are unchanged
-      tell(receivers, failed(e));
+      notifyReceivers(receivers, onFailure(e));
       return;
     } finally {
-      UserCodeGuard.clean("the state machine's snapshot");
+      UserCodeGuard.clearInterrupt("the state machine's snapshot");
     }
     SnapshotMeta meta = meta();
     SessionSnapshot captured = sessions.capture();
@@ -182,8 +182,8 @@ final class SnapshotCreator {
   }
 
   private SnapshotMeta meta() {
-    Membership founding = storage.identity().founding().record();
-    if (founding == null) {
+    Membership bootstrapMembership = storage.identity().founding().record();
+    if (bootstrapMembership == null) {
       throw new IllegalStateException("entries were applied before bootstrap completed");
     }
     MembershipAt newest = membership;
@@ -191,8 +191,8 @@ final class SnapshotCreator {
         SnapshotId.draw(random),
         last,
         lastTime,
-        founding,
-        newest == null ? new MembershipAt(EntryId.ZERO, founding) : newest);
+        bootstrapMembership,
+        newest == null ? new MembershipAt(EntryId.ZERO, bootstrapMembership) : newest);
   }
 
   // ---- on the STATE executor
@@ -203,53 +203,53 @@ final class SnapshotCreator {
       Applier.Captured state,
       List<Consumer<SnapshotOutcome>> receivers) {
     long started = environment.nanoTime();
-    long begun = applied;
-    TimedEvent writes = metrics.begin(TimedEvent.Kind.SNAPSHOT);
+    long bytesAtStart = appliedBytes;
+    TimedEvent event = metrics.begin(TimedEvent.Kind.SNAPSHOT);
     SnapshotCompression compression = config.compression();
-    SnapshotProgress.Work work = board.begin(Kind.TAKING, null, meta.last().index(), 0);
+    SnapshotProgress.Operation work = progress.begin(Kind.TAKING, null, meta.last().index(), 0);
     SnapshotOutcome outcome;
-    try (SnapshotWriter writer = files.create(meta, work.before(pace))) {
+    try (SnapshotWriter writer = files.create(meta, work.tracking(throttle))) {
       sessions.writeTo(writer.sessions());
       try (OutputStream out = compression.compress(writer.state(compression.code()))) {
         state.writeTo(out);
       }
       writer.publish();
-      writes.end(meta.last().index(), writer.bytes());
-      due = begun + interval(writer.bytes());
-      noteApplied(meta.last().index(), begun);
-      taken(meta, writer.bytes(), environment.nanoTime() - started);
+      event.end(meta.last().index(), writer.bytes());
+      dueAtBytes = bytesAtStart + interval(writer.bytes());
+      recordAppliedBytes(meta.last().index(), bytesAtStart);
+      onTaken(meta, writer.bytes(), environment.nanoTime() - started);
       outcome = new SnapshotOutcome.Taken(meta.last().index(), writer.bytes());
     } catch (Throwable e) {
-      outcome = failed(e);
+      outcome = onFailure(e);
     } finally {
-      letGo(state);
-      UserCodeGuard.clean("the state machine's snapshot");
+      closeQuietly(state);
+      UserCodeGuard.clearInterrupt("the state machine's snapshot");
       work.end();
       writing = false;
     }
-    tell(receivers, outcome); // last, because a receiver may request another snapshot
+    notifyReceivers(receivers, outcome); // last, because a receiver may request another snapshot
   }
 
-  private void letGo(Applier.Captured state) {
+  private void closeQuietly(Applier.Captured state) {
     try {
       state.close();
     } catch (Throwable e) { // does not affect the written snapshot
-      foreign.tell("failed to close the captured state after a snapshot", e);
+      guard.reportFailure("failed to close the captured state after a snapshot", e);
     }
   }
 
   /** Records the byte count at a new snapshot, and drops the counts of deleted snapshots. */
-  private void noteApplied(long index, long bytes) {
+  private void recordAppliedBytes(long index, long bytes) {
     Set<Long> retained = new TreeSet<>();
-    synchronized (appliedAt) {
-      appliedAt.put(index, bytes);
-      for (EntryId there : files.kept()) {
-        Long known = appliedAt.floorKey(there.index());
+    synchronized (appliedBytesByIndex) {
+      appliedBytesByIndex.put(index, bytes);
+      for (EntryId snapshot : files.kept()) {
+        Long known = appliedBytesByIndex.floorKey(snapshot.index());
         if (known != null) {
           retained.add(known);
         }
       }
-      appliedAt.keySet().retainAll(retained);
+      appliedBytesByIndex.keySet().retainAll(retained);
     }
   }
 
@@ -257,59 +257,60 @@ final class SnapshotCreator {
    * The bytes of entries applied after the snapshot at this index, counting only those since
    * startup.
    */
-  long logBytesBehind(long index) {
-    synchronized (appliedAt) {
-      Map.Entry<Long, Long> at = appliedAt.floorEntry(index);
+  long logBytesAfter(long index) {
+    synchronized (appliedBytesByIndex) {
+      Map.Entry<Long, Long> at = appliedBytesByIndex.floorEntry(index);
       if (at != null) {
-        appliedAt.headMap(at.getKey()).clear();
+        appliedBytesByIndex.headMap(at.getKey()).clear();
       }
-      return applied - (at == null ? 0 : at.getValue());
+      return appliedBytes - (at == null ? 0 : at.getValue());
     }
   }
 
-  private void taken(SnapshotMeta meta, long bytes, long nanos) {
-    board.taken(meta.last().index(), bytes, nanos);
+  private void onTaken(SnapshotMeta meta, long bytes, long nanos) {
+    progress.onTaken(meta.last().index(), bytes, nanos);
     metrics.recordSnapshot(meta.last().index(), bytes, nanos);
     log.info("snapshot taken", "index", meta.last(), "bytes", bytes, "millis", nanos / 1_000_000);
     compact.run();
   }
 
-  private NotTaken failed(Throwable e) {
-    due = applied + config.snapshotLogBytes() / RETRIES;
-    if (pace.isOver()) {
+  private NotTaken onFailure(Throwable e) {
+    dueAtBytes = appliedBytes + config.snapshotLogBytes() / RETRY_INTERVAL_DIVISOR;
+    if (throttle.isStopped()) {
       return new NotTaken(Reason.CLOSED, "the node is stopping");
     }
-    foreign.tell("failed to write a snapshot; will retry later", e);
+    guard.reportFailure("failed to write a snapshot; will retry later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
     return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
   }
 
   // ---- snapshot requests
 
-  private List<Consumer<SnapshotOutcome>> receivers() {
+  private List<Consumer<SnapshotOutcome>> drainRequests() {
     List<Consumer<SnapshotOutcome>> all = new ArrayList<>();
-    for (var next = asked.poll(); next != null; next = asked.poll()) {
+    for (var next = requests.poll(); next != null; next = requests.poll()) {
       all.add(next);
     }
     return all;
   }
 
-  private void tellAsked(SnapshotOutcome outcome) {
-    if (isAsked()) {
-      tell(receivers(), outcome);
+  private void completeRequests(SnapshotOutcome outcome) {
+    if (isRequested()) {
+      notifyReceivers(drainRequests(), outcome);
     }
   }
 
-  private static void tell(List<Consumer<SnapshotOutcome>> receivers, SnapshotOutcome outcome) {
+  private static void notifyReceivers(
+      List<Consumer<SnapshotOutcome>> receivers, SnapshotOutcome outcome) {
     receivers.forEach(receiver -> receiver.accept(outcome));
   }
 
   /** Fails the pending requests because the node is stopping. */
   void stop() {
-    tellAsked(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
+    completeRequests(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
   }
 
-  boolean isStill() {
+  boolean isIdle() {
     return !writing;
   }
 }

@@ -28,7 +28,7 @@ final class SnapshotRestorer {
   /**
    * Attempts to open a snapshot, one second apart, while the process is out of file descriptors.
    */
-  private static final int MOST_TRIES = 60;
+  private static final int MAX_ATTEMPTS = 60;
 
   private static final long RETRY_NANOS = 1_000_000_000L;
   private static final SnapshotCompression ANY_DEFLATE = SnapshotCompression.deflate(1);
@@ -37,9 +37,9 @@ final class SnapshotRestorer {
   private final Applier.Snapshots source;
   private final NodeEnvironment environment;
   private final GuardedLogger log;
-  private final SnapshotThrottle pace;
-  private final SnapshotProgress board;
-  private final SnapshotCompression own;
+  private final SnapshotThrottle throttle;
+  private final SnapshotProgress progress;
+  private final SnapshotCompression configuredCompression;
   private final CompatibilityLevels levels;
 
   /** The state after a restore. */
@@ -49,22 +49,22 @@ final class SnapshotRestorer {
       SnapshotFiles files,
       Applier.Snapshots source,
       NodeEnvironment environment,
-      SnapshotThrottle pace,
-      SnapshotProgress board,
-      SnapshotCompression own,
+      SnapshotThrottle throttle,
+      SnapshotProgress progress,
+      SnapshotCompression configuredCompression,
       CompatibilityLevels levels) {
     this.files = files;
     this.source = source;
     this.environment = environment;
     this.log = environment.log(SnapshotRestorer.class);
-    this.pace = pace;
-    this.board = board;
-    this.own = own;
+    this.throttle = throttle;
+    this.progress = progress;
+    this.configuredCompression = configuredCompression;
     this.levels = levels;
   }
 
   /** Whether a snapshot exists beyond the applied index. */
-  boolean isAhead(long applied) {
+  boolean hasSnapshotAfter(long applied) {
     return files.kept().stream().anyMatch(last -> last.index() > applied);
   }
 
@@ -78,7 +78,7 @@ final class SnapshotRestorer {
       if (last.index() <= applied) {
         return null;
       }
-      Restored restored = isWhole(last) ? restore(last) : null;
+      Restored restored = isIntact(last) ? restore(last) : null;
       if (restored != null) {
         return restored;
       }
@@ -91,21 +91,21 @@ final class SnapshotRestorer {
    * snapshot can no longer continue from the log. Verification is not throttled, because it happens
    * at startup, before the node serves requests.
    */
-  private boolean isWhole(EntryId last) throws IOException {
+  private boolean isIntact(EntryId last) throws IOException {
     for (int tries = 1; ; tries++) {
       try {
-        files.verify(last, pace.unslowed());
+        files.verify(last, throttle.unthrottled());
         return true;
       } catch (IOException e) {
         if (NewerFormatException.caused(e)) {
           throw e;
         }
-        boolean saysNothing = pace.isOver() || StorageException.isRetryable(e);
-        if (!saysNothing) {
-          damaged(last, e);
+        boolean inconclusive = throttle.isStopped() || StorageException.isRetryable(e);
+        if (!inconclusive) {
+          markCorrupt(last, e);
           return false;
         }
-        if (pace.isOver() || tries == MOST_TRIES) {
+        if (throttle.isStopped() || tries == MAX_ATTEMPTS) {
           throw e;
         }
         log.warn(e, "cannot open a snapshot; will retry", "at", last);
@@ -118,21 +118,21 @@ final class SnapshotRestorer {
    * Restores one snapshot. Returns null if it is corrupt, so that the caller tries an older one.
    */
   private @Nullable Restored restore(EntryId last) throws Exception {
-    SnapshotProgress.Work work =
-        board.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
+    SnapshotProgress.Operation work =
+        progress.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
     SnapshotReader reader;
     try {
-      reader = files.open(last, work.before(pace));
+      reader = files.open(last, work.tracking(throttle));
     } catch (StorageException e) {
       work.end();
       if (e.retryable()) {
         throw e;
       }
-      damaged(last, e);
+      markCorrupt(last, e);
       return null;
     }
     try (reader) {
-      levels.require(reader.meta().membership()); // before the state is modified
+      levels.requireSupported(reader.meta().membership()); // before the state is modified
       SessionTable sessions =
           SessionTable.restore(
               reader.meta().membership().membership().settings(), reader.sessions());
@@ -140,7 +140,7 @@ final class SnapshotRestorer {
         source.restore(state);
       }
       reader.state().skip(Long.MAX_VALUE); // verifies the bytes that the state machine left unread
-      board.restored(last.index(), reader.bytes());
+      progress.onRestored(last.index(), reader.bytes());
       log.info("state restored from a snapshot", "index", last, "bytes", reader.bytes());
       return new Restored(reader.meta(), sessions);
     } catch (Exception e) {
@@ -148,11 +148,11 @@ final class SnapshotRestorer {
       if (damage == null) {
         throw e;
       }
-      damaged(last, damage);
+      markCorrupt(last, damage);
       return null;
     } finally {
       work.end();
-      UserCodeGuard.clean("the state machine's restore");
+      UserCodeGuard.clearInterrupt("the state machine's restore");
     }
   }
 
@@ -163,7 +163,8 @@ final class SnapshotRestorer {
    */
   private SnapshotCompression compression(SnapshotReader reader) throws IOException {
     int code = reader.compression();
-    for (SnapshotCompression known : List.of(SnapshotCompression.NONE, ANY_DEFLATE, own)) {
+    for (SnapshotCompression known :
+        List.of(SnapshotCompression.NONE, ANY_DEFLATE, configuredCompression)) {
       if (known.code() == code) {
         return known;
       }
@@ -174,13 +175,13 @@ final class SnapshotRestorer {
             + " uses compression code "
             + code
             + ", but this node is configured with code "
-            + own.code()
+            + configuredCompression.code()
             + ": pass the compression that wrote it to SnapshotConfig.withCompression");
   }
 
-  private void damaged(EntryId last, IOException why) {
+  private void markCorrupt(EntryId last, IOException cause) {
     log.warn(
-        why, "snapshot is corrupt; falling back to an older snapshot if one exists", "at", last);
+        cause, "snapshot is corrupt; falling back to an older snapshot if one exists", "at", last);
     files.damaged(last);
   }
 }

@@ -14,12 +14,12 @@ import java.util.concurrent.Executor;
  * <p>State transitions are atomic, and each iteration happens before the next.
  */
 public abstract class Actor implements Runnable {
-  private static final int MOST_BORROWED_TURNS = 4;
+  private static final int MAX_INLINE_ITERATIONS = 4;
 
-  private static final int ASLEEP = 0;
-  private static final int HANDED_OVER = 1;
-  private static final int IN_TURN = 2;
-  private static final int LAST_TURN = 3;
+  private static final int IDLE = 0;
+  private static final int SCHEDULED = 1;
+  private static final int RUNNING = 2;
+  private static final int RETIRING = 3;
   private static final int RETIRED = 4;
   private static final VarHandle STATE;
 
@@ -32,7 +32,7 @@ public abstract class Actor implements Runnable {
   }
 
   private final Executor executor;
-  private volatile int state = ASLEEP;
+  private volatile int state = IDLE;
   private volatile Runnable whenRetired = () -> {};
 
   public Actor(Executor executor) {
@@ -41,15 +41,15 @@ public abstract class Actor implements Runnable {
 
   /** Schedules an iteration if the actor is idle. Call it after queueing work. Thread-safe. */
   public final void wake() {
-    if (state == ASLEEP && STATE.compareAndSet(this, ASLEEP, HANDED_OVER)) {
-      boolean taken = false;
+    if (state == IDLE && STATE.compareAndSet(this, IDLE, SCHEDULED)) {
+      boolean accepted = false;
       try {
         executor.execute(this);
-        taken = true;
+        accepted = true;
       } finally {
-        if (!taken) { // let the next wake() retry
+        if (!accepted) { // let the next wake() retry
           // Use a CAS, because the executor may have run the task before it threw.
-          STATE.compareAndSet(this, HANDED_OVER, ASLEEP);
+          STATE.compareAndSet(this, SCHEDULED, IDLE);
         }
       }
     }
@@ -60,31 +60,31 @@ public abstract class Actor implements Runnable {
    * a few iterations the remaining work moves to the executor. Only for library and transport
    * threads.
    */
-  public final void wakeHere() {
-    int turns = 0;
-    while (turns < MOST_BORROWED_TURNS && begins(ASLEEP)) {
-      turnAndRest();
+  public final void wakeOnCallingThread() {
+    int iterations = 0;
+    while (iterations < MAX_INLINE_ITERATIONS && tryStart(IDLE)) {
+      runAndRelease();
       if (!hasWork()) {
         return;
       }
-      turns++;
+      iterations++;
     }
-    if (turns > 0) {
+    if (iterations > 0) {
       wake();
     }
   }
 
-  private boolean begins(int from) {
-    return state == from && STATE.compareAndSet(this, from, IN_TURN);
+  private boolean tryStart(int from) {
+    return state == from && STATE.compareAndSet(this, from, RUNNING);
   }
 
   /** Called by the executor. Does nothing unless scheduled, so running a task twice is harmless. */
   @Override
   public final void run() {
-    if (!begins(HANDED_OVER)) {
+    if (!tryStart(SCHEDULED)) {
       return;
     }
-    turnAndRest();
+    runAndRelease();
     if (hasWork()) {
       wake();
     }
@@ -93,13 +93,13 @@ public abstract class Actor implements Runnable {
   /**
    * Runs one iteration. Wakeups during it are ignored, so the caller must recheck {@link #hasWork}.
    */
-  private void turnAndRest() {
+  private void runAndRelease() {
     try {
-      turn();
+      runIteration();
     } catch (Throwable e) {
       fail(e);
     } finally {
-      if (!STATE.compareAndSet(this, IN_TURN, ASLEEP)) {
+      if (!STATE.compareAndSet(this, RUNNING, IDLE)) {
         state = RETIRED;
         whenRetired.run();
       }
@@ -108,7 +108,7 @@ public abstract class Actor implements Runnable {
 
   private void fail(Throwable cause) {
     try {
-      failed(cause);
+      onFailure(cause);
     } catch (Throwable e) {
       if (e != cause) { // keep the first failure as the primary one
         cause.addSuppressed(e);
@@ -119,20 +119,20 @@ public abstract class Actor implements Runnable {
   /**
    * Prevents further iterations.
    *
-   * @param whenStill runs immediately if no iteration is in progress, otherwise on that iteration's
+   * @param onStopped runs immediately if no iteration is in progress, otherwise on that iteration's
    *     thread when it ends
    */
-  public final void retire(Runnable whenStill) {
-    whenRetired = whenStill;
+  public final void retire(Runnable onStopped) {
+    whenRetired = onStopped;
     while (true) {
-      int now = state;
-      if (now == LAST_TURN || now == RETIRED) {
+      int current = state;
+      if (current == RETIRING || current == RETIRED) {
         return;
       }
-      int next = now == IN_TURN ? LAST_TURN : RETIRED;
-      if (STATE.compareAndSet(this, now, next)) {
+      int next = current == RUNNING ? RETIRING : RETIRED;
+      if (STATE.compareAndSet(this, current, next)) {
         if (next == RETIRED) {
-          whenStill.run();
+          onStopped.run();
         }
         return;
       }
@@ -140,18 +140,18 @@ public abstract class Actor implements Runnable {
   }
 
   /** Whether the actor is retired, or idle with no queued work. Used to verify shutdown. */
-  public final boolean isStill() {
-    int now = state;
-    return now == RETIRED || (now == ASLEEP && !hasWork());
+  public final boolean isIdle() {
+    int current = state;
+    return current == RETIRED || (current == IDLE && !hasWork());
   }
 
   /** Processes a bounded amount of queued work. */
-  public abstract void turn();
+  public abstract void runIteration();
 
   /**
    * Handles an exception from an iteration, which indicates a bug in the library or in user code.
    */
-  public abstract void failed(Throwable cause);
+  public abstract void onFailure(Throwable cause);
 
   /** Whether another iteration is needed. */
   public abstract boolean hasWork();

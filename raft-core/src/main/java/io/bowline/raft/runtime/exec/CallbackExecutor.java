@@ -20,35 +20,35 @@ final class CallbackExecutor extends Actor implements Executor {
   /** A callback that runs for this long is considered blocked. */
   static final long STUCK_NANOS = 50_000_000L;
 
-  private static final int MOST_A_TURN = 256;
+  private static final int MAX_CALLBACKS_PER_ITERATION = 256;
 
   private final NodeEnvironment environment;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final ConcurrentLinkedDeque<Runnable> waiting = new ConcurrentLinkedDeque<>();
 
   /** The number of callbacks started so far. The watchdog uses it to detect progress. */
   private final AtomicLong begun = new AtomicLong();
 
-  private final AtomicBoolean watched = new AtomicBoolean();
-  private volatile long seen;
+  private final AtomicBoolean watchdogArmed = new AtomicBoolean();
+  private volatile long startedAtLastCheck;
 
-  CallbackExecutor(NodeEnvironment environment, Executor given, UserCodeGuard foreign) {
-    super(new HandOver(environment, given, foreign));
+  CallbackExecutor(NodeEnvironment environment, Executor delegate, UserCodeGuard guard) {
+    super(new FallbackExecutor(environment, delegate, guard));
     this.environment = environment;
-    this.foreign = foreign;
+    this.guard = guard;
   }
 
   /** Submits to the user's executor, and falls back to a spare thread if the task is rejected. */
-  private record HandOver(NodeEnvironment environment, Executor given, UserCodeGuard foreign)
-      implements Executor {
+  private record FallbackExecutor(
+      NodeEnvironment environment, Executor delegate, UserCodeGuard guard) implements Executor {
     @Override
-    public void execute(Runnable turn) {
-      Throwable e = UserCodeGuard.attempt(() -> given.execute(turn));
+    public void execute(Runnable task) {
+      Throwable e = UserCodeGuard.attempt(() -> delegate.execute(task));
       if (e != null) {
-        foreign.tell(
+        guard.reportFailure(
             "the callback executor rejected a task; running it on a spare thread of the" + " host",
             e);
-        environment.spareCallbacks().execute(turn);
+        environment.spareCallbackExecutor().execute(task);
       }
     }
   }
@@ -60,16 +60,16 @@ final class CallbackExecutor extends Actor implements Executor {
     try {
       wake();
     } catch (RuntimeException | Error e) { // the watchdog retries
-      foreign.tell("no thread is available for a callback; will retry", e);
+      guard.reportFailure("no thread is available for a callback; will retry", e);
     }
     if (!waiting.isEmpty()) {
-      watch();
+      armWatchdog();
     }
   }
 
   @Override
-  public void turn() {
-    for (int i = 0; i < MOST_A_TURN; i++) {
+  public void runIteration() {
+    for (int i = 0; i < MAX_CALLBACKS_PER_ITERATION; i++) {
       Runnable oldest = waiting.poll();
       if (oldest == null) {
         return;
@@ -80,22 +80,22 @@ final class CallbackExecutor extends Actor implements Executor {
 
   private void call(Runnable call) {
     begun.incrementAndGet();
-    foreign.call("a callback", call);
+    guard.call("a callback", call);
   }
 
-  private void watch() {
-    if (watched.compareAndSet(false, true)) {
-      seen = begun.get();
-      lookLater();
+  private void armWatchdog() {
+    if (watchdogArmed.compareAndSet(false, true)) {
+      startedAtLastCheck = begun.get();
+      scheduleCheck();
     }
   }
 
-  private void lookLater() {
+  private void scheduleCheck() {
     try {
-      environment.schedule(environment.nanoTime() + STUCK_NANOS, this::look);
+      environment.schedule(environment.nanoTime() + STUCK_NANOS, this::checkForStall);
     } catch (RuntimeException | Error e) { // the next execute() retries
-      watched.set(false);
-      foreign.tell(
+      watchdogArmed.set(false);
+      guard.reportFailure(
           "cannot schedule the callback watchdog; a blocked callback will delay the others", e);
     }
   }
@@ -104,27 +104,27 @@ final class CallbackExecutor extends Actor implements Executor {
    * Starts a spare thread if callbacks are queued and none has started since the last check. Runs
    * on the timer thread.
    */
-  private void look() {
+  private void checkForStall() {
     if (waiting.isEmpty()) {
-      watched.set(false);
+      watchdogArmed.set(false);
       if (!waiting.isEmpty()) {
-        watch();
+        armWatchdog();
       }
       return;
     }
-    long now = begun.get();
-    if (now == seen) {
+    long started = begun.get();
+    if (started == startedAtLastCheck) {
       try {
-        environment.spareCallbacks().execute(this::overtake);
+        environment.spareCallbackExecutor().execute(this::drainNewestFirst);
       } catch (Throwable e) { // all spare threads are busy; the next check retries
-        foreign.tell("no thread is available for a callback; will retry", e);
+        guard.reportFailure("no thread is available for a callback; will retry", e);
       }
     }
-    seen = now;
-    lookLater();
+    startedAtLastCheck = started;
+    scheduleCheck();
   }
 
-  private void overtake() {
+  private void drainNewestFirst() {
     Runnable newest = waiting.pollLast();
     while (newest != null) {
       call(newest);
@@ -133,8 +133,8 @@ final class CallbackExecutor extends Actor implements Executor {
   }
 
   @Override
-  public void failed(Throwable cause) {
-    foreign.threw("the callback stage", cause);
+  public void onFailure(Throwable cause) {
+    guard.reportException("the callback stage", cause);
   }
 
   @Override

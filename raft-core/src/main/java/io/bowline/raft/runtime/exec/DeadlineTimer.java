@@ -13,45 +13,45 @@ public final class DeadlineTimer {
 
   private final NodeEnvironment environment;
   private final Consumer<Runnable> raftStage;
-  private final Runnable due;
-  private long set = NEVER;
+  private final Runnable action;
+  private long armedDeadline = NEVER;
   private Runnable cancel = () -> {};
 
   /**
    * Creates an unarmed timer.
    *
    * @param raftStage queues a task for the Raft stage, from the timer thread
-   * @param due runs on the Raft stage at the deadline
+   * @param action runs on the Raft stage at the deadline
    */
-  public DeadlineTimer(NodeEnvironment environment, Consumer<Runnable> raftStage, Runnable due) {
+  public DeadlineTimer(NodeEnvironment environment, Consumer<Runnable> raftStage, Runnable action) {
     this.environment = environment;
     this.raftStage = raftStage;
-    this.due = due;
+    this.action = action;
   }
 
   /** Arms the timer for this deadline, unless it is already armed for an earlier one. */
-  public void by(long deadlineNanos) {
-    if (deadlineNanos == NEVER || (set != NEVER && set - deadlineNanos <= 0)) {
+  public void fireBy(long deadlineNanos) {
+    if (deadlineNanos == NEVER || (armedDeadline != NEVER && armedDeadline - deadlineNanos <= 0)) {
       return;
     }
     cancel.run();
-    set = deadlineNanos;
-    cancel = environment.schedule(deadlineNanos, () -> raftStage.accept(this::ring));
+    armedDeadline = deadlineNanos;
+    cancel = environment.schedule(deadlineNanos, () -> raftStage.accept(this::fire));
   }
 
-  private void ring() {
-    long deadline = set;
-    set = NEVER;
+  private void fire() {
+    long deadline = armedDeadline;
+    armedDeadline = NEVER;
     if (deadline != NEVER && environment.nanoTime() - deadline < 0) {
-      by(deadline); // an earlier timer fired because it was cancelled too late
+      fireBy(deadline); // an earlier timer fired because it was cancelled too late
     } else {
-      due.run();
+      action.run();
     }
   }
 
   /** Disarms the timer. */
   public void cancel() {
     cancel.run();
-    set = NEVER;
+    armedDeadline = NEVER;
   }
 }

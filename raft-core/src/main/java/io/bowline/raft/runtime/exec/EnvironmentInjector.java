@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * exported only to the testkit, which keeps the option out of the public builder. Thread-safe.
  */
 public final class EnvironmentInjector {
-  private static volatile @Nullable BiConsumer<Object, NodeEnvironment> hosts;
+  private static volatile @Nullable BiConsumer<Object, NodeEnvironment> environmentSetter;
 
   private EnvironmentInjector() {}
 
@@ -16,16 +16,16 @@ public final class EnvironmentInjector {
    * Registers the function that sets a builder's environment. Called when the host builder class is
    * initialized.
    */
-  public static void leadsTo(BiConsumer<Object, NodeEnvironment> builders) {
-    hosts = builders;
+  public static void register(BiConsumer<Object, NodeEnvironment> setter) {
+    environmentSetter = setter;
   }
 
   /** Makes the builder's host use this environment. The host does not close it. */
-  public static void enter(Object builder, NodeEnvironment world) {
-    BiConsumer<Object, NodeEnvironment> builders = hosts;
-    if (builders == null) {
+  public static void inject(Object builder, NodeEnvironment environment) {
+    BiConsumer<Object, NodeEnvironment> setter = environmentSetter;
+    if (setter == null) {
       throw new IllegalStateException("the host builder class has not been initialized");
     }
-    builders.accept(builder, world);
+    setter.accept(builder, environment);
   }
 }

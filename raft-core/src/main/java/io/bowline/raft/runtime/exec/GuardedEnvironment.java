@@ -19,10 +19,10 @@ import java.util.random.RandomGenerator;
  * <p>Thread-safe; all stages share it.
  */
 public final class GuardedEnvironment implements NodeEnvironment {
-  private static final long ASKED_AGAIN_NANOS = 10_000_000L;
+  private static final long RETRY_NANOS = 10_000_000L;
 
   private final NodeEnvironment environment;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final CallbackExecutor callbacks;
   private final Map<Stage, Executor> executors = new EnumMap<>(Stage.class);
   private final AtomicInteger timers = new AtomicInteger();
@@ -31,64 +31,65 @@ public final class GuardedEnvironment implements NodeEnvironment {
   /** Wraps the host's environment for one node. */
   public GuardedEnvironment(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
-    this.foreign = new UserCodeGuard(environment, group, node);
-    this.callbacks = new CallbackExecutor(this, environment.executor(Stage.CALLBACK), foreign);
+    this.guard = new UserCodeGuard(environment, group, node);
+    this.callbacks = new CallbackExecutor(this, environment.executor(Stage.CALLBACK), guard);
     for (Stage stage : Stage.values()) {
-      executors.put(stage, new Stubborn(environment.executor(stage), "the executor of " + stage));
+      executors.put(
+          stage, new RetryingExecutor(environment.executor(stage), "the executor of " + stage));
     }
     executors.put(Stage.CALLBACK, callbacks);
-    executors.put(Stage.BACKGROUND, new Background(environment.executor(Stage.BACKGROUND)));
+    executors.put(Stage.BACKGROUND, new BackgroundExecutor(environment.executor(Stage.BACKGROUND)));
   }
 
   /** The guard for this node's calls into user code. */
-  public UserCodeGuard foreign() {
-    return foreign;
+  public UserCodeGuard guard() {
+    return guard;
   }
 
   /** Retries rejected tasks, because a lost task would leave its stage asleep forever. */
-  private final class Stubborn implements Executor {
-    private final Executor asked;
+  private final class RetryingExecutor implements Executor {
+    private final Executor delegate;
     private final String name;
 
-    Stubborn(Executor asked, String name) {
-      this.asked = asked;
+    RetryingExecutor(Executor delegate, String name) {
+      this.delegate = delegate;
       this.name = name;
     }
 
     @Override
     public void execute(Runnable task) {
-      Throwable e = UserCodeGuard.attempt(() -> asked.execute(task));
+      Throwable e = UserCodeGuard.attempt(() -> delegate.execute(task));
       if (e != null) {
-        foreign.tell(name + " rejected a task; retrying every 10 ms", e);
-        schedule(nanoTime() + ASKED_AGAIN_NANOS, () -> execute(task));
+        guard.reportFailure(name + " rejected a task; retrying every 10 ms", e);
+        schedule(nanoTime() + RETRY_NANOS, () -> execute(task));
       }
     }
   }
 
   /** Counts background tasks and logs their exceptions. A fatal JVM error halts the node. */
-  private final class Background implements Executor {
-    private final Executor asked;
+  private final class BackgroundExecutor implements Executor {
+    private final Executor delegate;
 
-    Background(Executor asked) {
-      this.asked = asked;
+    BackgroundExecutor(Executor delegate) {
+      this.delegate = delegate;
     }
 
     @Override
     public void execute(Runnable task) {
       background.incrementAndGet();
-      boolean taken = false;
+      boolean accepted = false;
       try {
-        asked.execute(
+        delegate.execute(
             () -> {
               try {
-                foreign.call("background work", task);
+                guard.call("background work", task);
               } finally {
                 background.decrementAndGet();
               }
             });
-        taken = true;
+        accepted = true;
       } finally {
-        if (!taken) {
+        if (!accepted) {
           background.decrementAndGet();
         }
       }
@@ -109,13 +110,13 @@ public final class GuardedEnvironment implements NodeEnvironment {
   public Runnable schedule(long deadlineNanos, Runnable task) {
     Timer timer = new Timer(task);
     timers.incrementAndGet();
-    boolean set = false;
+    boolean scheduled = false;
     try {
       timer.cancel = environment.schedule(deadlineNanos, timer);
-      set = true;
+      scheduled = true;
     } finally {
-      if (!set) {
-        timer.end();
+      if (!scheduled) {
+        timer.tryFinish();
       }
     }
     return timer::cancel;
@@ -131,7 +132,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
       this.task = task;
     }
 
-    boolean end() {
+    boolean tryFinish() {
       if (ended.getAndSet(1) != 0) {
         return false;
       }
@@ -141,21 +142,21 @@ public final class GuardedEnvironment implements NodeEnvironment {
 
     @Override
     public void run() {
-      if (end()) {
-        foreign.call("a timer", task);
+      if (tryFinish()) {
+        guard.call("a timer", task);
       }
     }
 
     void cancel() {
-      if (end()) {
+      if (tryFinish()) {
         cancel.run();
       }
     }
   }
 
   /** The number of outstanding timers and background tasks, plus one if callbacks are pending. */
-  public int underWay() {
-    return timers.get() + background.get() + (callbacks.isStill() ? 0 : 1);
+  public int outstandingTasks() {
+    return timers.get() + background.get() + (callbacks.isIdle() ? 0 : 1);
   }
 
   /** Describes the outstanding work, for test failure messages. */
@@ -165,7 +166,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
         + " timers, "
         + background
         + " background tasks, callbacks idle: "
-        + callbacks.isStill();
+        + callbacks.isIdle();
   }
 
   @Override
@@ -178,18 +179,18 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
-  public Executor spareCallbacks() {
-    return environment.spareCallbacks();
+  public Executor spareCallbackExecutor() {
+    return environment.spareCallbackExecutor();
   }
 
   @Override
-  public boolean lendsThreads() {
-    return environment.lendsThreads();
+  public boolean allowsInlineExecution() {
+    return environment.allowsInlineExecution();
   }
 
   @Override
   public GuardedLogger log(Class<?> owner) {
-    return GuardedLogger.of(owner).about(foreign.subject());
+    return GuardedLogger.of(owner).withContext(guard.logContext());
   }
 
   @Override

@@ -66,7 +66,7 @@ public interface NodeEnvironment extends AutoCloseable {
   /**
    * The fallback executor for when callbacks block each other or the user's executor rejects them.
    */
-  default Executor spareCallbacks() {
+  default Executor spareCallbackExecutor() {
     return executor(Stage.CALLBACK);
   }
 
@@ -74,7 +74,7 @@ public interface NodeEnvironment extends AutoCloseable {
    * Whether an idle Raft stage may run on the log or transport thread that wakes it. Its iterations
    * never block, and most cost less than a thread switch.
    */
-  boolean lendsThreads();
+  boolean allowsInlineExecution();
 
   /** Returns the logger for a class. A node's environment adds the node and group to each line. */
   default GuardedLogger log(Class<?> owner) {

@@ -31,16 +31,16 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final int CALLBACK_THREADS = 8;
   private static final int STATE_THREADS = 4;
   private static final int SPARE_CALLBACK_THREADS = 256;
-  private static final long SPARE_SECONDS = 5;
+  private static final long SPARE_KEEP_ALIVE_SECONDS = 5;
 
   /** How long tasks submitted in one burst share a thread before another thread is added. */
-  private static final long RELIEF_NANOS = 2_000_000L;
+  private static final long SCALE_UP_DELAY_NANOS = 2_000_000L;
 
   static {
-    FailoverWarmup.play(); // once per JVM; simulations do not need it
+    FailoverWarmup.run(); // once per JVM; simulations do not need it
   }
 
-  private final Map<Stage, StageExecutor> own = new EnumMap<>(Stage.class);
+  private final Map<Stage, StageExecutor> executors = new EnumMap<>(Stage.class);
   private final @Nullable Executor callbacks;
   private final Disk disk;
   private final ThreadPoolExecutor spare;
@@ -55,31 +55,37 @@ public final class RealEnvironment implements NodeEnvironment {
   RealEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this.callbacks = callbacks;
     this.disk = disk;
-    own.put(Stage.RAFT, StageExecutor.ofShortTasks(name + "-raft", RAFT_THREADS, this::soon));
-    own.put(Stage.LOG, new StageExecutor(name + "-log", LOG_THREADS));
-    own.put(Stage.APPLY, StageExecutor.ofShortTasks(name + "-apply", APPLY_THREADS, this::soon));
-    own.put(Stage.BACKGROUND, StageExecutor.occasional(name + "-background", BACKGROUND_THREADS));
-    own.put(
+    executors.put(
+        Stage.RAFT,
+        StageExecutor.ofShortTasks(name + "-raft", RAFT_THREADS, this::scheduleScaleUp));
+    executors.put(Stage.LOG, new StageExecutor(name + "-log", LOG_THREADS));
+    executors.put(
+        Stage.APPLY,
+        StageExecutor.ofShortTasks(name + "-apply", APPLY_THREADS, this::scheduleScaleUp));
+    executors.put(
+        Stage.BACKGROUND,
+        StageExecutor.withoutCoreThreads(name + "-background", BACKGROUND_THREADS));
+    executors.put(
         Stage.CALLBACK,
-        StageExecutor.ofShortTasks(name + "-callback", CALLBACK_THREADS, this::soon));
-    own.put(Stage.STATE, StageExecutor.occasional(name + "-state", STATE_THREADS));
+        StageExecutor.ofShortTasks(name + "-callback", CALLBACK_THREADS, this::scheduleScaleUp));
+    executors.put(Stage.STATE, StageExecutor.withoutCoreThreads(name + "-state", STATE_THREADS));
     spare =
         new ThreadPoolExecutor(
             0,
             SPARE_CALLBACK_THREADS,
-            SPARE_SECONDS,
+            SPARE_KEEP_ALIVE_SECONDS,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            daemons(name + "-spare-callback"));
-    timers = new ScheduledThreadPoolExecutor(1, daemons(name + "-timer"));
+            daemonThreadFactory(name + "-spare-callback"));
+    timers = new ScheduledThreadPoolExecutor(1, daemonThreadFactory(name + "-timer"));
     timers.setRemoveOnCancelPolicy(true);
   }
 
-  private void soon(Runnable task) {
-    Runnable unused = schedule(nanoTime() + RELIEF_NANOS, task);
+  private void scheduleScaleUp(Runnable task) {
+    Runnable unused = schedule(nanoTime() + SCALE_UP_DELAY_NANOS, task);
   }
 
-  private static ThreadFactory daemons(String name) {
+  private static ThreadFactory daemonThreadFactory(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -122,7 +128,7 @@ public final class RealEnvironment implements NodeEnvironment {
     if (stage == Stage.CALLBACK && callbacks != null) {
       return callbacks;
     }
-    StageExecutor executor = own.get(stage);
+    StageExecutor executor = executors.get(stage);
     if (executor == null) {
       throw new IllegalArgumentException("no executor for stage " + stage);
     }
@@ -131,12 +137,12 @@ public final class RealEnvironment implements NodeEnvironment {
 
   /** Rejects tasks only when all {@link #SPARE_CALLBACK_THREADS} threads are busy. */
   @Override
-  public Executor spareCallbacks() {
+  public Executor spareCallbackExecutor() {
     return spare;
   }
 
   @Override
-  public boolean lendsThreads() {
+  public boolean allowsInlineExecution() {
     return true;
   }
 
@@ -147,14 +153,14 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public RandomGenerator random(String purpose) {
-    SecureRandom secret = new SecureRandom();
-    return purpose.equals("session keys") ? secret : new SplittableRandom(secret.nextLong());
+    SecureRandom secure = new SecureRandom();
+    return purpose.equals("session keys") ? secure : new SplittableRandom(secure.nextLong());
   }
 
   /** Cancels the timers, and stops the threads once queued tasks have finished. */
   @Override
   public void close() {
     timers.shutdownNow();
-    own.values().forEach(StageExecutor::close);
+    executors.values().forEach(StageExecutor::close);
   }
 }

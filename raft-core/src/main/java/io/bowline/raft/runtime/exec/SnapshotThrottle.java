@@ -8,18 +8,18 @@ import java.io.IOException;
  * Thread-safe.
  */
 public final class SnapshotThrottle implements SnapshotPace {
-  private static final long LEAST_PAUSE_NANOS = 5_000_000L;
+  private static final long MIN_PAUSE_NANOS = 5_000_000L;
   private static final double SECOND = 1e9;
 
   private final NodeEnvironment environment;
   private final long bytesPerSecond;
-  private volatile boolean over;
-  private long freeAt;
+  private volatile boolean stopped;
+  private long nextFreeNanos;
 
   public SnapshotThrottle(NodeEnvironment environment, long bytesPerSecond) {
     this.environment = environment;
     this.bytesPerSecond = bytesPerSecond;
-    this.freeAt = environment.nanoTime();
+    this.nextFreeNanos = environment.nanoTime();
   }
 
   @Override
@@ -36,28 +36,28 @@ public final class SnapshotThrottle implements SnapshotPace {
    */
   public synchronized long pauseNanos(int bytes) {
     long now = environment.nanoTime();
-    freeAt = Math.max(freeAt, now) + (long) (bytes * SECOND / bytesPerSecond);
-    long pause = freeAt - now;
-    return pause < LEAST_PAUSE_NANOS ? 0 : pause;
+    nextFreeNanos = Math.max(nextFreeNanos, now) + (long) (bytes * SECOND / bytesPerSecond);
+    long pause = nextFreeNanos - now;
+    return pause < MIN_PAUSE_NANOS ? 0 : pause;
   }
 
   /** Returns a pace that never pauses but still aborts when the node stops. */
-  public SnapshotPace unslowed() {
+  public SnapshotPace unthrottled() {
     return bytes -> requireRunning();
   }
 
   private void requireRunning() throws IOException {
-    if (over) {
+    if (stopped) {
       throw new IOException("the node is stopping");
     }
   }
 
-  public boolean isOver() {
-    return over;
+  public boolean isStopped() {
+    return stopped;
   }
 
   /** Makes all further throttled I/O fail. */
-  public void end() {
-    over = true;
+  public void stop() {
+    stopped = true;
   }
 }

@@ -26,22 +26,22 @@ final class StageExecutor implements Executor {
   private static final int MAX_THREADS = 31;
 
   /** Idle time after which a non-core thread exits. */
-  private static final long SPARE_NANOS = 20_000_000_000L;
+  private static final long KEEP_ALIVE_NANOS = 20_000_000_000L;
 
   private final String name;
   private final int maxThreads;
-  private final int staying;
+  private final int coreThreads;
   private final Consumer<Thread> start;
-  private final @Nullable Relief relief;
+  private final @Nullable ScaleUpCheck scaleUp;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
   /** The number of queued and running tasks. */
-  private final AtomicInteger engaged = new AtomicInteger();
+  private final AtomicInteger outstandingTasks = new AtomicInteger();
 
   /** One bit per parked worker. The thread that clears another worker's bit must unpark it. */
-  private final AtomicInteger sleepers = new AtomicInteger();
+  private final AtomicInteger parkedMask = new AtomicInteger();
 
-  private final Object starting = new Object();
+  private final Object workersLock = new Object();
   private final @Nullable Worker[] workers;
   private volatile int started;
   private volatile boolean closed;
@@ -51,7 +51,7 @@ final class StageExecutor implements Executor {
   }
 
   /** Creates a pool whose threads all exit when idle, for work that is not latency-sensitive. */
-  static StageExecutor occasional(String name, int maxThreads) {
+  static StageExecutor withoutCoreThreads(String name, int maxThreads) {
     return new StageExecutor(name, maxThreads, Thread::start, 0, null);
   }
 
@@ -60,8 +60,8 @@ final class StageExecutor implements Executor {
    * scope share a thread. {@code scheduler} runs a delayed check, which adds a thread if tasks are
    * still queued.
    */
-  static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> soon) {
-    return new StageExecutor(name, maxThreads, Thread::start, 1, soon);
+  static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> scheduler) {
+    return new StageExecutor(name, maxThreads, Thread::start, 1, scheduler);
   }
 
   /** {@code start} starts a thread, and throws if the process cannot create more. */
@@ -73,10 +73,10 @@ final class StageExecutor implements Executor {
       String name,
       int maxThreads,
       Consumer<Thread> start,
-      int staying,
-      @Nullable Consumer<Runnable> soon) {
-    this.relief = soon == null ? null : new Relief(soon);
-    this.staying = staying;
+      int coreThreads,
+      @Nullable Consumer<Runnable> scheduler) {
+    this.scaleUp = scheduler == null ? null : new ScaleUpCheck(scheduler);
+    this.coreThreads = coreThreads;
     this.start = start;
     this.name = name;
     this.maxThreads = Math.min(maxThreads, MAX_THREADS);
@@ -85,18 +85,19 @@ final class StageExecutor implements Executor {
 
   @Override
   public void execute(Runnable task) {
-    engaged.incrementAndGet();
+    outstandingTasks.incrementAndGet();
     queue.add(task);
-    if (isGoingOn(task)) {
+    if (isResubmittingItself(task)) {
       return; // no wakeup needed: this thread polls the queue next
     }
-    if (started == 0 || !DeferredWakeups.putsOff(relief == null ? () -> engageOne(null) : relief)) {
-      engageOne(task);
+    if (started == 0
+        || !DeferredWakeups.tryDefer(scaleUp == null ? () -> activateWorker(null) : scaleUp)) {
+      activateWorker(task);
     }
   }
 
-  private void engageOne(@Nullable Runnable task) {
-    if (!lacksThreads() || !startWorker(task)) {
+  private void activateWorker(@Nullable Runnable task) {
+    if (!needsMoreThreads() || !startWorker(task)) {
       wakeOne();
     }
   }
@@ -104,47 +105,49 @@ final class StageExecutor implements Executor {
   /**
    * Activates one more worker, and schedules another check if tasks still outnumber active workers.
    */
-  private final class Relief implements Runnable {
-    private final Consumer<Runnable> soon;
-    private final AtomicBoolean looks = new AtomicBoolean();
+  private final class ScaleUpCheck implements Runnable {
+    private final Consumer<Runnable> scheduler;
+    private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
-    Relief(Consumer<Runnable> soon) {
-      this.soon = soon;
+    ScaleUpCheck(Consumer<Runnable> scheduler) {
+      this.scheduler = scheduler;
     }
 
     @Override
     public void run() {
       if (queue.isEmpty()) {
         return;
-      } else if (sleepers.get() != 0) {
+      } else if (parkedMask.get() != 0) {
         wakeOne();
       } else {
-        engageOne(null);
+        activateWorker(null);
       }
-      int awake = started - Integer.bitCount(sleepers.get());
-      if (engaged.get() > awake && looks.compareAndSet(false, true)) {
-        soon.accept(this::look);
+      int awake = started - Integer.bitCount(parkedMask.get());
+      if (outstandingTasks.get() > awake && checkScheduled.compareAndSet(false, true)) {
+        scheduler.accept(this::recheck);
       }
     }
 
-    private void look() {
-      looks.set(false);
+    private void recheck() {
+      checkScheduled.set(false);
       run();
     }
   }
 
   /** Whether the running task is resubmitting itself, which is always its last action. */
-  private boolean isGoingOn(Runnable task) {
-    return Thread.currentThread() instanceof Worker own && own.isOf(this) && own.running == task;
+  private boolean isResubmittingItself(Runnable task) {
+    return Thread.currentThread() instanceof Worker own
+        && own.belongsTo(this)
+        && own.running == task;
   }
 
   /**
    * Whether tasks outnumber threads and the pool may grow. Rereads the task count so that, of two
    * concurrent submitters, the later one sees both tasks.
    */
-  private boolean lacksThreads() {
-    int wanted = engaged.get();
-    if (Thread.currentThread() instanceof Worker own && own.isOf(this)) {
+  private boolean needsMoreThreads() {
+    int wanted = outstandingTasks.get();
+    if (Thread.currentThread() instanceof Worker own && own.belongsTo(this)) {
       wanted--; // a task usually submits as its last action, so this thread is about to be free
     }
     return started < Math.min(wanted, maxThreads);
@@ -152,12 +155,12 @@ final class StageExecutor implements Executor {
 
   private void wakeOne() {
     while (true) {
-      int asleep = sleepers.get();
+      int asleep = parkedMask.get();
       if (asleep == 0) {
         return; // every worker polls the queue again before it parks
       }
       int lowest = Integer.lowestOneBit(asleep);
-      if (sleepers.compareAndSet(asleep, asleep & ~lowest)) {
+      if (parkedMask.compareAndSet(asleep, asleep & ~lowest)) {
         Worker worker = workers[Integer.numberOfTrailingZeros(lowest)];
         LockSupport.unpark(worker);
         return;
@@ -167,8 +170,8 @@ final class StageExecutor implements Executor {
 
   /** Starts another thread, if there are still too few. */
   private boolean startWorker(@Nullable Runnable task) {
-    synchronized (starting) {
-      if (!lacksThreads()) {
+    synchronized (workersLock) {
+      if (!needsMoreThreads()) {
         return false;
       }
       int slot = 0;
@@ -184,15 +187,15 @@ final class StageExecutor implements Executor {
       } catch (Throwable e) { // out of native threads; continue with the existing ones
         workers[slot] = null;
         started--;
-        refuse(task, e);
+        onThreadStartFailed(task, e);
         return false;
       }
     }
   }
 
-  private void refuse(@Nullable Runnable task, Throwable cause) {
+  private void onThreadStartFailed(@Nullable Runnable task, Throwable cause) {
     if (started == 0 && task != null && queue.remove(task)) {
-      engaged.decrementAndGet();
+      outstandingTasks.decrementAndGet();
       throw new RejectedExecutionException("no thread can be started for " + name, cause);
     }
     LOG.warn(cause, "cannot start an additional thread for a stage", "stage", name);
@@ -204,7 +207,7 @@ final class StageExecutor implements Executor {
    */
   void close() {
     closed = true;
-    synchronized (starting) {
+    synchronized (workersLock) {
       for (Worker worker : workers) {
         LockSupport.unpark(worker);
       }
@@ -212,8 +215,8 @@ final class StageExecutor implements Executor {
   }
 
   /** The number of queued and running tasks. */
-  int engaged() {
-    return engaged.get();
+  int outstandingTasks() {
+    return outstandingTasks.get();
   }
 
   /** The number of live threads. */
@@ -224,7 +227,7 @@ final class StageExecutor implements Executor {
   private final class Worker extends Thread {
     private final int slot;
     private final int bit;
-    private boolean left; // confined to this thread
+    private boolean exited; // confined to this thread
     private @Nullable Runnable running; // confined to this thread
 
     Worker(int slot) {
@@ -234,8 +237,8 @@ final class StageExecutor implements Executor {
       setDaemon(true);
     }
 
-    boolean isOf(StageExecutor executor) {
-      return !left && executor == StageExecutor.this;
+    boolean belongsTo(StageExecutor executor) {
+      return !exited && executor == StageExecutor.this;
     }
 
     @Override
@@ -243,19 +246,19 @@ final class StageExecutor implements Executor {
       while (true) {
         Runnable task = queue.poll();
         if (task == null) {
-          sleepers.getAndUpdate(mask -> mask | bit);
+          parkedMask.getAndUpdate(mask -> mask | bit);
           task = queue.poll();
           if (task == null) {
-            if (closed && end()) {
+            if (closed && tryExit()) {
               return;
             }
-            if (!closed && sleepsInVain() && end()) {
+            if (!closed && parkTimesOut() && tryExit()) {
               return;
             }
-            sleepers.getAndUpdate(mask -> mask & ~bit);
+            parkedMask.getAndUpdate(mask -> mask & ~bit);
             continue;
           }
-          if ((sleepers.getAndUpdate(mask -> mask & ~bit) & bit) == 0) {
+          if ((parkedMask.getAndUpdate(mask -> mask & ~bit) & bit) == 0) {
             wakeOne(); // this worker absorbed a wakeup meant for another task, so pass it on
           }
         }
@@ -263,14 +266,14 @@ final class StageExecutor implements Executor {
       }
     }
 
-    private boolean sleepsInVain() {
-      if (slot < staying) {
+    private boolean parkTimesOut() {
+      if (slot < coreThreads) {
         LockSupport.park(this);
         return false;
       }
       long began = System.nanoTime();
-      LockSupport.parkNanos(this, SPARE_NANOS);
-      return System.nanoTime() - began >= SPARE_NANOS;
+      LockSupport.parkNanos(this, KEEP_ALIVE_NANOS);
+      return System.nanoTime() - began >= KEEP_ALIVE_NANOS;
     }
 
     private void run(Runnable task) {
@@ -281,22 +284,22 @@ final class StageExecutor implements Executor {
         LOG.error(e, "uncaught exception in a stage task", "stage", name);
       } finally {
         running = null;
-        engaged.decrementAndGet();
-        UserCodeGuard.clean(false); // do not leak an interrupt to the next task
+        outstandingTasks.decrementAndGet();
+        UserCodeGuard.clearInterrupt(false); // do not leak an interrupt to the next task
       }
     }
 
     /** Removes this worker from the pool, unless another thread has just woken it. */
-    private boolean end() {
-      int asleep = sleepers.get();
-      if ((asleep & bit) == 0 || !sleepers.compareAndSet(asleep, asleep & ~bit)) {
+    private boolean tryExit() {
+      int asleep = parkedMask.get();
+      if ((asleep & bit) == 0 || !parkedMask.compareAndSet(asleep, asleep & ~bit)) {
         return false;
       }
-      synchronized (starting) {
+      synchronized (workersLock) {
         workers[slot] = null;
         started--;
       }
-      left = true;
+      exited = true;
       if (!queue.isEmpty()) {
         startWorker(null);
       }

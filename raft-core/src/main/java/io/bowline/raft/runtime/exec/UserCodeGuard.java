@@ -23,35 +23,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserCodeGuard {
   private static final GuardedLogger LOG = GuardedLogger.of(UserCodeGuard.class);
-  private static final long TOLD_AGAIN_NANOS = 60_000_000_000L;
-  private static final Set<String> CLEANED = ConcurrentHashMap.newKeySet();
+  private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
+  private static final Set<String> WARNED_INTERRUPT_SOURCES = ConcurrentHashMap.newKeySet();
 
   private final NodeEnvironment environment;
-  private final NodeLogContext subject;
+  private final NodeLogContext logContext;
   private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
-  private volatile Consumer<Throwable> fatal = cause -> {};
+  private volatile Consumer<Throwable> fatalHandler = cause -> {};
 
   /** Creates the guard for one node. */
   public UserCodeGuard(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
-    this.subject = new NodeLogContext(node, group);
+    this.logContext = new NodeLogContext(node, group);
   }
 
   /** The context that identifies this node in log lines. */
-  public NodeLogContext subject() {
-    return subject;
+  public NodeLogContext logContext() {
+    return logContext;
   }
 
   /** Sets the handler that halts the node after a fatal JVM error. */
   public void onFatal(Consumer<Throwable> halt) {
-    fatal = halt;
+    fatalHandler = halt;
   }
 
   /** Runs user code and logs any exception. {@code source} names the code in the log. */
-  public void call(String seam, Runnable code) {
+  public void call(String source, Runnable code) {
     Throwable failure = attempt(code);
     if (failure != null) {
-      threw(seam, failure);
+      reportException(source, failure);
     }
   }
 
@@ -68,25 +68,25 @@ public final class UserCodeGuard {
     } catch (Throwable e) {
       return e;
     } finally {
-      clean(interrupted);
+      clearInterrupt(interrupted);
     }
   }
 
   /** Reports an exception from the named user code with a standard message. */
-  public void threw(String seam, Throwable cause) {
-    tell(seam + " threw an exception; the node keeps running", cause);
+  public void reportException(String source, Throwable cause) {
+    reportFailure(source + " threw an exception; the node keeps running", cause);
   }
 
   /**
    * Logs a failure, at most once a minute per message, and halts the node if the cause is fatal.
    */
-  public void tell(String sentence, Throwable cause) {
+  public void reportFailure(String message, Throwable cause) {
     if (isFatal(cause)) {
-      fatal.accept(cause);
+      fatalHandler.accept(cause);
     }
-    long more = toTell(sentence);
-    if (more >= 0) {
-      LOG.about(subject).warn(cause, sentence, "more", more == 0 ? null : more);
+    long suppressed = acquireLogPermit(message);
+    if (suppressed >= 0) {
+      LOG.withContext(logContext).warn(cause, message, "more", suppressed == 0 ? null : suppressed);
     }
   }
 
@@ -94,9 +94,9 @@ public final class UserCodeGuard {
    * Returns the number of warnings suppressed since the last one, or a negative value to suppress
    * this one.
    */
-  private synchronized long toTell(String sentence) {
+  private synchronized long acquireLogPermit(String message) {
     return throttles
-        .computeIfAbsent(sentence, key -> new LogThrottle(TOLD_AGAIN_NANOS))
+        .computeIfAbsent(message, key -> new LogThrottle(WARNING_INTERVAL_NANOS))
         .acquire(environment.nanoTime());
   }
 
@@ -112,18 +112,18 @@ public final class UserCodeGuard {
    * Clears the interrupt flag unless it was set before the user code ran. A leftover flag would
    * close the next file channel that this thread uses and make every park return immediately.
    */
-  public static void clean(boolean interruptedBefore) {
+  public static void clearInterrupt(boolean interruptedBefore) {
     if (!interruptedBefore && Thread.currentThread().isInterrupted()) {
       boolean unused = Thread.interrupted();
     }
   }
 
   /** Clears the interrupt flag on a library thread, and warns once per source if it was set. */
-  public static void clean(String what) {
-    if (Thread.interrupted() && CLEANED.add(what)) {
+  public static void clearInterrupt(String source) {
+    if (Thread.interrupted() && WARNED_INTERRUPT_SOURCES.add(source)) {
       LOG.warn(
           null,
-          what + " left the interrupt flag set on a Bowline thread; the flag was cleared",
+          source + " left the interrupt flag set on a Bowline thread; the flag was cleared",
           "thread",
           Thread.currentThread().getName());
     }

@@ -5,26 +5,26 @@ import org.jspecify.annotations.Nullable;
 /** A reusable one-shot timer that wakes an actor after a fixed delay. Thread-safe. */
 public final class WakeupTimer {
   private final NodeEnvironment environment;
-  private final long afterNanos;
+  private final long delayNanos;
   private final Runnable wake;
   private volatile boolean due;
   private @Nullable Runnable cancel; // null while unarmed
 
   /** Creates an unarmed timer. When it fires, it becomes due and then runs {@code wake}. */
-  public WakeupTimer(NodeEnvironment environment, long afterNanos, Runnable wake) {
+  public WakeupTimer(NodeEnvironment environment, long delayNanos, Runnable wake) {
     this.environment = environment;
-    this.afterNanos = afterNanos;
+    this.delayNanos = delayNanos;
     this.wake = wake;
   }
 
   /** Arms the timer, unless it is already armed or due. */
-  public synchronized void set() {
+  public synchronized void arm() {
     if (cancel == null) {
-      cancel = environment.schedule(environment.nanoTime() + afterNanos, this::ring);
+      cancel = environment.schedule(environment.nanoTime() + delayNanos, this::fire);
     }
   }
 
-  private void ring() {
+  private void fire() {
     due = true;
     wake.run();
   }
@@ -34,7 +34,7 @@ public final class WakeupTimer {
   }
 
   /** Returns whether the timer has fired and, if so, resets it so that it can be armed again. */
-  public synchronized boolean take() {
+  public synchronized boolean resetIfDue() {
     if (!due) {
       return false;
     }

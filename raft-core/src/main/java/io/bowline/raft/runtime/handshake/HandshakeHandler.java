@@ -6,14 +6,14 @@ import io.bowline.raft.transport.GroupWord;
 /** Receives the transport's handshake events for one group, on any thread. */
 public interface HandshakeHandler {
   /** Called when a link that this host dialled is ready for the group's handshake. */
-  void opened(GroupLink link);
+  void onLinkOpened(GroupLink link);
 
   /** Called when a handshake message arrives. */
-  void said(GroupLink link, GroupWord word);
+  void onMessage(GroupLink link, GroupWord message);
 
   /** Called when the peer rejects the group on this link. */
-  void refused(GroupLink link, String reason);
+  void onLinkRefused(GroupLink link, String reason);
 
   /** Called when the link is closed for this group. */
-  void closed(GroupLink link);
+  void onLinkClosed(GroupLink link);
 }

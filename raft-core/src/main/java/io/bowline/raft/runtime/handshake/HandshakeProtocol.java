@@ -123,7 +123,7 @@ final class HandshakeProtocol {
   /** Performs the actions that the bootstrap protocol requested. */
   void perform(List<BootstrapEffect> acts) {
     for (BootstrapEffect act : acts) {
-      if (act instanceof BootstrapEffect.Greet greet) {
+      if (act instanceof BootstrapEffect.SendHello greet) {
         LinkState state = links.get(greet.link());
         if (state != null) {
           sendHello(state, greet.number());
@@ -146,7 +146,7 @@ final class HandshakeProtocol {
   void onBootstrapped() {
     for (LinkState state : List.copyOf(links.values())) {
       if (state.link.isDialled() && state.link.isForEntries()) {
-        sendHello(state, bootstrap.nextNumber());
+        sendHello(state, bootstrap.nextHelloNumber());
       } else if (bootstrap.hasJoined() && !state.link.isDialled() && state.remote != null) {
         sendAnswer(state, state.remote);
       }
@@ -161,7 +161,7 @@ final class HandshakeProtocol {
           && known != null
           && !known.founding().isComplete()
           && isMember.test(known.incarnation())) {
-        sendHello(state, bootstrap.nextNumber());
+        sendHello(state, bootstrap.nextHelloNumber());
       }
     }
   }
@@ -223,7 +223,7 @@ final class HandshakeProtocol {
     if (!link.isForEntries()) {
       perform(bootstrap.linkOpened(link));
     } else if (bootstrap.isComplete()) {
-      sendHello(state, bootstrap.nextNumber());
+      sendHello(state, bootstrap.nextHelloNumber());
     }
   }
 
@@ -259,7 +259,7 @@ final class HandshakeProtocol {
     } else if (message.number() != state.number) {
       return; // belongs to an earlier hello
     } else if (message instanceof GroupWord.TooOld old) {
-      if (state.remote != null && bootstrap.passes(state.remote)) {
+      if (state.remote != null && bootstrap.allowsMessagesWith(state.remote)) {
         listener.onTooOld(link.peer(), old);
       }
     } else if (message instanceof GroupWord.Answer answer) {
@@ -289,16 +289,16 @@ final class HandshakeProtocol {
       refuse(state, stale);
       return;
     }
-    perform(hello.named() ? bootstrap.named(remote) : List.of());
-    perform(bootstrap.heard(state.link, remote));
-    if (bootstrap.passes(remote)) {
+    perform(hello.named() ? bootstrap.onAddedToMembership(remote) : List.of());
+    perform(bootstrap.onHello(state.link, remote));
+    if (bootstrap.allowsMessagesWith(remote)) {
       restartHandshakes(state.link.peer());
     }
   }
 
   private void sendAnswer(LinkState state, DirectoryState remote) {
     state.sentComplete = bootstrap.isComplete();
-    state.sentBootId = bootIds.of(remote.incarnation());
+    state.sentBootId = bootIds.latest(remote.incarnation());
     send(
         state,
         new GroupWord.Answer(
@@ -314,16 +314,16 @@ final class HandshakeProtocol {
           && known != null
           && !known.founding().isComplete()) {
         state.remote = null;
-        sendHello(state, bootstrap.nextNumber());
+        sendHello(state, bootstrap.nextHelloNumber());
       }
     }
   }
 
   private void onConfirm(LinkState state, GroupWord.Confirm confirm) {
     DirectoryState remote = state.remote;
-    if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
+    if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(state, "received Confirm before both sides completed bootstrap");
-    } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
+    } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
       sendAnswer(state, remote); // another link has recorded a newer boot ID
     } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
       admit(state, remote, new GroupWord.Confirmed(group, state.number));
@@ -344,26 +344,26 @@ final class HandshakeProtocol {
       return;
     }
     boolean wasComplete = bootstrap.isComplete();
-    perform(answer.named() ? bootstrap.named(remote) : List.of());
+    perform(answer.named() ? bootstrap.onAddedToMembership(remote) : List.of());
     perform(
         state.link.isForEntries()
-            ? bootstrap.heard(state.link, remote)
-            : bootstrap.answered(state.link, answer.number(), remote));
+            ? bootstrap.onHello(state.link, remote)
+            : bootstrap.onHelloReply(state.link, answer.number(), remote));
     if (!wasComplete || state.number != answer.number()) {
       return;
     }
-    if (!bootstrap.passes(remote)) {
+    if (!bootstrap.allowsMessagesWith(remote)) {
       // The first hello cannot say that the peer is a member, because the peer is not yet
       // identified (identity 16).
       if (hasSinceBootstrapped(remote) || (isKnownMember(remote) && !state.sentIsMember)) {
-        sendHello(state, bootstrap.nextNumber());
+        sendHello(state, bootstrap.nextHelloNumber());
       }
       return;
     }
     if (!state.sentComplete) {
-      sendHello(state, bootstrap.nextNumber());
+      sendHello(state, bootstrap.nextHelloNumber());
     } else if (verifyOwnBootId(state, remote, answer.remembered())) {
-      state.sentBootId = bootIds.of(remote.incarnation());
+      state.sentBootId = bootIds.latest(remote.incarnation());
       send(state, new GroupWord.Confirm(group, state.number, state.sentBootId));
     }
   }
@@ -389,15 +389,15 @@ final class HandshakeProtocol {
                 known ->
                     known != null
                         && known.incarnation().equals(answered.incarnation())
-                        && bootstrap.passes(known));
+                        && bootstrap.allowsMessagesWith(known));
   }
 
   private void onConfirmed(LinkState state) {
     DirectoryState remote = state.remote;
-    if (remote == null || !state.sentComplete || !bootstrap.passes(remote)) {
+    if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(state, "received Confirmed before both sides completed bootstrap");
-    } else if (!Objects.equals(state.sentBootId, bootIds.of(remote.incarnation()))) {
-      sendHello(state, bootstrap.nextNumber()); // another link has recorded a newer boot ID
+    } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
+      sendHello(state, bootstrap.nextHelloNumber()); // another link has recorded a newer boot ID
     } else {
       admit(state, remote, null);
     }
@@ -443,7 +443,7 @@ final class HandshakeProtocol {
   private @Nullable String describeIfRestored(LinkState state, DirectoryState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())
         ? PeerDiagnostics.describeRestoredPeer(
-            state.link.peer(), remote, bootIds.of(remote.incarnation()))
+            state.link.peer(), remote, bootIds.latest(remote.incarnation()))
         : null;
   }
 

@@ -110,15 +110,15 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     this.status = bootstrap.status();
     PeerBootRegistry bootIds =
         new PeerBootRegistry(
-            storage, background, this::post, peers::counts, e -> onWriteFailed("peers", e));
+            storage, background, this::post, peers::isMember, e -> onWriteFailed("peers", e));
     this.protocol =
         new HandshakeProtocol(
-            group, storage, bootstrap, bootIds, peers::counts, new ResultHandler());
+            group, storage, bootstrap, bootIds, peers::isMember, new ResultHandler());
   }
 
   /** The core input that says which replica answers for an ID, or that none does. */
   public static Input replicaInput(NodeId id, @Nullable DirectoryState replica) {
-    return new Input.Met(
+    return new Input.ReplicaIdentified(
         id,
         replica == null
             ? null
@@ -149,22 +149,22 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   @Override
-  public void opened(GroupLink link) {
+  public void onLinkOpened(GroupLink link) {
     post(() -> protocol.onOpened(link));
   }
 
   @Override
-  public void closed(GroupLink link) {
+  public void onLinkClosed(GroupLink link) {
     post(() -> protocol.onClosed(link));
   }
 
   @Override
-  public void refused(GroupLink link, String reason) {
+  public void onLinkRefused(GroupLink link, String reason) {
     post(() -> protocol.onRefused(link, reason));
   }
 
   @Override
-  public void said(GroupLink link, GroupWord message) {
+  public void onMessage(GroupLink link, GroupWord message) {
     if (queuedMessages.get() >= MAX_QUEUED_MESSAGES) {
       link.refuse("too many handshake messages are queued; retry later");
       return;
@@ -201,7 +201,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   @Override
-  public void turn() {
+  public void runIteration() {
     for (int i = 0; i < MAX_TASKS_PER_ITERATION && !stopped; i++) {
       Runnable task = tasks.poll();
       if (task == null) {
@@ -216,7 +216,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   @Override
-  public void failed(Throwable cause) {
+  public void onFailure(Throwable cause) {
     node.halt("the handshake with peers threw " + cause, cause);
   }
 
@@ -250,7 +250,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
             storage.saveFounding(next);
             post(
                 () -> {
-                  protocol.perform(bootstrap.written());
+                  protocol.perform(bootstrap.onWriteDurable());
                   publishStatus();
                 });
           } catch (StorageException e) {
@@ -296,16 +296,16 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
         publishStatus();
         onBootstrapped.accept(completed.record());
         protocol.onBootstrapped();
-      } else if (action instanceof BootstrapEffect.StayOut out) {
+      } else if (action instanceof BootstrapEffect.Excluded out) {
         reportFailure(config.self(), out.reason());
-      } else if (action instanceof BootstrapEffect.Twins twins) {
+      } else if (action instanceof BootstrapEffect.DuplicateNodeId twins) {
         reportFailure(
             twins.id(), "two replicas with the same node ID are connected: " + twins.addresses());
       } else if (action instanceof BootstrapEffect.WakeAt at) {
         cancelBootstrapTimer =
             environment.schedule(
                 at.deadlineNanos(),
-                () -> post(() -> protocol.perform(bootstrap.time(environment.nanoTime()))));
+                () -> post(() -> protocol.perform(bootstrap.onTimer(environment.nanoTime()))));
       } else {
         throw new AssertionError("unhandled bootstrap action " + action);
       }
@@ -333,7 +333,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     public void onTooOld(NodeId witness, GroupWord.TooOld required) {
       String subject = "the group, according to " + witness + ",";
       String unsupported =
-          levels.lack(required.featureLevel(), required.applicationLevel(), subject);
+          levels.describeUnsupported(required.featureLevel(), required.applicationLevel(), subject);
       if (unsupported != null) {
         node.halt(unsupported, null);
       }
@@ -344,7 +344,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       if (forEntries) {
         diagnostics.clearFailures(peer.id());
       }
-      if (forEntries || config.beatsRarely()) {
+      if (forEntries || config.hasLongHeartbeatInterval()) {
         coreInputs.accept(new Input.Connected(peer));
       }
     }
@@ -352,7 +352,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     @Override
     public void onRestoredCopy(Peer witness, String reason) {
       // Fencing is permanent, so only a current member's claim is trusted (identity 12).
-      if (peers.counts(witness.incarnation())) {
+      if (peers.isMember(witness.incarnation())) {
         background.execute(() -> fenceAndHalt(reason));
       } else {
         reportFailure(witness.id(), reason);

@@ -23,78 +23,78 @@ import org.jspecify.annotations.Nullable;
 final class PeerBootRegistry {
   private final RaftStorage storage;
   private final Executor background;
-  private final Consumer<Runnable> here;
-  private final Predicate<Incarnation> counts;
-  private final Consumer<StorageException> failed;
+  private final Consumer<Runnable> handshakeStage;
+  private final Predicate<Incarnation> isMember;
+  private final Consumer<StorageException> onWriteFailed;
   private final Map<Incarnation, StartPair> durable;
 
   /**
    * Loads the stored boot IDs.
    *
    * @param background runs the file writes
-   * @param here queues a task for the handshake stage
-   * @param counts tests, on any thread, whether a replica is in the effective membership; members
+   * @param handshakeStage queues a task for the handshake stage
+   * @param isMember tests, on any thread, whether a replica is in the effective membership; members
    *     are never evicted
-   * @param failed receives write failures on the handshake stage
+   * @param onWriteFailed receives write failures on the handshake stage
    */
   PeerBootRegistry(
       RaftStorage storage,
       Executor background,
-      Consumer<Runnable> here,
-      Predicate<Incarnation> counts,
-      Consumer<StorageException> failed) {
+      Consumer<Runnable> handshakeStage,
+      Predicate<Incarnation> isMember,
+      Consumer<StorageException> onWriteFailed) {
     this.storage = storage;
     this.background = background;
-    this.here = here;
-    this.counts = counts;
-    this.failed = failed;
+    this.handshakeStage = handshakeStage;
+    this.isMember = isMember;
+    this.onWriteFailed = onWriteFailed;
     this.durable = new LinkedHashMap<>(storage.remembered());
   }
 
   /** The latest boot ID seen from the replica, or null. */
-  @Nullable StartPair of(Incarnation directory) {
+  @Nullable StartPair latest(Incarnation replica) {
     // The groups of a host directory overwrite one shared record, so each must check against it.
-    StartPair shared = storage.sharedBootId(directory);
-    return shared != null ? shared : durable.get(directory);
+    StartPair shared = storage.sharedBootId(replica);
+    return shared != null ? shared : durable.get(replica);
   }
 
   /**
    * Whether the boot ID is older than the remembered one or conflicts with it, which indicates a
    * restored copy.
    */
-  boolean isStale(Incarnation directory, StartPair start) {
-    StartPair known = of(directory);
+  boolean isStale(Incarnation replica, StartPair bootId) {
+    StartPair known = latest(replica);
     return known != null
-        && (start.counter() < known.counter()
-            || (start.counter() == known.counter() && !start.equals(known)));
+        && (bootId.counter() < known.counter()
+            || (bootId.counter() == known.counter() && !bootId.equals(known)));
   }
 
   /**
    * Stores a confirmed boot ID and runs {@code onDurable} once it is durable, unless it has been
    * superseded.
    */
-  void remember(Incarnation directory, StartPair start, Runnable then) {
-    if (start.equals(durable.get(directory))) {
-      then.run();
+  void remember(Incarnation replica, StartPair bootId, Runnable onDurable) {
+    if (bootId.equals(durable.get(replica))) {
+      onDurable.run();
     } else {
-      background.execute(() -> write(directory, start, then));
+      background.execute(() -> write(replica, bootId, onDurable));
     }
   }
 
-  private void write(Incarnation directory, StartPair start, Runnable then) {
+  private void write(Incarnation replica, StartPair bootId, Runnable onDurable) {
     try {
-      Incarnation forgotten = storage.remember(directory, start, counts);
-      here.accept(
+      Incarnation evicted = storage.remember(replica, bootId, isMember);
+      handshakeStage.accept(
           () -> {
-            durable.remove(forgotten);
-            if (isStale(directory, start)) {
+            durable.remove(evicted);
+            if (isStale(replica, bootId)) {
               return; // the peer restarted again during the write
             }
-            durable.put(directory, start);
-            then.run();
+            durable.put(replica, bootId);
+            onDurable.run();
           });
     } catch (StorageException e) {
-      here.accept(() -> failed.accept(e));
+      handshakeStage.accept(() -> onWriteFailed.accept(e));
     }
   }
 }

@@ -5,18 +5,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Divides a host's tail cache memory equally among its non-quiescent groups. Thread-safe. */
 public final class CacheBudget {
   private final long bytes;
-  private final AtomicInteger borrowers = new AtomicInteger();
+  private final AtomicInteger activeGroups = new AtomicInteger();
 
   /** Creates a budget with this total size. */
   public CacheBudget(long bytes) {
     this.bytes = bytes;
   }
 
-  public void borrowers(int more) {
-    borrowers.addAndGet(more);
+  public void addActiveGroups(int delta) {
+    activeGroups.addAndGet(delta);
   }
 
-  long share() {
-    return bytes / Math.max(1, borrowers.get());
+  long bytesPerGroup() {
+    return bytes / Math.max(1, activeGroups.get());
   }
 }

@@ -25,9 +25,9 @@ public final class CommittedEntryReader {
    * @throws StorageException if the entries cannot be read
    */
   public @Nullable EntryBatch next(long first, long last, long maxBytes) throws StorageException {
-    EntryBatch kept = tail.cut(first, last, maxBytes);
-    if (kept != null) {
-      return kept;
+    EntryBatch cached = tail.read(first, last, maxBytes);
+    if (cached != null) {
+      return cached;
     }
     EntryBatch read = storage.read(first, maxBytes);
     if (read.isEmpty()) {

@@ -13,7 +13,7 @@ import java.util.List;
  * stored and applied.
  */
 public final class EntryEncoder {
-  private static final long MOST_BYTES_OF_AN_ARRAY = 256 << 10;
+  private static final long MAX_ARRAY_BYTES = 256 << 10;
 
   private EntryEncoder() {}
 
@@ -21,28 +21,28 @@ public final class EntryEncoder {
    * Encodes proposals. A large batch is split across arrays to avoid humongous allocations in the
    * garbage collector.
    */
-  public static EntryBatch encode(List<? extends Proposal> fresh, EntryId first, long time) {
+  public static EntryBatch encode(List<? extends Proposal> proposals, EntryId first, long time) {
     List<EntryBatch> parts = new ArrayList<>(1);
     int from = 0;
-    while (from < fresh.size()) {
+    while (from < proposals.size()) {
       int to = from;
       long bytes = 0;
-      while (to < fresh.size()
-          && (to == from || bytes + fresh.get(to).payloadBytes() <= MOST_BYTES_OF_AN_ARRAY)) {
-        bytes += fresh.get(to).payloadBytes();
+      while (to < proposals.size()
+          && (to == from || bytes + proposals.get(to).payloadBytes() <= MAX_ARRAY_BYTES)) {
+        bytes += proposals.get(to).payloadBytes();
         to++;
       }
       EntryId id = new EntryId(first.index() + from, first.term());
-      parts.add(encode(fresh.subList(from, to), id, bytes, time));
+      parts.add(encode(proposals.subList(from, to), id, bytes, time));
       from = to;
     }
     return EntryBatch.join(parts);
   }
 
   private static EntryBatch encode(
-      List<? extends Proposal> fresh, EntryId first, long bytes, long time) {
-    EntryBatch.Builder builder = EntryBatch.builder(first, fresh.size(), bytes, time);
-    for (Proposal proposal : fresh) {
+      List<? extends Proposal> proposals, EntryId first, long bytes, long time) {
+    EntryBatch.Builder builder = EntryBatch.builder(first, proposals.size(), bytes, time);
+    for (Proposal proposal : proposals) {
       if (proposal.session == null) {
         builder.add(proposal.type, proposal.takePayload());
       } else {
@@ -53,10 +53,10 @@ public final class EntryEncoder {
   }
 
   /** Encodes a no-op or membership entry. */
-  public static EntryBatch encode(Effect.AppendOwn own) {
-    byte[] payload = own.membership() == null ? new byte[0] : own.membership().encode();
-    EntryType type = own.membership() == null ? EntryType.NO_OP : EntryType.MEMBERSHIP;
-    return EntryBatch.builder(own.id(), 1, payload.length, own.replicatedTime())
+  public static EntryBatch encode(Effect.AppendOwn append) {
+    byte[] payload = append.membership() == null ? new byte[0] : append.membership().encode();
+    EntryType type = append.membership() == null ? EntryType.NO_OP : EntryType.MEMBERSHIP;
+    return EntryBatch.builder(append.id(), 1, payload.length, append.replicatedTime())
         .add(type, payload)
         .build();
   }

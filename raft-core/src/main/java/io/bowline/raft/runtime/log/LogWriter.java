@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogWriter extends Actor {
   private static final long MAX_GROUP_BYTES = 8 << 20;
-  private static final long SEEK_ROOM_NANOS = 200_000_000L;
+  private static final long DISK_SPACE_POLL_NANOS = 200_000_000L;
 
   /** The state of the storage. */
   private enum State {
-    RESTING,
+    IDLE,
     WRITING,
     /** A write failed or the storage threw. No further write is issued (durability D-e). */
     FAILED,
@@ -43,23 +43,23 @@ public final class LogWriter extends Actor {
   }
 
   /** The progress of closing the writer. */
-  private enum End {
-    NOT_YET,
-    WANTED,
+  private enum CloseState {
+    OPEN,
+    REQUESTED,
     /** The storage has been asked to fail any write that is waiting for disk space. */
-    TOLD
+    STORAGE_NOTIFIED
   }
 
   /** Receives the results of writes on behalf of the Raft stage. */
   public interface Listener {
-    void durable(long write);
+    void onDurable(long write);
 
-    void writeFailed(long write, IOException cause);
+    void onWriteFailed(long write, IOException cause);
 
-    void room(boolean available);
+    void onDiskSpaceChanged(boolean available);
 
     /** Called after the entries up to this index have been removed from the log. */
-    void compacted(long index);
+    void onCompacted(long index);
   }
 
   /** A queued write: a term and vote, entries, or a log reset after a snapshot. */
@@ -72,24 +72,24 @@ public final class LogWriter extends Actor {
   private final RaftStorage storage;
   private final Listener listener;
   private final HaltHandler node;
-  private final boolean borrows;
+  private final boolean runsInline;
   private final NodeEnvironment environment;
   private final NodeMetrics metrics;
-  private final WakeupTimer idle;
-  private final WakeupTimer roomSearch;
+  private final WakeupTimer idleTimer;
+  private final WakeupTimer diskSpaceTimer;
   private final ConcurrentLinkedQueue<Write> waiting = new ConcurrentLinkedQueue<>();
   private volatile long commitIndex;
-  private volatile boolean lacksRoom;
+  private volatile boolean diskFull;
 
   /** The index up to which to compact the log, or 0 if no compaction is pending. */
   private final AtomicLong compactTo = new AtomicLong();
 
-  private volatile End end = End.NOT_YET;
+  private volatile CloseState closeState = CloseState.OPEN;
   private volatile Runnable whenClosed = () -> {};
 
   // Written only by the log stage.
-  private volatile State state = State.RESTING;
-  private volatile long call; // completions of earlier storage calls are ignored
+  private volatile State state = State.IDLE;
+  private volatile long callSequence; // completions of earlier storage calls are ignored
   private long lastNumber;
   private TimedEvent fsync = TimedEvent.NONE;
   private long groupIndex;
@@ -105,14 +105,14 @@ public final class LogWriter extends Actor {
       HaltHandler node) {
     super(executor);
     this.storage = storage;
-    this.borrows = environment.lendsThreads() && storage.onlyHandsOver();
+    this.runsInline = environment.allowsInlineExecution() && storage.onlyHandsOver();
     this.environment = environment;
-    this.idle = new WakeupTimer(environment, idleNanos, this::wake);
-    this.roomSearch = new WakeupTimer(environment, SEEK_ROOM_NANOS, this::wake);
+    this.idleTimer = new WakeupTimer(environment, idleNanos, this::wake);
+    this.diskSpaceTimer = new WakeupTimer(environment, DISK_SPACE_POLL_NANOS, this::wake);
     this.metrics = metrics;
     this.listener = listener;
     this.node = node;
-    storage.onRoom(this::room);
+    storage.onRoom(this::onDiskSpaceChanged);
     storage.onFailure(this::onSharedStorageFailed);
   }
 
@@ -120,7 +120,7 @@ public final class LogWriter extends Actor {
   private void onSharedStorageFailed(IOException cause) {
     String fence = storage.identity().fence();
     if (fence == null) {
-      listener.writeFailed(0, cause);
+      listener.onWriteFailed(0, cause);
     } else {
       node.halt(fence, cause);
     }
@@ -130,23 +130,23 @@ public final class LogWriter extends Actor {
    * Handles a change in free space, on any thread. A full disk is polled instead of failing the
    * write (durability D-e).
    */
-  private void room(@Nullable IOException lack) {
-    lacksRoom = lack != null;
-    listener.room(lack == null);
-    seekRoomLater();
+  private void onDiskSpaceChanged(@Nullable IOException diskFullCause) {
+    diskFull = diskFullCause != null;
+    listener.onDiskSpaceChanged(diskFullCause == null);
+    scheduleDiskSpaceCheck();
   }
 
-  private void seekRoomLater() {
-    if (lacksRoom && end == End.NOT_YET) {
-      roomSearch.set();
+  private void scheduleDiskSpaceCheck() {
+    if (diskFull && closeState == CloseState.OPEN) {
+      diskSpaceTimer.arm();
     }
   }
 
   /**
    * Queues a term and vote. The Raft stage queues writes in sequence order and then calls {@link
-   * #goOn}.
+   * #startQueuedWrites}.
    */
-  public void saveBallot(long write, Ballot ballot) {
+  public void saveTermAndVote(long write, Ballot ballot) {
     waiting.add(new Write(write, ballot, null, null));
   }
 
@@ -155,7 +155,7 @@ public final class LogWriter extends Actor {
   }
 
   /** Queues a reset that discards the log and restarts it after the snapshot. */
-  public void beginBehind(long write, SnapshotMeta snapshot) {
+  public void resetAfterSnapshot(long write, SnapshotMeta snapshot) {
     waiting.add(new Write(write, null, null, snapshot));
   }
 
@@ -163,9 +163,9 @@ public final class LogWriter extends Actor {
    * Starts the queued writes. If the storage's write calls never block, they run on the calling
    * thread. Closing may block, so it always runs on the executor.
    */
-  public void goOn() {
-    if (borrows && end == End.NOT_YET) {
-      wakeHere();
+  public void startQueuedWrites() {
+    if (runsInline && closeState == CloseState.OPEN) {
+      wakeOnCallingThread();
     } else {
       wake();
     }
@@ -175,7 +175,7 @@ public final class LogWriter extends Actor {
    * Sets the commit index hint for the next block header. It must be locally durable (durability
    * O5).
    */
-  public void commitIndex(long index) {
+  public void setCommitIndex(long index) {
     commitIndex = index;
   }
 
@@ -191,14 +191,14 @@ public final class LogWriter extends Actor {
   }
 
   /** The sequence number of the latest storage call. Thread-safe. */
-  public long issued() {
-    return call;
+  public long lastCallSequence() {
+    return callSequence;
   }
 
   /** Closes the storage after the queued writes, and then runs {@code whenClosed}. */
   public void close(Runnable whenClosed) {
     this.whenClosed = whenClosed;
-    end = End.WANTED;
+    closeState = CloseState.REQUESTED;
     wake();
   }
 
@@ -206,43 +206,43 @@ public final class LogWriter extends Actor {
   public boolean hasWork() {
     return switch (state) {
       case CLOSED -> false; // ignore timers that fire after the close
-      case WRITING -> roomSearch.isDue() || end == End.WANTED;
-      case RESTING, FAILED ->
+      case WRITING -> diskSpaceTimer.isDue() || closeState == CloseState.REQUESTED;
+      case IDLE, FAILED ->
           !waiting.isEmpty()
-              || roomSearch.isDue()
-              || idle.isDue()
+              || diskSpaceTimer.isDue()
+              || idleTimer.isDue()
               || compactTo.get() > 0
-              || end != End.NOT_YET;
+              || closeState != CloseState.OPEN;
     };
   }
 
   @Override
-  public void turn() {
-    if (roomSearch.take() && end == End.NOT_YET) {
+  public void runIteration() {
+    if (diskSpaceTimer.resetIfDue() && closeState == CloseState.OPEN) {
       storage.seekRoom();
-      seekRoomLater(); // the storage reports only changes, so keep polling
+      scheduleDiskSpaceCheck(); // the storage reports only changes, so keep polling
     }
-    if (end == End.WANTED) {
-      end = End.TOLD;
+    if (closeState == CloseState.REQUESTED) {
+      closeState = CloseState.STORAGE_NOTIFIED;
       storage.waitNoLonger();
     }
-    if (state == State.RESTING || state == State.FAILED) {
-      next();
+    if (state == State.IDLE || state == State.FAILED) {
+      startNextOperation();
     }
   }
 
-  private void next() {
+  private void startNextOperation() {
     if (state == State.FAILED) {
       waiting.clear();
     }
     Write first = waiting.poll();
     if (first != null) {
       write(first);
-    } else if (end != End.NOT_YET) {
+    } else if (closeState != CloseState.OPEN) {
       closeStorage();
     } else if (compactTo.get() > 0) {
       compact();
-    } else if (idle.take() && state == State.RESTING) {
+    } else if (idleTimer.resetIfDue() && state == State.IDLE) {
       // When idle, write a small block that proves to recovery that the previous block was durable
       // (durability D-c).
       issue(storage::idle, () -> {});
@@ -252,16 +252,16 @@ public final class LogWriter extends Actor {
   /** Compacts the log. Called only when no write is queued. */
   private void compact() {
     long upTo = compactTo.getAndSet(0);
-    if (state == State.RESTING) {
+    if (state == State.IDLE) {
       storage.compact(upTo);
-      listener.compacted(storage.beginsBehind());
+      listener.onCompacted(storage.beginsBehind());
     }
   }
 
   private void closeStorage() {
     state = State.CLOSED;
-    idle.cancel();
-    roomSearch.cancel();
+    idleTimer.cancel();
+    diskSpaceTimer.cancel();
     try {
       storage.close();
     } finally {
@@ -278,17 +278,17 @@ public final class LogWriter extends Actor {
     groupBytes = 0;
     Ballot ballot = first.ballot();
     if (ballot != null) {
-      issue(done -> storage.saveBallot(ballot, done), () -> written(started));
+      issue(done -> storage.saveBallot(ballot, done), () -> onWritten(started));
       return;
     }
     SnapshotMeta snapshot = first.snapshot();
     if (snapshot != null) {
-      issue(done -> storage.beginBehind(snapshot, done), () -> written(started));
+      issue(done -> storage.beginBehind(snapshot, done), () -> onWritten(started));
       return;
     }
     List<EntryBatch> group = new ArrayList<>();
     long bytes = 0;
-    for (EntryBatch next = first.entries(); next != null; next = nextOfGroup(bytes)) {
+    for (EntryBatch next = first.entries(); next != null; next = pollAppendIfFits(bytes)) {
       bytes += next.byteLength();
       group.add(next);
       groupIndex = next.isEmpty() ? groupIndex : next.lastIndex();
@@ -296,14 +296,14 @@ public final class LogWriter extends Actor {
 
     groupBytes = bytes;
     metrics.countWrittenBytes(bytes);
-    issue(done -> storage.append(group, commitIndex, done), () -> written(started));
+    issue(done -> storage.append(group, commitIndex, done), () -> onWritten(started));
   }
 
   /**
    * Dequeues the next append if it fits into a group that already has this size; otherwise returns
    * null.
    */
-  private @Nullable EntryBatch nextOfGroup(long bytes) {
+  private @Nullable EntryBatch pollAppendIfFits(long bytes) {
     Write next = waiting.peek();
     EntryBatch entries = next == null ? null : next.entries();
     if (next == null || entries == null || bytes + entries.byteLength() > MAX_GROUP_BYTES) {
@@ -314,14 +314,14 @@ public final class LogWriter extends Actor {
     return entries;
   }
 
-  private void written(long started) {
+  private void onWritten(long started) {
     fsync.end(groupIndex, groupBytes);
     metrics.recordFsync(environment.nanoTime() - started);
     metrics.setLogBytes(storage.logBytes());
-    if (end == End.NOT_YET) {
-      idle.set();
+    if (closeState == CloseState.OPEN) {
+      idleTimer.arm();
     }
-    listener.durable(lastNumber);
+    listener.onDurable(lastNumber);
   }
 
   /**
@@ -333,28 +333,28 @@ public final class LogWriter extends Actor {
     state = State.WRITING;
     write.accept(
         failure -> {
-          if (issued != call) {
+          if (issued != callSequence) {
             return;
           }
           if (failure == null) {
             durable.run();
           } else {
-            listener.writeFailed(lastNumber, failure);
+            listener.onWriteFailed(lastNumber, failure);
           }
-          state = failure == null ? State.RESTING : State.FAILED;
-          goOn();
+          state = failure == null ? State.IDLE : State.FAILED;
+          startQueuedWrites();
         });
   }
 
   private long nextCall() {
-    long next = call + 1;
-    call = next;
+    long next = callSequence + 1;
+    callSequence = next;
     return next;
   }
 
   /** Halts the node and ignores any late completion of the write in progress. */
   @Override
-  public void failed(Throwable cause) {
+  public void onFailure(Throwable cause) {
     nextCall();
     state = state == State.CLOSED ? State.CLOSED : State.FAILED;
     node.halt(

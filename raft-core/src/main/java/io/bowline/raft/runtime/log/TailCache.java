@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Shared by the Raft and apply stages, under this object's lock.
  */
 public final class TailCache {
-  private static final long READ_BYTES = 4 << 20;
+  private static final long MAX_CONSUMED_BYTES = 4 << 20;
 
   private final long maxDurableBytes;
-  private final long maxReadBytes;
+  private final long maxConsumedBytes;
 
   private Readers readers = new Readers();
   private @Nullable CacheBudget budget;
@@ -43,16 +43,16 @@ public final class TailCache {
   private long undurableBytes;
 
   public TailCache(long maxDurableBytes) {
-    this(maxDurableBytes, Math.min(READ_BYTES, maxDurableBytes));
+    this(maxDurableBytes, Math.min(MAX_CONSUMED_BYTES, maxDurableBytes));
   }
 
-  TailCache(long maxDurableBytes, long maxReadBytes) {
+  TailCache(long maxDurableBytes, long maxConsumedBytes) {
     this.maxDurableBytes = maxDurableBytes;
-    this.maxReadBytes = maxReadBytes;
+    this.maxConsumedBytes = maxConsumedBytes;
   }
 
   /** Limits this cache to its share of the host's budget. */
-  public synchronized void borrowsFrom(CacheBudget host) {
+  public synchronized void setBudget(CacheBudget host) {
     budget = host;
   }
 
@@ -76,7 +76,7 @@ public final class TailCache {
   }
 
   /** Records that entries up to this index can be read from storage and may be evicted. */
-  public synchronized void durable(long index) {
+  public synchronized void setDurableIndex(long index) {
     durableIndex = index;
     for (long[] next = undurable.peek();
         next != null && next[0] <= index;
@@ -87,7 +87,7 @@ public final class TailCache {
   }
 
   /** Records that the apply stage no longer needs entries up to this index. */
-  public synchronized void applied(long index) {
+  public synchronized void setAppliedIndex(long index) {
     appliedIndex = index;
     evict();
   }
@@ -97,7 +97,7 @@ public final class TailCache {
     private final Map<Peer, Long> nextIndexes = new LinkedHashMap<>();
 
     /** Records that the peer has been sent all entries up to this index. */
-    public void sent(Peer peer, long index) {
+    public void onSent(Peer peer, long index) {
       synchronized (TailCache.this) {
         nextIndexes.put(peer, index + 1);
       }
@@ -105,7 +105,7 @@ public final class TailCache {
   }
 
   /** Discards all peer positions and returns a new, empty set. Called when the role changes. */
-  public synchronized Readers readers() {
+  public synchronized Readers resetReaders() {
     readers = new Readers();
     return readers;
   }
@@ -134,11 +134,11 @@ public final class TailCache {
   }
 
   private void evict() {
-    long share = budget == null ? Long.MAX_VALUE : budget.share();
+    long share = budget == null ? Long.MAX_VALUE : budget.bytesPerGroup();
     while (size > 1
-        && bytes > Math.min(maxReadBytes, share / 8)
+        && bytes > Math.min(maxConsumedBytes, share / 8)
         && get(0).lastIndex() <= durableIndex) {
-      if (bytes <= Math.min(maxDurableBytes, share) && isWanted(get(0))) {
+      if (bytes <= Math.min(maxDurableBytes, share) && isNeeded(get(0))) {
         return;
       }
       bytes -= get(0).byteLength();
@@ -149,24 +149,24 @@ public final class TailCache {
   }
 
   /** Whether the next entry for the apply stage or any peer is in the oldest batch. */
-  private boolean isWanted(EntryBatch oldest) {
-    if (wants(appliedIndex + 1, oldest)) {
+  private boolean isNeeded(EntryBatch oldest) {
+    if (isInBatch(appliedIndex + 1, oldest)) {
       return true;
     }
     for (long next : readers.nextIndexes.values()) {
-      if (wants(next, oldest)) {
+      if (isInBatch(next, oldest)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean wants(long next, EntryBatch oldest) {
+  private static boolean isInBatch(long next, EntryBatch oldest) {
     return next >= oldest.firstIndex() && next <= oldest.lastIndex();
   }
 
   /** Empties the cache, when a snapshot replaces the log or the node quiesces. */
-  public synchronized void forget() {
+  public synchronized void reset() {
     clear();
     undurable.clear();
     undurableBytes = 0;
@@ -200,7 +200,7 @@ public final class TailCache {
    * Entries {@code first} to at most {@code last} that fit into {@code maxBytes}, but at least one;
    * null if {@code first} is not in memory.
    */
-  public synchronized @Nullable EntryBatch cut(long first, long last, long maxBytes) {
+  public synchronized @Nullable EntryBatch read(long first, long last, long maxBytes) {
     if (size == 0 || first < get(0).firstIndex() || first > get(size - 1).lastIndex()) {
       return null;
     }

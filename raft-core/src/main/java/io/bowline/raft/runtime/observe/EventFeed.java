@@ -14,44 +14,44 @@ import org.jspecify.annotations.Nullable;
  * subscriber loses its oldest events and receives a {@code MISSED} event instead. Thread-safe.
  */
 public final class EventFeed {
-  private static final int MOST_WAITING = 1_024;
+  private static final int MAX_QUEUED_EVENTS = 1_024;
 
-  private final GuardedEnvironment world;
-  private final List<Follower> followers = new CopyOnWriteArrayList<>();
+  private final GuardedEnvironment environment;
+  private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
 
-  EventFeed(GuardedEnvironment world) {
-    this.world = world;
+  EventFeed(GuardedEnvironment environment) {
+    this.environment = environment;
   }
 
   /** Subscribes to future events, and returns an action that unsubscribes. */
-  public Runnable follow(Consumer<RaftEvent> hears) {
-    Follower follower = new Follower(hears);
-    followers.add(follower);
-    return () -> followers.remove(follower);
+  public Runnable subscribe(Consumer<RaftEvent> listener) {
+    Subscriber subscriber = new Subscriber(listener);
+    subscribers.add(subscriber);
+    return () -> subscribers.remove(subscriber);
   }
 
-  boolean isFollowed() {
-    return !followers.isEmpty();
+  boolean hasSubscribers() {
+    return !subscribers.isEmpty();
   }
 
-  public void tell(RaftEvent.Kind kind, String text) {
-    followers.forEach(follower -> follower.add(new RaftEvent(kind, text)));
+  public void publish(RaftEvent.Kind kind, String text) {
+    subscribers.forEach(subscriber -> subscriber.add(new RaftEvent(kind, text)));
   }
 
-  private final class Follower {
-    private final Consumer<RaftEvent> hears;
+  private final class Subscriber {
+    private final Consumer<RaftEvent> listener;
     private final ArrayDeque<RaftEvent> waiting = new ArrayDeque<>();
     private long missed;
     private boolean running;
 
-    Follower(Consumer<RaftEvent> hears) {
-      this.hears = hears;
+    Subscriber(Consumer<RaftEvent> listener) {
+      this.listener = listener;
     }
 
     void add(RaftEvent event) {
       synchronized (this) {
         waiting.add(event);
-        if (waiting.size() > MOST_WAITING) {
+        if (waiting.size() > MAX_QUEUED_EVENTS) {
           waiting.remove();
           missed++;
         }
@@ -60,13 +60,13 @@ public final class EventFeed {
         }
         running = true;
       }
-      world.executor(NodeEnvironment.Stage.CALLBACK).execute(this::drain);
+      environment.executor(NodeEnvironment.Stage.CALLBACK).execute(this::drain);
     }
 
     private void drain() {
       for (RaftEvent next = next(); next != null; next = next()) {
         RaftEvent event = next;
-        world.foreign().call("an event subscriber", () -> hears.accept(event));
+        environment.guard().call("an event subscriber", () -> listener.accept(event));
       }
     }
 

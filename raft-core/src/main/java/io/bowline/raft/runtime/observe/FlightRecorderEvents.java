@@ -18,20 +18,20 @@ import org.jspecify.annotations.Nullable;
  * {@code jdk.jfr}.
  */
 final class FlightRecorderEvents {
-  private static final boolean IS_THERE = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
+  private static final boolean JFR_AVAILABLE = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
 
   private FlightRecorderEvents() {}
 
   static TimedEvent begin(TimedEvent.Kind kind, NodeLogContext node) {
-    return IS_THERE && FlightRecorder.isInitialized()
-        ? Recorded.begun(kind, node)
+    return JFR_AVAILABLE && FlightRecorder.isInitialized()
+        ? EventFactory.start(kind, node)
         : TimedEvent.NONE;
   }
 
   /** A separate class, because bytecode verification of this code loads the event classes. */
-  private static final class Recorded {
-    static TimedEvent begun(TimedEvent.Kind kind, NodeLogContext of) {
-      OfNode event =
+  private static final class EventFactory {
+    static TimedEvent start(TimedEvent.Kind kind, NodeLogContext context) {
+      NodeEvent event =
           switch (kind) {
             case ELECTION -> new Election();
             case FSYNC -> new Fsync();
@@ -41,8 +41,8 @@ final class FlightRecorderEvents {
       if (!event.isEnabled()) {
         return TimedEvent.NONE;
       }
-      event.group = of.group();
-      event.node = of.node();
+      event.group = context.group();
+      event.node = context.node();
       event.begin();
       return event;
     }
@@ -51,7 +51,7 @@ final class FlightRecorderEvents {
   /** The fields common to all events. */
   @Category("Bowline")
   @StackTrace(false)
-  abstract static class OfNode extends Event implements TimedEvent {
+  abstract static class NodeEvent extends Event implements TimedEvent {
     @Label("Group")
     @Nullable String group;
 
@@ -62,7 +62,7 @@ final class FlightRecorderEvents {
   @Name("bowline.Election")
   @Label("Election")
   @Description("From losing a leader to knowing the next one")
-  static final class Election extends OfNode {
+  static final class Election extends NodeEvent {
     @Label("Term")
     long term;
 
@@ -81,7 +81,7 @@ final class FlightRecorderEvents {
   @Label("Fsync")
   @Description("One group commit: write and fsync")
   @Threshold("10 ms")
-  static final class Fsync extends OfNode {
+  static final class Fsync extends NodeEvent {
     @Label("Index")
     long index;
 
@@ -101,7 +101,7 @@ final class FlightRecorderEvents {
   @Label("Apply")
   @Description("One batch in the state machine")
   @Threshold("10 ms")
-  static final class Apply extends OfNode {
+  static final class Apply extends NodeEvent {
     @Label("Index")
     long index;
 
@@ -119,7 +119,7 @@ final class FlightRecorderEvents {
   @Name("bowline.Snapshot")
   @Label("Snapshot")
   @Description("Writing and verifying one snapshot")
-  static final class Snapshot extends OfNode {
+  static final class Snapshot extends NodeEvent {
     @Label("Index")
     long index;
 

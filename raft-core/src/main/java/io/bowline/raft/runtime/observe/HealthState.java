@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HealthState {
   /** The reasons for not serving, in order of precedence. */
-  public enum Trouble {
+  public enum Problem {
     ENDED("the node was closed or has halted"),
     REMOVED("the node was removed from its group"),
     NO_LEADER("no leader is known"),
@@ -22,65 +22,65 @@ public final class HealthState {
     APPLY_STUCK("the state machine has pending work but made no progress for an election timeout"),
     BEHIND("the node has not yet applied the entries that were committed when it started");
 
-    private final String meaning;
+    private final String description;
 
-    Trouble(String meaning) {
-      this.meaning = meaning;
+    Problem(String description) {
+      this.description = description;
     }
 
-    String meaning() {
-      return meaning;
+    String description() {
+      return description;
     }
   }
 
   /** Tracks how long a stage has had pending work without making progress. */
-  private static final class Moves {
-    private boolean waits;
-    private long mark;
+  private static final class StallDetector {
+    private boolean pending;
+    private long position;
     private long sinceNanos;
 
-    void seen(boolean waitsNow, long markNow, long nowNanos) {
-      if (waitsNow && (!waits || markNow != mark)) {
+    void update(boolean pendingNow, long positionNow, long nowNanos) {
+      if (pendingNow && (!pending || positionNow != position)) {
         sinceNanos = nowNanos;
-        mark = markNow;
+        position = positionNow;
       }
-      waits = waitsNow;
+      pending = pendingNow;
     }
 
-    boolean isStuck(long nowNanos, long patienceNanos) {
-      return waits && nowNanos - sinceNanos >= patienceNanos;
+    boolean isStuck(long nowNanos, long stallTimeoutNanos) {
+      return pending && nowNanos - sinceNanos >= stallTimeoutNanos;
     }
   }
 
-  private final long patienceNanos;
-  private final Moves apply = new Moves();
-  private final Moves disk = new Moves();
-  private boolean ended;
+  private final long stallTimeoutNanos;
+  private final StallDetector apply = new StallDetector();
+  private final StallDetector disk = new StallDetector();
+  private boolean stopped;
   private boolean removed;
   private boolean knowsLeader;
   private boolean contradicted;
   private boolean full;
-  private boolean goalIsSet;
-  private long goal;
+  private boolean catchUpIndexKnown;
+  private long catchUpIndex;
   private long lastApplied;
 
   /** Creates the state. The stall timeout is one election timeout. */
-  public HealthState(long patienceNanos) {
-    this.patienceNanos = patienceNanos;
+  public HealthState(long stallTimeoutNanos) {
+    this.stallTimeoutNanos = stallTimeoutNanos;
   }
 
   /** Records that the node was closed or has halted. */
-  public void ended() {
-    ended = true;
+  public void onStopped() {
+    stopped = true;
   }
 
   /** Records that this replica was removed from the group (identity 17). */
-  public void removed() {
+  public void onRemoved() {
     removed = true;
   }
 
   /** Records whether a leader is known, which may be this node. */
-  public void leader(boolean known) {
+  public void setLeaderKnown(boolean known) {
     knowsLeader = known;
   }
 
@@ -92,66 +92,66 @@ public final class HealthState {
   /**
    * Records whether a leader's message conflicts with locally committed entries (durability P4).
    */
-  public void contradicted(boolean now) {
-    contradicted = now;
+  public void setContradicted(boolean active) {
+    contradicted = active;
   }
 
   /** Records whether the disk has free space for the log. */
-  public void room(boolean available) {
+  public void setDiskSpaceAvailable(boolean available) {
     full = !available;
   }
 
   /** Records whether a log write is in progress. A new write number counts as progress. */
-  public void writes(boolean underWay, long number, long nowNanos) {
-    disk.seen(underWay, number, nowNanos);
+  public void recordWriteProgress(boolean inProgress, long number, long nowNanos) {
+    disk.update(inProgress, number, nowNanos);
   }
 
   /**
    * Records the applied index, the highest index that may be applied, and whether the apply stage
    * has work.
    */
-  public void applies(long applied, long applicable, boolean workWaits, long nowNanos) {
+  public void recordApplyProgress(long applied, long applicable, boolean hasWork, long nowNanos) {
     lastApplied = applied;
-    apply.seen(workWaits, applied, nowNanos);
-    if (!goalIsSet && knowsLeader && applicable > 0) { // first commit index since startup
-      goalIsSet = true;
-      goal = applicable;
+    apply.update(hasWork, applied, nowNanos);
+    if (!catchUpIndexKnown && knowsLeader && applicable > 0) { // first commit index since startup
+      catchUpIndexKnown = true;
+      catchUpIndex = applicable;
     }
   }
 
   /** Why the node is not serving, or null if it is. */
-  public @Nullable Trouble trouble(long nowNanos) {
-    if (ended) {
-      return Trouble.ENDED;
+  public @Nullable Problem problem(long nowNanos) {
+    if (stopped) {
+      return Problem.ENDED;
     }
     if (removed) {
-      return Trouble.REMOVED;
+      return Problem.REMOVED;
     }
     if (!knowsLeader) {
-      return Trouble.NO_LEADER;
+      return Problem.NO_LEADER;
     }
     if (contradicted) {
-      return Trouble.CONTRADICTED;
+      return Problem.CONTRADICTED;
     }
     if (full) {
-      return Trouble.DISK_FULL;
+      return Problem.DISK_FULL;
     }
-    if (disk.isStuck(nowNanos, patienceNanos)) {
-      return Trouble.DISK_STALLED;
+    if (disk.isStuck(nowNanos, stallTimeoutNanos)) {
+      return Problem.DISK_STALLED;
     }
-    if (apply.isStuck(nowNanos, patienceNanos)) {
-      return Trouble.APPLY_STUCK;
+    if (apply.isStuck(nowNanos, stallTimeoutNanos)) {
+      return Problem.APPLY_STUCK;
     }
-    return goalIsSet && lastApplied >= goal ? null : Trouble.BEHIND;
+    return catchUpIndexKnown && lastApplied >= catchUpIndex ? null : Problem.BEHIND;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */
-  public long nextLookNanos(long nowNanos) {
-    return Math.min(next(disk, nowNanos), next(apply, nowNanos));
+  public long nextCheckNanos(long nowNanos) {
+    return Math.min(stallDeadline(disk, nowNanos), stallDeadline(apply, nowNanos));
   }
 
-  private long next(Moves moves, long nowNanos) {
-    boolean canTurn = moves.waits && !moves.isStuck(nowNanos, patienceNanos);
-    return canTurn ? moves.sinceNanos + patienceNanos : DeadlineTimer.NEVER;
+  private long stallDeadline(StallDetector detector, long nowNanos) {
+    boolean mayStall = detector.pending && !detector.isStuck(nowNanos, stallTimeoutNanos);
+    return mayStall ? detector.sinceNanos + stallTimeoutNanos : DeadlineTimer.NEVER;
   }
 }

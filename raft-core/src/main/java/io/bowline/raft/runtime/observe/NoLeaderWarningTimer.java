@@ -11,33 +11,33 @@ import java.util.function.LongConsumer;
  */
 public final class NoLeaderWarningTimer {
   private static final long SECOND = 1_000_000_000L;
-  private static final long LEAST_NANOS = 5 * SECOND;
-  private static final long AGAIN_NANOS = 60 * SECOND;
+  private static final long MIN_DELAY_NANOS = 5 * SECOND;
+  private static final long REPEAT_INTERVAL_NANOS = 60 * SECOND;
 
-  private final long patienceNanos;
-  private final LongConsumer tell;
+  private final long initialDelayNanos;
+  private final LongConsumer warn;
   private boolean isLeaderless;
   private long sinceNanos;
   private long dueNanos;
 
   /** {@code warn} receives the number of seconds without a leader. */
-  public NoLeaderWarningTimer(long electionTimeoutNanos, LongConsumer tell) {
-    this.patienceNanos = Math.max(LEAST_NANOS, 3 * electionTimeoutNanos);
-    this.tell = tell;
+  public NoLeaderWarningTimer(long electionTimeoutNanos, LongConsumer warn) {
+    this.initialDelayNanos = Math.max(MIN_DELAY_NANOS, 3 * electionTimeoutNanos);
+    this.warn = warn;
   }
 
   /**
    * Warns if a warning is due. Returns the time of the next one, or {@link DeadlineTimer#NEVER}.
    */
-  public long look(boolean lacksLeader, long nowNanos) {
+  public long check(boolean lacksLeader, long nowNanos) {
     if (lacksLeader && !isLeaderless) {
       sinceNanos = nowNanos;
-      dueNanos = nowNanos + patienceNanos;
+      dueNanos = nowNanos + initialDelayNanos;
     }
     isLeaderless = lacksLeader;
     if (lacksLeader && nowNanos - dueNanos >= 0) {
-      dueNanos = nowNanos + AGAIN_NANOS;
-      tell.accept((nowNanos - sinceNanos) / SECOND);
+      dueNanos = nowNanos + REPEAT_INTERVAL_NANOS;
+      warn.accept((nowNanos - sinceNanos) / SECOND);
     }
     return lacksLeader ? dueNanos : DeadlineTimer.NEVER;
   }

@@ -65,7 +65,7 @@ public final class NodeMetrics {
 
   /** Starts a flight recorder event. */
   public TimedEvent begin(TimedEvent.Kind kind) {
-    return FlightRecorderEvents.begin(kind, guard.subject());
+    return FlightRecorderEvents.begin(kind, guard.logContext());
   }
 
   public void close() {

@@ -43,7 +43,7 @@ public final class NodeObserver {
   private final EventFeed feed;
 
   private volatile LeaderView view = LeaderView.NONE;
-  private volatile HealthState.@Nullable Trouble trouble = HealthState.Trouble.NO_LEADER;
+  private volatile HealthState.@Nullable Problem problem = HealthState.Problem.NO_LEADER;
   private volatile CommitTimes commitTimes = new CommitTimes(0, 0);
   private volatile long quiescencePeriod;
   private volatile int sessionCount;
@@ -57,7 +57,7 @@ public final class NodeObserver {
       GroupId group,
       Transport transport,
       RaftStorage storage,
-      GuardedEnvironment world,
+      GuardedEnvironment environment,
       NodeEventListener listener,
       NodeMetrics metrics,
       int applicationLevel) {
@@ -67,10 +67,10 @@ public final class NodeObserver {
     this.listener = listener;
     this.metrics = metrics;
     this.applicationLevel = applicationLevel;
-    this.guard = world.foreign();
-    this.log = world.log(NodeObserver.class);
-    this.feed = new EventFeed(world);
-    guard.subject().term(storage.ballot().term());
+    this.guard = environment.guard();
+    this.log = environment.log(NodeObserver.class);
+    this.feed = new EventFeed(environment);
+    guard.logContext().term(storage.ballot().term());
   }
 
   // ---- status
@@ -92,8 +92,8 @@ public final class NodeObserver {
 
   /** Why the node is not serving, or null if it is. */
   public @Nullable String notServingReason() {
-    HealthState.Trouble current = trouble;
-    return current == null ? null : current.meaning();
+    HealthState.Problem current = problem;
+    return current == null ? null : current.description();
   }
 
   /** Commit latency, sampled once per replication round while this node leads. */
@@ -171,7 +171,7 @@ public final class NodeObserver {
   public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
     if (haltReason != null) {
       log.error(cause, "node halted: " + haltReason);
-      feed.tell(RaftEvent.Kind.HEALTH, "halted: " + haltReason);
+      feed.publish(RaftEvent.Kind.HEALTH, "halted: " + haltReason);
     } else {
       log.info("stopped", "applied", lastApplied);
     }
@@ -185,10 +185,10 @@ public final class NodeObserver {
   public void onRoleChanged(Effect.RoleChanged change, @Nullable String leaderAddress) {
     LeaderView before = view;
     view = new LeaderView(change.role(), change.term(), change.leader(), leaderAddress);
-    guard.subject().term(change.term());
+    guard.logContext().term(change.term());
     log.info("role changed", "role", change.role(), "leader", change.leader());
     updateLeadershipMetrics(before, view);
-    feed.tell(
+    feed.publish(
         RaftEvent.Kind.LEADERSHIP,
         change.role().name().toLowerCase(Locale.ROOT)
             + " in term "
@@ -220,7 +220,7 @@ public final class NodeObserver {
 
   public void onTransferStarted(String reason) {
     log.info("starting leadership transfer: " + reason);
-    feed.tell(RaftEvent.Kind.LEADERSHIP, "starting leadership transfer: " + reason);
+    feed.publish(RaftEvent.Kind.LEADERSHIP, "starting leadership transfer: " + reason);
   }
 
   /** Warns that no leader is known. {@code voters} describes the connection to each other voter. */
@@ -239,7 +239,7 @@ public final class NodeObserver {
     log.info("members changed", "index", index, "members", membership.describe());
     metrics.setMemberCount(membership.members().size());
     listener.membershipChanged(membership);
-    feed.tell(
+    feed.publish(
         RaftEvent.Kind.MEMBERSHIP,
         "index " + index + ": " + String.join(", ", membership.describe()));
   }
@@ -253,7 +253,7 @@ public final class NodeObserver {
             + ": it no longer serves requests and can be stopped; see "
             + "docs/operations/members.md");
     listener.removed(index);
-    feed.tell(RaftEvent.Kind.MEMBERSHIP, "this node was removed at index " + index);
+    feed.publish(RaftEvent.Kind.MEMBERSHIP, "this node was removed at index " + index);
   }
 
   // ---- health
@@ -301,16 +301,16 @@ public final class NodeObserver {
   }
 
   /** Reports why the node is not serving, or with null that it is serving. */
-  public void onHealthChanged(HealthState.@Nullable Trouble current) {
-    if (current == HealthState.Trouble.DISK_STALLED || current == HealthState.Trouble.APPLY_STUCK) {
-      warn("not serving: " + current.meaning());
+  public void onHealthChanged(HealthState.@Nullable Problem current) {
+    if (current == HealthState.Problem.DISK_STALLED || current == HealthState.Problem.APPLY_STUCK) {
+      warn("not serving: " + current.description());
     }
     boolean diskProblem =
-        current == HealthState.Trouble.DISK_FULL || current == HealthState.Trouble.DISK_STALLED;
-    trouble = current;
-    feed.tell(
+        current == HealthState.Problem.DISK_FULL || current == HealthState.Problem.DISK_STALLED;
+    problem = current;
+    feed.publish(
         diskProblem ? RaftEvent.Kind.DISK : RaftEvent.Kind.HEALTH,
-        current == null ? "serving" : "not serving: " + current.meaning());
+        current == null ? "serving" : "not serving: " + current.description());
     boolean serving = current == null;
     metrics.setServing(serving);
     guard.call("the transport", () -> transport.health(group, serving));

@@ -15,13 +15,13 @@ import java.util.function.Supplier;
  * <p>Owned by the Raft stage.
  */
 public final class PeerMetricsSampler {
-  private static final long PAUSE_NANOS = 250_000_000;
+  private static final long SAMPLE_INTERVAL_NANOS = 250_000_000;
 
   private final NodeMetrics metrics;
   private final LongUnaryOperator bytesFrom;
-  private Set<NodeId> told = Set.of();
-  private boolean begun;
-  private long toldAt;
+  private Set<NodeId> publishedPeers = Set.of();
+  private boolean hasSampled;
+  private long lastSampleNanos;
 
   /** {@code bytesFrom} returns the size of the log from a given index onwards. */
   public PeerMetricsSampler(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
@@ -30,32 +30,32 @@ public final class PeerMetricsSampler {
   }
 
   /** Samples the metrics if the interval has elapsed. Called after each loop iteration. */
-  public void turned(long now, Supplier<CoreStatus> core) {
-    if (!begun || now - toldAt >= PAUSE_NANOS) {
-      begun = true;
-      toldAt = now;
-      tell(core.get());
+  public void sampleIfDue(long now, Supplier<CoreStatus> core) {
+    if (!hasSampled || now - lastSampleNanos >= SAMPLE_INTERVAL_NANOS) {
+      hasSampled = true;
+      lastSampleNanos = now;
+      publish(core.get());
     }
   }
 
-  private void tell(CoreStatus core) {
+  private void publish(CoreStatus core) {
     Set<NodeId> peers = new LinkedHashSet<>();
     for (CoreStatus.Replication to : core.peers()) {
       NodeId peer = to.to().id();
       peers.add(peer);
       long lag = Math.max(0, core.last().index() - to.matchIndex());
       long lagBytes = lag == 0 ? 0 : bytesFrom.applyAsLong(to.matchIndex() + 1);
-      metrics.setPeerProgress(peer, lag, lagBytes, to.inflightBytes(), number(to.state()));
+      metrics.setPeerProgress(peer, lag, lagBytes, to.inflightBytes(), stateCode(to.state()));
     }
-    for (NodeId peer : told) {
+    for (NodeId peer : publishedPeers) {
       if (!peers.contains(peer)) {
         metrics.setPeerProgress(peer, 0, 0, 0, 0);
       }
     }
-    told = peers;
+    publishedPeers = peers;
   }
 
-  private static long number(String state) {
+  private static long stateCode(String state) {
     return switch (state) {
       case "probe" -> 1;
       case "replicate" -> 2;

@@ -28,20 +28,20 @@ public final class RefusalCounters {
                   kind.getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1").toLowerCase(Locale.ROOT))
           .toList();
 
-  private static final long TOLD_AGAIN_NANOS = 1_000_000_000L;
+  private static final long EVENT_INTERVAL_NANOS = 1_000_000_000L;
 
   /** The number of refusals for one reason since startup, and the most recent one. */
-  public record Sum(String reason, long count, Refusal last) {}
+  public record Total(String reason, long count, Refusal last) {}
 
   private final AtomicLongArray counts = new AtomicLongArray(KINDS.size());
   private final AtomicReferenceArray<@Nullable Refusal> last =
       new AtomicReferenceArray<>(KINDS.size());
   private final EventFeed events;
   private final LongSupplier clock;
-  private volatile boolean any;
+  private volatile boolean dirty;
 
   // Owned by the Raft stage.
-  private final long[] measured = new long[KINDS.size()];
+  private final long[] published = new long[KINDS.size()];
   private final Map<Integer, LogThrottle> throttles = new TreeMap<>();
 
   public RefusalCounters(EventFeed events, LongSupplier clock) {
@@ -54,47 +54,47 @@ public final class RefusalCounters {
     int kind = KINDS.indexOf(refusal.getClass());
     last.lazySet(kind, refusal);
     counts.incrementAndGet(kind);
-    any = true;
+    dirty = true;
   }
 
   /** Returns the total for each reason that has occurred. */
-  public List<Sum> sums() {
-    List<Sum> sums = new ArrayList<>();
+  public List<Total> totals() {
+    List<Total> totals = new ArrayList<>();
     for (int kind = 0; kind < KINDS.size(); kind++) {
       long count = counts.get(kind);
       if (count > 0) {
-        sums.add(new Sum(REASONS.get(kind), count, Objects.requireNonNull(last.get(kind))));
+        totals.add(new Total(REASONS.get(kind), count, Objects.requireNonNull(last.get(kind))));
       }
     }
-    return sums;
+    return totals;
   }
 
   /** Publishes the refusals counted since the last call. Called once per loop iteration. */
-  public void measure(NodeMetrics metrics) {
-    if (any) {
-      any = false;
+  public void publishMetrics(NodeMetrics metrics) {
+    if (dirty) {
+      dirty = false;
       for (int kind = 0; kind < REASONS.size(); kind++) {
         long count = counts.get(kind);
-        if (count > measured[kind]) {
-          metrics.countRefusals(REASONS.get(kind), count - measured[kind]);
-          measured[kind] = count;
-          tell(kind);
+        if (count > published[kind]) {
+          metrics.countRefusals(REASONS.get(kind), count - published[kind]);
+          published[kind] = count;
+          publishEvent(kind);
         }
       }
     }
   }
 
-  private void tell(int kind) {
-    if (events.isFollowed()
+  private void publishEvent(int kind) {
+    if (events.hasSubscribers()
         && throttles
-                .computeIfAbsent(kind, unused -> new LogThrottle(TOLD_AGAIN_NANOS))
+                .computeIfAbsent(kind, unused -> new LogThrottle(EVENT_INTERVAL_NANOS))
                 .acquire(clock.getAsLong())
             != LogThrottle.SUPPRESSED) {
-      events.tell(
+      events.publish(
           RaftEvent.Kind.REFUSAL,
           String.valueOf(last.get(kind)).replace("[]", "")
               + ", "
-              + measured[kind]
+              + published[kind]
               + " since the start");
     }
   }

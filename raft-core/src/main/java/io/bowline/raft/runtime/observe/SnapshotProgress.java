@@ -19,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotProgress {
 
-  private static final long EVERY_NANOS = 10_000_000_000L;
+  private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
   /** The newest snapshot. {@code tookNanos} is 0 if another process took it. */
   public record Newest(long index, long bytes, long atNanos, long tookNanos) {}
 
   /** One snapshot operation, which is listed as in progress until {@link #end}. */
-  public final class Work {
+  public final class Operation {
     private final Kind kind;
     private final @Nullable NodeId peer;
     private final long index;
     private final long total;
     private volatile long done; // written by one thread at a time
-    private long told;
+    private long lastLoggedBytes;
 
-    Work(Kind kind, @Nullable NodeId peer, long index, long total) {
+    Operation(Kind kind, @Nullable NodeId peer, long index, long total) {
       this.kind = kind;
       this.peer = peer;
       this.index = index;
@@ -41,7 +41,7 @@ public final class SnapshotProgress {
     }
 
     /** Wraps a pace so that the bytes passing through it count as this operation's progress. */
-    public SnapshotPace before(SnapshotPace next) {
+    public SnapshotPace tracking(SnapshotPace next) {
       return bytes -> {
         long sum = done + bytes;
         done = sum;
@@ -50,35 +50,35 @@ public final class SnapshotProgress {
     }
 
     /** Sets the number of bytes transferred. The operation ends when it reaches the total. */
-    public void reached(long bytes) {
+    public void setTransferredBytes(long bytes) {
       done = bytes;
       if (bytes < total) {
-        works.add(this);
-        tick();
+        operations.add(this);
+        scheduleLog();
       } else {
         end();
       }
     }
 
     public void end() {
-      works.remove(this);
+      operations.remove(this);
     }
 
-    private SnapshotWork picture() {
+    private SnapshotWork status() {
       return new SnapshotWork(kind, peer, index, done, total);
     }
 
-    private void tell() {
+    private void logProgress() {
       long now = done;
       String what = "snapshot: " + kind.name().toLowerCase(Locale.ROOT);
-      if (now == told && peer != null) {
+      if (now == lastLoggedBytes && peer != null) {
         end(); // listed again if the transfer resumes
-      } else if (now == told) {
+      } else if (now == lastLoggedBytes) {
         log.warn(null, what + " has made no progress for 10 s", "index", index, "done", now);
       } else {
         log.info(what, "index", index, "peer", peer, "done", now, "total", total);
       }
-      told = now;
+      lastLoggedBytes = now;
     }
   }
 
@@ -86,10 +86,10 @@ public final class SnapshotProgress {
   private final GuardedLogger log;
   private final NodeEventListener events;
   private final BiConsumer<RaftEvent.Kind, String> feed;
-  private final CopyOnWriteArraySet<Work> works = new CopyOnWriteArraySet<>();
+  private final CopyOnWriteArraySet<Operation> operations = new CopyOnWriteArraySet<>();
   private volatile @Nullable Newest newest;
   private Runnable cancel = () -> {};
-  private boolean ticks;
+  private boolean logScheduled;
   private boolean stopped;
 
   public SnapshotProgress(
@@ -103,38 +103,41 @@ public final class SnapshotProgress {
   }
 
   /** Starts tracking an operation. {@code total} is its size in bytes, or 0 if unknown. */
-  public Work begin(Kind kind, @Nullable NodeId peer, long index, long total) {
-    Work begun = new Work(kind, peer, index, total);
-    works.add(begun);
-    tick();
+  public Operation begin(Kind kind, @Nullable NodeId peer, long index, long total) {
+    Operation begun = new Operation(kind, peer, index, total);
+    operations.add(begun);
+    scheduleLog();
     return begun;
   }
 
-  private synchronized void tick() {
-    if (!ticks && !stopped && !works.isEmpty()) {
-      ticks = true;
+  private synchronized void scheduleLog() {
+    if (!logScheduled && !stopped && !operations.isEmpty()) {
+      logScheduled = true;
       cancel =
           environment.schedule(
-              environment.nanoTime() + EVERY_NANOS,
-              () -> environment.executor(NodeEnvironment.Stage.BACKGROUND).execute(this::tell));
+              environment.nanoTime() + LOG_INTERVAL_NANOS,
+              () ->
+                  environment
+                      .executor(NodeEnvironment.Stage.BACKGROUND)
+                      .execute(this::logProgress));
     }
   }
 
-  private void tell() {
-    works.forEach(Work::tell);
+  private void logProgress() {
+    operations.forEach(Operation::logProgress);
     synchronized (this) {
-      ticks = false;
+      logScheduled = false;
     }
-    tick();
+    scheduleLog();
   }
 
-  public void taken(long index, long bytes, long tookNanos) {
+  public void onTaken(long index, long bytes, long tookNanos) {
     newest = new Newest(index, bytes, environment.nanoTime(), tookNanos);
     events.snapshotTaken(index, bytes);
     feed.accept(RaftEvent.Kind.SNAPSHOT, "taken at index " + index + ", " + bytes + " bytes");
   }
 
-  public void restored(long index, long bytes) {
+  public void onRestored(long index, long bytes) {
     newest = new Newest(index, bytes, environment.nanoTime(), 0);
     events.stateRestored(index);
     feed.accept(RaftEvent.Kind.SNAPSHOT, "restored at index " + index + ", " + bytes + " bytes");
@@ -146,8 +149,8 @@ public final class SnapshotProgress {
   }
 
   /** The operations in progress. */
-  public List<SnapshotWork> underWay() {
-    return works.stream().map(Work::picture).toList();
+  public List<SnapshotWork> inProgress() {
+    return operations.stream().map(Operation::status).toList();
   }
 
   /** Stops logging progress. */

@@ -34,44 +34,44 @@ final class DeferredSends {
     }
   }
 
-  void term(long current) {
+  void setTerm(long current) {
     term = current;
   }
 
   /** Sends the messages that depend on writes up to this number, which are now durable. */
-  void durable(long write) {
+  void onDurable(long write) {
     durableWrite = Math.max(durableWrite, write);
     if (held.isEmpty()) {
       return;
     }
-    List<Effect.Send> free = new ArrayList<>(held.size());
+    List<Effect.Send> released = new ArrayList<>(held.size());
     held.removeIf(
         send -> {
           if (send.afterWrite() > durableWrite) {
             return false;
           }
-          free.add(send);
+          released.add(send);
           return true;
         });
-    for (int i = 0; i < free.size(); i++) {
-      Effect.Send send = free.get(i);
-      if (send.message().term() >= term && !isSaidBetter(send, free, i + 1)) {
+    for (int i = 0; i < released.size(); i++) {
+      Effect.Send send = released.get(i);
+      if (send.message().term() >= term && !isSuperseded(send, released, i + 1)) {
         out.accept(send);
       }
     }
   }
 
-  private static boolean isSaidBetter(Effect.Send send, List<Effect.Send> free, int from) {
+  private static boolean isSuperseded(Effect.Send send, List<Effect.Send> released, int from) {
     if (!(send.message() instanceof Message.AppendReply reply) || !reply.matched()) {
       return false;
     }
-    for (int i = from; i < free.size(); i++) {
-      if (free.get(i).message() instanceof Message.AppendReply later
+    for (int i = from; i < released.size(); i++) {
+      if (released.get(i).message() instanceof Message.AppendReply later
           && later.matched()
           && later.replication() == reply.replication()
           && later.term() == reply.term()
           && later.matchIndex() >= reply.matchIndex()
-          && free.get(i).to().equals(send.to())) {
+          && released.get(i).to().equals(send.to())) {
         return true;
       }
     }

@@ -38,10 +38,11 @@ public final class Outbox {
   private final Transport transport;
   private final RaftStorage storage;
   private final Executor background;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final TailCache tail;
   private final Consumer<TransferResult> raftStage;
-  private final DeferredSends held = new DeferredSends(send -> transmit(send.to(), send.message()));
+  private final DeferredSends deferred =
+      new DeferredSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
 
   /** {@code raftStage} queues a result for the Raft stage, from any thread. */
@@ -50,34 +51,34 @@ public final class Outbox {
       NodeId self,
       Transport transport,
       RaftStorage storage,
-      GuardedEnvironment world,
+      GuardedEnvironment environment,
       TailCache tail,
       Consumer<TransferResult> raftStage) {
     this.group = group;
     this.self = self;
     this.transport = transport;
     this.storage = storage;
-    this.background = world.executor(NodeEnvironment.Stage.BACKGROUND);
-    this.foreign = world.foreign();
+    this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.guard = environment.guard();
     this.tail = tail;
     this.raftStage = raftStage;
-    this.leadership = new Leadership(0, tail.readers());
+    this.leadership = new Leadership(0, tail.resetReaders());
   }
 
   /** Resets the leader state after a change of role, term or leader. */
   public void roleChanged(Effect.RoleChanged change) {
     long term = change.role() == NodeRole.LEADER ? change.term() : 0;
-    leadership = new Leadership(term, tail.readers());
+    leadership = new Leadership(term, tail.resetReaders());
   }
 
-  public boolean leads() {
+  public boolean isLeader() {
     return leadership.term() != 0;
   }
 
   // ---- messages that wait for a write
 
   public void send(Effect.Send send) {
-    held.send(send);
+    deferred.send(send);
   }
 
   /**
@@ -85,12 +86,12 @@ public final class Outbox {
    * O4).
    */
   public void term(long current) {
-    held.term(current);
+    deferred.setTerm(current);
   }
 
   /** Sends the messages that were waiting for writes up to this number. */
-  public void durable(long write) {
-    held.durable(write);
+  public void onDurable(long write) {
+    deferred.onDurable(write);
   }
 
   // ---- entries
@@ -99,17 +100,18 @@ public final class Outbox {
    * Sends cached entries and returns the result for the core. On a cache miss, starts a background
    * read and returns null.
    */
-  public @Nullable Input send(Effect.SendEntries ask) {
-    EntryBatch batch = tail.cut(ask.firstIndex(), Long.MAX_VALUE, ask.maxBytes());
+  public @Nullable Input send(Effect.SendEntries request) {
+    EntryBatch batch = tail.read(request.firstIndex(), Long.MAX_VALUE, request.maxBytes());
     if (batch != null) {
-      return send(ask, batch);
+      return send(request, batch);
     }
     try {
-      background.execute(() -> readBack(ask));
+      background.execute(() -> readFromStorage(request));
       return null;
     } catch (RuntimeException e) { // the core retries after a failed send
-      foreign.tell("the background executor rejected a log read for a lagging peer; will retry", e);
-      return failed(ask);
+      guard.reportFailure(
+          "the background executor rejected a log read for a lagging peer; will retry", e);
+      return sendFailed(request);
     }
   }
 
@@ -117,15 +119,15 @@ public final class Outbox {
    * Reads entries in the background. Always posts a result, because replication to the peer waits
    * for it.
    */
-  private void readBack(Effect.SendEntries ask) {
-    TransferResult answer = new TransferResult.CoreInput(failed(ask));
+  private void readFromStorage(Effect.SendEntries request) {
+    TransferResult result = new TransferResult.CoreInput(sendFailed(request));
     try {
-      EntryBatch read = storage.read(ask.firstIndex(), ask.maxBytes());
-      answer = new TransferResult.EntriesRead(ask, read.isEmpty() ? null : read);
+      EntryBatch read = storage.read(request.firstIndex(), request.maxBytes());
+      result = new TransferResult.EntriesRead(request, read.isEmpty() ? null : read);
     } catch (StorageException e) {
-      answer = new TransferResult.ReadFailed(ask, e);
+      result = new TransferResult.ReadFailed(request, e);
     } finally { // the background executor logs any other exception
-      raftStage.accept(answer);
+      raftStage.accept(result);
     }
   }
 
@@ -133,40 +135,41 @@ public final class Outbox {
    * Whether this node still leads the request's term. If so, the entries that were read are still
    * valid, because a leader never overwrites its log.
    */
-  public boolean isWanted(Effect.SendEntries ask) {
-    return ask.term() == leadership.term();
+  public boolean isCurrent(Effect.SendEntries request) {
+    return request.term() == leadership.term();
   }
 
   /** Sends the batch and returns the result for the core. A null batch counts as a failed send. */
-  public Input send(Effect.SendEntries ask, @Nullable EntryBatch batch) {
+  public Input send(Effect.SendEntries request, @Nullable EntryBatch batch) {
     if (batch != null) {
       Message message =
           new Message.AppendEntries(
-              self, ask.term(), ask.replication(), ask.prev(), batch, ask.commit());
-      if (transmit(ask.to(), message)) {
-        leadership.readers().sent(ask.to(), batch.lastIndex());
-        return new Input.Sent(ask.to(), ask.replication(), batch.lastIndex(), batch.byteLength());
+              self, request.term(), request.replication(), request.prev(), batch, request.commit());
+      if (transmit(request.to(), message)) {
+        leadership.readers().onSent(request.to(), batch.lastIndex());
+        return new Input.Sent(
+            request.to(), request.replication(), batch.lastIndex(), batch.byteLength());
       }
     }
-    return failed(ask);
+    return sendFailed(request);
   }
 
   /**
    * Sends a snapshot chunk and returns the result for the core, or null if this node no longer
    * leads that term.
    */
-  public @Nullable Input send(TransferResult.ChunkRead part) {
-    Effect.SendSnapshot ask = part.request();
-    Message.SnapshotChunk chunk = part.chunk();
-    if (ask.term() != leadership.term()) {
+  public @Nullable Input send(TransferResult.ChunkRead chunkRead) {
+    Effect.SendSnapshot request = chunkRead.request();
+    Message.SnapshotChunk chunk = chunkRead.chunk();
+    if (request.term() != leadership.term()) {
       return null;
     }
-    SnapshotId sent = chunk != null && transmit(ask.to(), chunk) ? chunk.id() : null;
-    return new Input.PartSent(ask.to(), ask.replication(), sent);
+    SnapshotId sent = chunk != null && transmit(request.to(), chunk) ? chunk.id() : null;
+    return new Input.ChunkSent(request.to(), request.replication(), sent);
   }
 
-  private static Input failed(Effect.SendEntries ask) {
-    return new Input.SendFailed(ask.to(), ask.replication());
+  private static Input sendFailed(Effect.SendEntries request) {
+    return new Input.SendFailed(request.to(), request.replication());
   }
 
   /** Sends a message, treating an exception from the transport as a failed send. */
@@ -174,13 +177,13 @@ public final class Outbox {
     try {
       return transport.send(group, to, message);
     } catch (RuntimeException | Error e) {
-      foreign.threw("the transport", e);
+      guard.reportException("the transport", e);
       return false;
     }
   }
 
   /** Discards the messages that are waiting for a write. */
   public void stop() {
-    held.clear();
+    deferred.clear();
   }
 }

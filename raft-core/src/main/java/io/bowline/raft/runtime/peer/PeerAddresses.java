@@ -25,14 +25,14 @@ public final class PeerAddresses {
   private final GroupId group;
   private final NodeId self;
   private final Transport transport;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final @Nullable Membership hints;
   private volatile Membership membership;
 
   /** Nodes that a membership change is about to add, with their requested addresses. */
-  private List<ProspectiveMember> sought = List.of();
+  private List<ProspectiveMember> prospectiveMembers = List.of();
 
-  private boolean dialsNobody;
+  private boolean disconnected;
 
   /**
    * Creates the list without notifying the transport.
@@ -43,13 +43,13 @@ public final class PeerAddresses {
       GroupId group,
       NodeId self,
       Transport transport,
-      UserCodeGuard foreign,
+      UserCodeGuard guard,
       Membership initial,
       @Nullable Membership hints) {
     this.group = group;
     this.self = self;
     this.transport = transport;
-    this.foreign = foreign;
+    this.guard = guard;
     this.membership = initial;
     this.hints = hints;
   }
@@ -60,60 +60,60 @@ public final class PeerAddresses {
   }
 
   /** Whether the replica is in the effective membership. Thread-safe. */
-  public boolean counts(Incarnation directory) {
-    return membership.members().stream().anyMatch(m -> directory.equals(m.incarnation()));
+  public boolean isMember(Incarnation replica) {
+    return membership.members().stream().anyMatch(m -> replica.equals(m.incarnation()));
   }
 
   /** Whether this node is a voter in the effective membership. Thread-safe. */
-  public boolean votes() {
+  public boolean isVoter() {
     Member own = membership.member(self);
     return own != null && own.role().votes();
   }
 
   /** The member's address, or null if the ID is not a member. */
-  public @Nullable String of(@Nullable NodeId id) {
+  public @Nullable String addressOf(@Nullable NodeId id) {
     Member member = id == null ? null : membership.member(id);
     return member == null ? null : member.address();
   }
 
   /** Replaces the prospective members, which are dialled in addition to the members. */
-  public void lookFor(List<ProspectiveMember> nodes) {
-    sought = nodes;
-    tell(membership);
+  public void setProspectiveMembers(List<ProspectiveMember> nodes) {
+    prospectiveMembers = nodes;
+    setMembership(membership);
   }
 
   /** Permanently stops dialling peers, because this replica was removed. */
-  public void dialNobody() {
-    dialsNobody = true;
-    tell(membership);
+  public void disconnectAll() {
+    disconnected = true;
+    setMembership(membership);
   }
 
   /**
    * Sets the effective membership and updates the transport. There is one connection per node ID,
    * so during a replacement the new replica's address is tried before the old one's (identity 18).
    */
-  public void tell(Membership effective) {
+  public void setMembership(Membership effective) {
     membership = effective;
     Map<NodeId, List<String>> addresses = new LinkedHashMap<>();
-    if (!dialsNobody) {
-      sought.forEach(node -> add(addresses, node.id(), List.of(node.address())));
+    if (!disconnected) {
+      prospectiveMembers.forEach(node -> add(addresses, node.id(), List.of(node.address())));
       effective.members().stream()
           .sorted(Comparator.comparing(member -> member.role().votesOutgoing()))
-          .forEach(member -> add(addresses, member.id(), placesOf(member)));
+          .forEach(member -> add(addresses, member.id(), candidateAddresses(member)));
     }
-    foreign.call("the transport", () -> transport.peers(group, addresses));
+    guard.call("the transport", () -> transport.peers(group, addresses));
   }
 
-  private void add(Map<NodeId, List<String>> addresses, NodeId id, List<String> places) {
+  private void add(Map<NodeId, List<String>> addresses, NodeId id, List<String> candidates) {
     if (!id.equals(self)) {
       addresses.merge(
           id,
-          places,
+          candidates,
           (first, more) -> Stream.concat(first.stream(), more.stream()).distinct().toList());
     }
   }
 
-  private List<String> placesOf(Member member) {
+  private List<String> candidateAddresses(Member member) {
     Member hint = hints == null ? null : hints.member(member.id());
     return hint == null || hint.address().equals(member.address())
         ? List.of(member.address())

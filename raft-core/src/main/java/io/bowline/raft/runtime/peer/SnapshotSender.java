@@ -28,39 +28,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotSender {
   /** A transfer is closed after this long without a chunk request. */
-  static final long LATELY_NANOS = 30_000_000_000L;
+  static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  private static final long FIRST_PAUSE_NANOS = 10_000_000_000L;
-  private static final int MOST_DOUBLINGS = 6;
+  private static final long INITIAL_BACKOFF_NANOS = 10_000_000_000L;
+  private static final int MAX_DOUBLINGS = 6;
 
   /** An open transfer and the time of its last read. */
-  private record Sending(SnapshotReader reader, SnapshotProgress.Work work, long usedAt) {}
+  private record OpenTransfer(
+      SnapshotReader reader, SnapshotProgress.Operation work, long usedAt) {}
 
   /** The backoff after aborted transfers: how often it has doubled, and when it ends. */
-  private record GivenUp(int times, long retryAt) {}
+  private record Backoff(int doublings, long retryAt) {}
 
   private final NodeId self;
   private final SnapshotFiles files;
   private final NodeEnvironment environment;
-  private final SnapshotProgress board;
-  private final Runnable take;
-  private final Map<Peer, Sending> sending = new LinkedHashMap<>();
-  private final Map<Peer, GivenUp> givenUp = new LinkedHashMap<>();
-  private long askedAt;
+  private final SnapshotProgress progress;
+  private final Runnable requestSnapshot;
+  private final Map<Peer, OpenTransfer> transfers = new LinkedHashMap<>();
+  private final Map<Peer, Backoff> backoffs = new LinkedHashMap<>();
+  private long lastSnapshotRequestNanos;
 
   /** {@code requestSnapshot} asks the apply stage to take a snapshot asynchronously. */
   SnapshotSender(
       NodeId self,
       SnapshotFiles files,
       NodeEnvironment environment,
-      SnapshotProgress board,
-      Runnable take) {
+      SnapshotProgress progress,
+      Runnable requestSnapshot) {
     this.self = self;
     this.files = files;
     this.environment = environment;
-    this.board = board;
-    this.take = take;
-    this.askedAt = environment.nanoTime() - FIRST_PAUSE_NANOS;
+    this.progress = progress;
+    this.requestSnapshot = requestSnapshot;
+    this.lastSnapshotRequestNanos = environment.nanoTime() - INITIAL_BACKOFF_NANOS;
   }
 
   /**
@@ -69,25 +70,28 @@ final class SnapshotSender {
    *
    * @throws IOException if the chunk is unreadable or corrupt
    */
-  synchronized Message.@Nullable SnapshotChunk part(Effect.SendSnapshot ask) throws IOException {
-    boolean unused = letGoIdle();
-    GivenUp failed = givenUp.get(ask.to());
+  synchronized Message.@Nullable SnapshotChunk nextChunk(Effect.SendSnapshot request)
+      throws IOException {
+    boolean unused = closeIdleTransfers();
+    Backoff failed = backoffs.get(request.to());
     if (failed != null && environment.nanoTime() - failed.retryAt() < 0) {
       return null;
     }
-    Sending before = sending.remove(ask.to());
-    SnapshotReader reader = reader(before, ask);
+    OpenTransfer before = transfers.remove(request.to());
+    SnapshotReader reader = reader(before, request);
     if (reader == null) {
-      takeOne();
+      requestNewSnapshot();
       return null;
     }
-    long offset = offsetIn(reader, ask);
+    long offset = offsetIn(reader, request);
     Payload chunk = chunk(reader, offset);
-    sending.put(ask.to(), new Sending(reader, work(before, reader, ask), environment.nanoTime()));
+    transfers.put(
+        request.to(),
+        new OpenTransfer(reader, work(before, reader, request), environment.nanoTime()));
     return new Message.SnapshotChunk(
         self,
-        ask.term(),
-        ask.replication(),
+        request.term(),
+        request.replication(),
         reader.meta().id(),
         reader.meta().last(),
         reader.bytes(),
@@ -96,53 +100,55 @@ final class SnapshotSender {
   }
 
   /** Updates the transfer's progress, starting a new operation if the snapshot has changed. */
-  private SnapshotProgress.Work work(
-      @Nullable Sending before, SnapshotReader reader, Effect.SendSnapshot ask) {
-    SnapshotProgress.Work work =
+  private SnapshotProgress.Operation work(
+      @Nullable OpenTransfer before, SnapshotReader reader, Effect.SendSnapshot request) {
+    SnapshotProgress.Operation work =
         before != null && before.reader() == reader
             ? before.work()
-            : board.begin(
-                Kind.SENDING, ask.to().id(), reader.meta().last().index(), reader.bytes());
-    work.reached(offsetIn(reader, ask));
+            : progress.begin(
+                Kind.SENDING, request.to().id(), reader.meta().last().index(), reader.bytes());
+    work.setTransferredBytes(offsetIn(reader, request));
     return work;
   }
 
-  private @Nullable SnapshotReader reader(@Nullable Sending before, Effect.SendSnapshot ask) {
+  private @Nullable SnapshotReader reader(
+      @Nullable OpenTransfer before, Effect.SendSnapshot request) {
     if (before == null) {
-      return open(ask);
+      return open(request);
     }
     SnapshotReader reader = before.reader();
-    if (reader.meta().id().equals(ask.id()) && serves(reader, ask)) {
+    if (reader.meta().id().equals(request.id()) && satisfies(reader, request)) {
       return reader;
     }
     close(before);
-    return open(ask);
+    return open(request);
   }
 
   /**
    * Whether the snapshot satisfies the request. The offset applies only to the snapshot that the
    * request names.
    */
-  private static boolean serves(SnapshotReader reader, Effect.SendSnapshot ask) {
-    return reader.meta().last().index() >= ask.atLeast() && offsetIn(reader, ask) <= reader.bytes();
+  private static boolean satisfies(SnapshotReader reader, Effect.SendSnapshot request) {
+    return reader.meta().last().index() >= request.atLeast()
+        && offsetIn(reader, request) <= reader.bytes();
   }
 
-  private static long offsetIn(SnapshotReader reader, Effect.SendSnapshot ask) {
-    return reader.meta().id().equals(ask.id()) ? ask.offset() : 0;
+  private static long offsetIn(SnapshotReader reader, Effect.SendSnapshot request) {
+    return reader.meta().id().equals(request.id()) ? request.offset() : 0;
   }
 
   /**
    * Opens the snapshot that the peer has started to receive if it is still usable, otherwise the
    * newest.
    */
-  private @Nullable SnapshotReader open(Effect.SendSnapshot ask) {
+  private @Nullable SnapshotReader open(Effect.SendSnapshot request) {
     List<EntryId> kept = files.kept();
     for (int i = kept.size() - 1; i >= 0; i--) {
       SnapshotReader reader = open(kept.get(i));
       if (reader == null) {
         continue;
       }
-      if ((i == 0 || reader.meta().id().equals(ask.id())) && serves(reader, ask)) {
+      if ((i == 0 || reader.meta().id().equals(request.id())) && satisfies(reader, request)) {
         return reader;
       }
       close(reader);
@@ -179,11 +185,11 @@ final class SnapshotSender {
    * Requests a snapshot, at most every ten seconds, because no intact one is recent enough for the
    * peer.
    */
-  private void takeOne() {
+  private void requestNewSnapshot() {
     long now = environment.nanoTime();
-    if (now - askedAt >= FIRST_PAUSE_NANOS) {
-      askedAt = now;
-      take.run();
+    if (now - lastSnapshotRequestNanos >= INITIAL_BACKOFF_NANOS) {
+      lastSnapshotRequestNanos = now;
+      requestSnapshot.run();
     }
   }
 
@@ -193,16 +199,18 @@ final class SnapshotSender {
    *
    * @return the peer, or null if there is no such transfer
    */
-  synchronized @Nullable NodeId letGo(long index) {
-    boolean unused = letGoIdle();
-    for (Map.Entry<Peer, Sending> one : sending.entrySet()) {
+  synchronized @Nullable NodeId abortTransfer(long index) {
+    boolean unused = closeIdleTransfers();
+    for (Map.Entry<Peer, OpenTransfer> one : transfers.entrySet()) {
       SnapshotReader reader = one.getValue().reader();
       if (reader.meta().last().index() <= index) {
         Peer to = one.getKey();
-        GivenUp before = givenUp.get(to);
-        int times = before == null ? 0 : Math.min(before.times() + 1, MOST_DOUBLINGS);
-        givenUp.put(to, new GivenUp(times, environment.nanoTime() + (FIRST_PAUSE_NANOS << times)));
-        sending.remove(to);
+        Backoff before = backoffs.get(to);
+        int doublings = before == null ? 0 : Math.min(before.doublings() + 1, MAX_DOUBLINGS);
+        backoffs.put(
+            to,
+            new Backoff(doublings, environment.nanoTime() + (INITIAL_BACKOFF_NANOS << doublings)));
+        transfers.remove(to);
         close(one.getValue());
         return to.id();
       }
@@ -211,28 +219,29 @@ final class SnapshotSender {
   }
 
   /** Closes idle transfers, and returns whether any transfer is still open. */
-  synchronized boolean letGoIdle() {
-    long unusedSince = environment.nanoTime() - LATELY_NANOS;
-    for (Iterator<Map.Entry<Peer, Sending>> all = sending.entrySet().iterator(); all.hasNext(); ) {
-      Map.Entry<Peer, Sending> next = all.next();
+  synchronized boolean closeIdleTransfers() {
+    long unusedSince = environment.nanoTime() - IDLE_TIMEOUT_NANOS;
+    for (Iterator<Map.Entry<Peer, OpenTransfer>> all = transfers.entrySet().iterator();
+        all.hasNext(); ) {
+      Map.Entry<Peer, OpenTransfer> next = all.next();
       if (next.getValue().usedAt() - unusedSince <= 0) {
         all.remove();
-        givenUp.remove(next.getKey());
+        backoffs.remove(next.getKey());
         close(next.getValue());
       }
     }
-    return !sending.isEmpty();
+    return !transfers.isEmpty();
   }
 
   /** Closes all transfers. */
   synchronized void close() {
-    sending.values().forEach(SnapshotSender::close);
-    sending.clear();
+    transfers.values().forEach(SnapshotSender::close);
+    transfers.clear();
   }
 
-  private static void close(Sending over) {
-    over.work().end();
-    close(over.reader());
+  private static void close(OpenTransfer transfer) {
+    transfer.work().end();
+    close(transfer.reader());
   }
 
   private static void close(SnapshotReader reader) {

@@ -26,32 +26,32 @@ import org.jspecify.annotations.Nullable;
  * after any failure.
  *
  * <p>Called by the Raft stage; disk I/O runs on the background and {@code STATE} executors. {@link
- * #takes} guards the receiving state, and this object's lock guards the cleanup timer.
+ * #receiving} guards the receiving state, and this object's lock guards the cleanup timer.
  */
 public final class SnapshotTransfer {
   private final @Nullable SnapshotFiles files;
-  private final @Nullable SnapshotSender outlet;
+  private final @Nullable SnapshotSender sender;
   private final NodeEnvironment environment;
   private final Executor background;
-  private final Executor state;
-  private final SnapshotThrottle pace;
-  private final SnapshotProgress board;
+  private final Executor stateExecutor;
+  private final SnapshotThrottle throttle;
+  private final SnapshotProgress progress;
   private final long maxPinnedLogBytes;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
   private final Runnable onReceived;
   private final Consumer<TransferResult> raftStage;
 
   /** Set while a chunk is being stored or a received snapshot is being verified. */
-  private final AtomicBoolean takes = new AtomicBoolean();
+  private final AtomicBoolean receiving = new AtomicBoolean();
 
-  /** The snapshot being received. Accessed only while {@link #takes} is held. */
-  private @Nullable SnapshotId coming;
+  /** The snapshot being received. Accessed only while {@link #receiving} is held. */
+  private @Nullable SnapshotId incomingId;
 
-  private SnapshotProgress.@Nullable Work work;
+  private SnapshotProgress.@Nullable Operation incomingOperation;
 
   private volatile long storedAt;
-  private Runnable cancelTidying = () -> {};
-  private boolean tidies;
+  private Runnable cancelCleanup = () -> {};
+  private boolean cleanupScheduled;
   private boolean stopped;
 
   /**
@@ -61,23 +61,25 @@ public final class SnapshotTransfer {
   public SnapshotTransfer(
       NodeId self,
       @Nullable SnapshotFiles files,
-      GuardedEnvironment world,
+      GuardedEnvironment nodeEnvironment,
       RuntimeConfig config,
-      SnapshotThrottle pace,
-      SnapshotProgress board,
+      SnapshotThrottle throttle,
+      SnapshotProgress progress,
       Runnable takeSnapshot,
       Runnable onReceived,
       Consumer<TransferResult> raftStage) {
-    this.environment = world;
-    this.background = world.executor(NodeEnvironment.Stage.BACKGROUND);
-    this.state = world.executor(NodeEnvironment.Stage.STATE);
-    this.foreign = world.foreign();
-    this.pace = pace;
-    this.board = board;
+    this.environment = nodeEnvironment;
+    this.background = nodeEnvironment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.stateExecutor = nodeEnvironment.executor(NodeEnvironment.Stage.STATE);
+    this.guard = nodeEnvironment.guard();
+    this.throttle = throttle;
+    this.progress = progress;
     this.maxPinnedLogBytes = config.maxPinnedLogBytes();
     this.files = files;
-    this.outlet =
-        files == null ? null : new SnapshotSender(self, files, world, board, takeSnapshot);
+    this.sender =
+        files == null
+            ? null
+            : new SnapshotSender(self, files, nodeEnvironment, progress, takeSnapshot);
     this.onReceived = onReceived;
     this.raftStage = raftStage;
   }
@@ -87,38 +89,38 @@ public final class SnapshotTransfer {
   /**
    * Reads a chunk in the background, and passes it to the Raft stage when the rate limit allows.
    */
-  public void send(Effect.SendSnapshot ask) {
+  public void send(Effect.SendSnapshot request) {
     Runnable reading =
         () -> {
-          Message.SnapshotChunk chunk = read(ask);
-          TransferResult answer = new TransferResult.ChunkRead(ask, chunk);
-          long pause = chunk == null ? 0 : pace.pauseNanos(chunk.bytes().length());
+          Message.SnapshotChunk chunk = read(request);
+          TransferResult result = new TransferResult.ChunkRead(request, chunk);
+          long pause = chunk == null ? 0 : throttle.pauseNanos(chunk.bytes().length());
           if (pause == 0) {
-            raftStage.accept(answer);
+            raftStage.accept(result);
           } else {
             Runnable unused =
                 environment.schedule(
-                    environment.nanoTime() + pause, () -> raftStage.accept(answer));
+                    environment.nanoTime() + pause, () -> raftStage.accept(result));
           }
         };
-    tidyLater();
+    scheduleCleanup();
     try {
       background.execute(reading);
     } catch (RuntimeException e) { // the core retries after a failed send
-      foreign.tell("the background executor rejected a snapshot read; will retry", e);
-      raftStage.accept(new TransferResult.ChunkRead(ask, null));
+      guard.reportFailure("the background executor rejected a snapshot read; will retry", e);
+      raftStage.accept(new TransferResult.ChunkRead(request, null));
     }
   }
 
-  private Message.@Nullable SnapshotChunk read(Effect.SendSnapshot ask) {
-    SnapshotSender from = outlet;
-    if (from == null || pace.isOver()) {
+  private Message.@Nullable SnapshotChunk read(Effect.SendSnapshot request) {
+    SnapshotSender from = sender;
+    if (from == null || throttle.isStopped()) {
       return null;
     }
     try {
-      return from.part(ask);
+      return from.nextChunk(request);
     } catch (IOException e) {
-      foreign.tell("failed to read a snapshot for a peer; will retry", e);
+      guard.reportFailure("failed to read a snapshot for a peer; will retry", e);
       return null;
     }
   }
@@ -131,72 +133,73 @@ public final class SnapshotTransfer {
   public void store(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotFiles into = files;
     if (into == null) {
-      foreign.tell(
+      guard.reportFailure(
           "the leader sent a snapshot, but the state machine cannot be restored: "
               + "implement Snapshottable",
           new IOException("dropped"));
       return;
     }
-    if (!takes.compareAndSet(false, true)) {
+    if (!receiving.compareAndSet(false, true)) {
       return;
     }
     storedAt = environment.nanoTime();
-    tidyLater();
+    scheduleCleanup();
     try {
       background.execute(() -> store(into, from, chunk));
     } catch (RuntimeException e) {
-      takes.set(false);
-      foreign.tell(
+      receiving.set(false);
+      guard.reportFailure(
           "the background executor rejected a snapshot chunk; the leader will resend it", e);
     }
   }
 
   private void store(SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
-    boolean isAll = false;
+    boolean isComplete = false;
     try {
-      long offset = into.store(chunk, pace);
-      reached(from, chunk, offset);
+      long offset = into.store(chunk, throttle);
+      recordProgress(from, chunk, offset);
       raftStage.accept(
           new TransferResult.CoreInput(
               new Input.SnapshotStored(
                   from.from(), from.term(), from.replication(), chunk.id(), offset)));
-      isAll = offset == chunk.size();
+      isComplete = offset == chunk.size();
     } catch (IOException e) {
-      foreign.tell("failed to store a snapshot chunk; the leader will resend it", e);
+      guard.reportFailure("failed to store a snapshot chunk; the leader will resend it", e);
     } finally {
-      takes.set(isAll);
+      receiving.set(isComplete);
     }
-    if (isAll) {
-      state.execute(() -> complete(into, from, chunk));
+    if (isComplete) {
+      stateExecutor.execute(() -> complete(into, from, chunk));
     }
   }
 
-  private void reached(Effect.StoreSnapshot from, Message.SnapshotChunk chunk, long offset) {
-    SnapshotProgress.Work known = work;
-    if (known == null || !chunk.id().equals(coming)) {
+  private void recordProgress(Effect.StoreSnapshot from, Message.SnapshotChunk chunk, long offset) {
+    SnapshotProgress.Operation known = incomingOperation;
+    if (known == null || !chunk.id().equals(incomingId)) {
       if (known != null) {
         known.end();
       }
-      coming = chunk.id();
-      known = board.begin(Kind.RECEIVING, from.from().id(), chunk.last().index(), chunk.size());
-      work = known;
+      incomingId = chunk.id();
+      known = progress.begin(Kind.RECEIVING, from.from().id(), chunk.last().index(), chunk.size());
+      incomingOperation = known;
     }
-    known.reached(offset);
+    known.setTransferredBytes(offset);
   }
 
   /** Verifies a fully received snapshot, which can be slow, and then reports it to the core. */
   private void complete(
       SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     try {
-      SnapshotMeta whole = into.complete(chunk.id(), pace);
-      if (whole != null) {
+      SnapshotMeta verified = into.complete(chunk.id(), throttle);
+      if (verified != null) {
         raftStage.accept(
             new TransferResult.CoreInput(
-                new Input.SnapshotReceived(from.from(), from.term(), from.replication(), whole)));
+                new Input.SnapshotReceived(
+                    from.from(), from.term(), from.replication(), verified)));
         onReceived.run();
       }
     } finally {
-      takes.set(false);
+      receiving.set(false);
     }
   }
 
@@ -206,29 +209,29 @@ public final class SnapshotTransfer {
    * Schedules a cleanup, so that finished or abandoned transfers release their files, memory and
    * log.
    */
-  private synchronized void tidyLater() {
-    if (!tidies && !stopped) {
-      tidies = true;
-      cancelTidying =
+  private synchronized void scheduleCleanup() {
+    if (!cleanupScheduled && !stopped) {
+      cleanupScheduled = true;
+      cancelCleanup =
           environment.schedule(
-              environment.nanoTime() + SnapshotSender.LATELY_NANOS,
-              () -> background.execute(this::tidy));
+              environment.nanoTime() + SnapshotSender.IDLE_TIMEOUT_NANOS,
+              () -> background.execute(this::closeIdleTransfers));
     }
   }
 
-  private void tidy() {
-    SnapshotSender from = outlet;
-    boolean goesOn = from != null && from.letGoIdle();
-    if (environment.nanoTime() - storedAt < SnapshotSender.LATELY_NANOS) {
-      goesOn = true;
+  private void closeIdleTransfers() {
+    SnapshotSender from = sender;
+    boolean active = from != null && from.closeIdleTransfers();
+    if (environment.nanoTime() - storedAt < SnapshotSender.IDLE_TIMEOUT_NANOS) {
+      active = true;
     } else if (files != null) {
       files.rest();
     }
     synchronized (this) {
-      tidies = false;
+      cleanupScheduled = false;
     }
-    if (goesOn) {
-      tidyLater();
+    if (active) {
+      scheduleCleanup();
     }
   }
 
@@ -239,22 +242,22 @@ public final class SnapshotTransfer {
    * snapshot, because the receiver would otherwise need another snapshot immediately. Transfers
    * that pin more than {@code maxPinnedLogBytes} are aborted.
    */
-  public long compactable(SnapshotFiles files, LongUnaryOperator logBytesBehind) {
-    SnapshotSender open = outlet;
+  public long compactableIndex(SnapshotFiles files, LongUnaryOperator logBytesAfter) {
+    SnapshotSender open = sender;
     if (open != null) {
-      boolean unused = open.letGoIdle();
+      boolean unused = open.closeIdleTransfers();
     }
     long needed = files.neededFrom();
-    while (open != null && logBytesBehind.applyAsLong(needed) > maxPinnedLogBytes) {
-      NodeId gone = open.letGo(needed);
-      if (gone == null) {
+    while (open != null && logBytesAfter.applyAsLong(needed) > maxPinnedLogBytes) {
+      NodeId abortedPeer = open.abortTransfer(needed);
+      if (abortedPeer == null) {
         break;
       }
-      foreign.tell(
+      guard.reportFailure(
           "a snapshot transfer pinned more than maxPinnedLogBytes="
               + maxPinnedLogBytes
               + " of log and was aborted; "
-              + gone
+              + abortedPeer
               + " will be sent another snapshot later",
           new IOException("snapshot transfer aborted"));
       needed = files.neededFrom();
@@ -266,9 +269,9 @@ public final class SnapshotTransfer {
   public void stop() {
     synchronized (this) {
       stopped = true;
-      cancelTidying.run();
+      cancelCleanup.run();
     }
-    SnapshotSender open = outlet;
+    SnapshotSender open = sender;
     if (open != null) {
       background.execute(open::close);
     }

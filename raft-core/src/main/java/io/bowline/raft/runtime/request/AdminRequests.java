@@ -85,11 +85,11 @@ public final class AdminRequests {
 
   /** {@code raftStage} must queue each request for {@link #start}. */
   public AdminRequests(
-      GuardedEnvironment world, Consumer<Request> raftStage, Consumer<Input> coreInputs) {
+      GuardedEnvironment environment, Consumer<Request> raftStage, Consumer<Input> coreInputs) {
     this.raftStage = raftStage;
     this.coreInputs = coreInputs;
-    this.callbacks = world.executor(NodeEnvironment.Stage.CALLBACK);
-    this.guard = world.foreign();
+    this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
+    this.guard = environment.guard();
   }
 
   /** Submits a membership change. */

@@ -19,84 +19,87 @@ import org.jspecify.annotations.Nullable;
 public final class AdmissionControl {
   private final RuntimeConfig config;
   private final LongSupplier clock;
-  private final ApplyDelayEstimator pace;
+  private final ApplyDelayEstimator delayEstimator;
   private final FairShareLimiter shares;
   private final AtomicInteger proposals = new AtomicInteger();
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong dropped = new AtomicLong();
-  private long measuredBytes;
-  private long measuredDropped;
+  private long publishedBytes;
+  private long publishedDropped;
 
   public AdmissionControl(RuntimeConfig config, LongSupplier clock) {
     this.config = config;
     this.clock = clock;
-    long mostWaitNanos = config.callTimeoutNanos() / 2;
-    this.pace = new ApplyDelayEstimator(mostWaitNanos);
-    this.shares = new FairShareLimiter(config, mostWaitNanos);
+    long maxWaitNanos = config.callTimeoutNanos() / 2;
+    this.delayEstimator = new ApplyDelayEstimator(maxWaitNanos);
+    this.shares = new FairShareLimiter(config, maxWaitNanos);
   }
 
   /** The apply delay estimator, which the apply stage updates and admission consults. */
-  public ApplyDelayEstimator pace() {
-    return pace;
+  public ApplyDelayEstimator delayEstimator() {
+    return delayEstimator;
   }
 
   /** Reserves capacity for proposals and returns null, or returns the refusal. */
-  public @Nullable Refusal proposals(int count, long held) {
-    Refusal refusal = taken(proposals, count, "maxPendingProposals", config.maxPendingProposals());
+  public @Nullable Refusal admitProposals(int count, long sizeBytes) {
+    Refusal refusal =
+        reserve(proposals, count, "maxPendingProposals", config.maxPendingProposals());
     if (refusal != null) {
       return refusal;
     }
-    refusal = taken(count, held);
+    refusal = reserve(count, sizeBytes);
     if (refusal == null) {
-      refusal = pace.refusal(proposals.get(), 0, clock.getAsLong());
+      refusal = delayEstimator.checkBacklog(proposals.get(), 0, clock.getAsLong());
       if (refusal == null) {
         return null;
       }
-      bytes.addAndGet(-held);
+      bytes.addAndGet(-sizeBytes);
     }
     proposals.addAndGet(-count);
     return refusal;
   }
 
   /** Reserves capacity for reads and returns null, or returns the refusal. */
-  public @Nullable Refusal reads(int count, long held) {
-    Refusal refusal = taken(reads, count, "maxWaitingReads", config.maxWaitingReads());
+  public @Nullable Refusal admitReads(int count, long sizeBytes) {
+    Refusal refusal = reserve(reads, count, "maxWaitingReads", config.maxWaitingReads());
     if (refusal != null) {
       return refusal;
     }
-    refusal = taken(count, held);
+    refusal = reserve(count, sizeBytes);
     if (refusal == null) {
-      refusal = pace.refusal(0, reads.get(), clock.getAsLong());
+      refusal = delayEstimator.checkBacklog(0, reads.get(), clock.getAsLong());
       if (refusal == null) {
         return null;
       }
-      bytes.addAndGet(-held);
+      bytes.addAndGet(-sizeBytes);
     }
     reads.addAndGet(-count);
     return refusal;
   }
 
-  private static @Nullable Refusal taken(AtomicInteger of, int count, String limit, int allowed) {
-    int now = of.addAndGet(count);
-    if (now <= allowed) {
+  private static @Nullable Refusal reserve(
+      AtomicInteger counter, int count, String limit, int allowed) {
+    int total = counter.addAndGet(count);
+    if (total <= allowed) {
       return null;
     }
-    of.addAndGet(-count);
-    return new Refusal.Overloaded(limit, allowed, now - count);
+    counter.addAndGet(-count);
+    return new Refusal.Overloaded(limit, allowed, total - count);
   }
 
   /**
    * Reserves bytes. A sole outstanding request may exceed the limit, because its size is limited
    * separately.
    */
-  private @Nullable Refusal taken(int count, long held) {
-    long now = bytes.addAndGet(held);
-    if (now <= config.maxUncommittedBytes() || (count == 1 && now == held)) {
+  private @Nullable Refusal reserve(int count, long sizeBytes) {
+    long total = bytes.addAndGet(sizeBytes);
+    if (total <= config.maxUncommittedBytes() || (count == 1 && total == sizeBytes)) {
       return null;
     }
-    bytes.addAndGet(-held);
-    return new Refusal.Overloaded("maxUncommittedBytes", config.maxUncommittedBytes(), now - held);
+    bytes.addAndGet(-sizeBytes);
+    return new Refusal.Overloaded(
+        "maxUncommittedBytes", config.maxUncommittedBytes(), total - sizeBytes);
   }
 
   /**
@@ -105,22 +108,22 @@ public final class AdmissionControl {
    *
    * @param inMailbox the number of requests queued for the Raft stage, including these
    */
-  public @Nullable Refusal shared(List<? extends PendingRequest> calls, int inMailbox) {
-    boolean isCrowded =
+  public @Nullable Refusal checkFairShare(List<? extends PendingRequest> requests, int inMailbox) {
+    boolean isContended =
         proposals.get() > config.maxPendingProposals() / 2
             || reads.get() > config.maxWaitingReads() / 2
             || bytes.get() > config.maxUncommittedBytes() / 2
             || inMailbox > config.maxMailboxItems() / 2
-            || pace.longWaitNanos() != 0;
-    if (!isCrowded) {
+            || delayEstimator.longWaitNanos() != 0;
+    if (!isContended) {
       return null;
     }
     FairShareLimiter.Load load =
         new FairShareLimiter.Load(
-            proposals.get(), reads.get(), bytes.get(), inMailbox, pace.longWaitNanos());
-    Refusal refusal = shares.charge(calls, load, clock.getAsLong());
+            proposals.get(), reads.get(), bytes.get(), inMailbox, delayEstimator.longWaitNanos());
+    Refusal refusal = shares.charge(requests, load, clock.getAsLong());
     if (refusal != null) {
-      calls.forEach(this::giveBack);
+      requests.forEach(this::release);
     }
     return refusal;
   }
@@ -128,43 +131,43 @@ public final class AdmissionControl {
   /**
    * Records the callers of requests refused at a limit, so that capacity is kept for their retries.
    */
-  public void turnedAway(List<? extends PendingRequest> calls) {
-    shares.turnedAway(calls, clock.getAsLong());
+  public void onRefused(List<? extends PendingRequest> requests) {
+    shares.onRefused(requests, clock.getAsLong());
   }
 
   /** Releases the capacity of finished requests. */
-  void giveBack(int proposalCount, int readCount, long held) {
+  void release(int proposalCount, int readCount, long sizeBytes) {
     if (proposalCount != 0) {
       proposals.addAndGet(-proposalCount);
     }
     if (readCount != 0) {
       reads.addAndGet(-readCount);
     }
-    bytes.addAndGet(-held);
+    bytes.addAndGet(-sizeBytes);
   }
 
   /** Releases the capacity of one finished request. */
-  void giveBack(PendingRequest call) {
-    boolean isProposal = call instanceof Proposal;
-    giveBack(isProposal ? 1 : 0, isProposal ? 0 : 1, call.heldBytes());
+  void release(PendingRequest request) {
+    boolean isProposal = request instanceof Proposal;
+    release(isProposal ? 1 : 0, isProposal ? 0 : 1, request.heldBytes());
   }
 
   /** Counts a peer message that was dropped because the mailbox was full. */
-  public void dropped() {
+  public void countDroppedMessage() {
     dropped.incrementAndGet();
   }
 
   /** Publishes the metrics that have changed. Called by the Raft stage once per iteration. */
-  public void measure(NodeMetrics metrics) {
-    long now = bytes.get();
-    if (now != measuredBytes) {
-      measuredBytes = now;
-      metrics.setWaitingRequests(proposals.get(), reads.get(), now);
+  public void publishMetrics(NodeMetrics metrics) {
+    long total = bytes.get();
+    if (total != publishedBytes) {
+      publishedBytes = total;
+      metrics.setWaitingRequests(proposals.get(), reads.get(), total);
     }
     long lost = dropped.get();
-    if (lost != measuredDropped) {
-      metrics.countDroppedMessages(lost - measuredDropped);
-      measuredDropped = lost;
+    if (lost != publishedDropped) {
+      metrics.countDroppedMessages(lost - publishedDropped);
+      publishedDropped = lost;
     }
   }
 

@@ -11,70 +11,70 @@ package io.bowline.raft.runtime.request;
  * <p>Written by the apply stage and readable from any thread.
  */
 final class ApplyCostModel {
-  private static final int FEW = 64;
-  private static final int MOST_GROWTH = 16;
+  private static final int INITIAL_BATCH_SIZE = 64;
+  private static final int MAX_GROWTH = 16;
 
   /** The factor by which each new sample reduces the weight of earlier samples. */
-  private static final double KEPT = 15 / 16.0;
+  private static final double DECAY = 15 / 16.0;
 
   /** The minimum relative variance in batch size that the regression needs. */
-  private static final double LEAST_SPREAD = 1e-3;
+  private static final double MIN_RELATIVE_VARIANCE = 1e-3;
 
-  private final long turnNanos;
+  private final long targetBatchNanos;
 
   // Weighted sums over recent batches.
-  private double turns;
+  private double batches;
   private double entries;
   private double squares;
   private double nanos;
   private double products;
 
-  private volatile double nanosATurn;
-  private volatile double nanosEach;
-  private volatile long fits = FEW;
+  private volatile double nanosPerBatch;
+  private volatile double nanosPerEntry;
+  private volatile long batchLimit = INITIAL_BATCH_SIZE;
 
   /** Creates a model that sizes batches to take the given time. */
-  ApplyCostModel(long turnNanos) {
-    this.turnNanos = turnNanos;
+  ApplyCostModel(long targetBatchNanos) {
+    this.targetBatchNanos = targetBatchNanos;
   }
 
   /** Records a batch's entry count and its duration in nanoseconds. */
-  void add(long count, long took) {
-    turns = turns * KEPT + 1;
-    entries = entries * KEPT + count;
-    squares = squares * KEPT + (double) count * count;
-    nanos = nanos * KEPT + took;
-    products = products * KEPT + (double) count * took;
-    double spread = turns * squares - entries * entries;
-    if (spread < LEAST_SPREAD * entries * entries) {
-      nanosATurn = 0;
-      nanosEach = nanos / entries;
-      long least = count == 1 ? 2 : 1; // try two entries, to expose a fixed cost
-      fits = Math.max(least, fitting((double) turnNanos, count));
+  void add(long count, long durationNanos) {
+    batches = batches * DECAY + 1;
+    entries = entries * DECAY + count;
+    squares = squares * DECAY + (double) count * count;
+    nanos = nanos * DECAY + durationNanos;
+    products = products * DECAY + (double) count * durationNanos;
+    double spread = batches * squares - entries * entries;
+    if (spread < MIN_RELATIVE_VARIANCE * entries * entries) {
+      nanosPerBatch = 0;
+      nanosPerEntry = nanos / entries;
+      long minimum = count == 1 ? 2 : 1; // try two entries, to expose a fixed cost
+      batchLimit = Math.max(minimum, entriesWithin((double) targetBatchNanos, count));
     } else {
-      double each = (turns * products - entries * nanos) / spread;
-      nanosEach = Math.max(0, Math.min(each, nanos / entries));
-      nanosATurn = (nanos - nanosEach * entries) / turns;
-      fits = fitting(Math.max(turnNanos - nanosATurn, nanosATurn), count);
+      double slope = (batches * products - entries * nanos) / spread;
+      nanosPerEntry = Math.max(0, Math.min(slope, nanos / entries));
+      nanosPerBatch = (nanos - nanosPerEntry * entries) / batches;
+      batchLimit = entriesWithin(Math.max(targetBatchNanos - nanosPerBatch, nanosPerBatch), count);
     }
   }
 
   /** The number of entries that fit into the time, with limited growth over the last batch. */
-  private long fitting(double time, long count) {
-    long most = MOST_GROWTH * Math.max(FEW, count);
-    return nanosEach * most <= time ? most : Math.max(1, (long) (time / nanosEach));
+  private long entriesWithin(double time, long count) {
+    long maximum = MAX_GROWTH * Math.max(INITIAL_BATCH_SIZE, count);
+    return nanosPerEntry * maximum <= time ? maximum : Math.max(1, (long) (time / nanosPerEntry));
   }
 
   /**
    * The entry limit for the next batch, sized so that the fixed cost is at most about half of its
    * time.
    */
-  long fits() {
-    return fits;
+  long batchLimit() {
+    return batchLimit;
   }
 
   /** Estimates the nanoseconds to apply this many entries, over as many batches as they need. */
-  double of(long count) {
-    return nanosEach * count + nanosATurn * Math.ceil((double) count / fits);
+  double estimateNanos(long count) {
+    return nanosPerEntry * count + nanosPerBatch * Math.ceil((double) count / batchLimit);
   }
 }

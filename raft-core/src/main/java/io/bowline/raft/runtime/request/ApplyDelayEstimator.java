@@ -16,74 +16,74 @@ public final class ApplyDelayEstimator {
    * The cost estimate always admits this many requests, so that a recovery in speed can be
    * observed.
    */
-  private static final int LEAST_WAITING = 8;
+  private static final int MIN_ADMITTED_REQUESTS = 8;
 
-  private static final long TURN_NANOS = 50_000_000L;
+  private static final long TIME_SLICE_NANOS = 50_000_000L;
   private static final long NOT_BUSY = Long.MIN_VALUE;
 
   /** A decaying average of the time per entry or query. */
-  private final class Cost {
+  private final class AverageCost {
     private long busyNanos;
-    private long pieces;
-    private volatile double nanosEach;
+    private long items;
+    private volatile double nanosPerItem;
     private volatile boolean isKnown;
 
     void add(long nanos, long count) {
       busyNanos += nanos;
-      pieces += count;
-      while (busyNanos > mostWaitNanos / 2 && pieces > 1) {
+      items += count;
+      while (busyNanos > maxWaitNanos / 2 && items > 1) {
         busyNanos /= 2;
-        pieces = (pieces + 1) / 2;
+        items = (items + 1) / 2;
       }
-      nanosEach = (double) busyNanos / pieces;
-      isKnown = busyNanos > mostWaitNanos / 8; // a shorter sample may be warm-up or a GC pause
+      nanosPerItem = (double) busyNanos / items;
+      isKnown = busyNanos > maxWaitNanos / 8; // a shorter sample may be warm-up or a GC pause
     }
 
-    double of(long count) {
-      double most = (double) mostWaitNanos / LEAST_WAITING;
-      return isKnown ? Math.min(nanosEach, most) * count : 0;
+    double estimateNanos(long count) {
+      double maxPerItem = (double) maxWaitNanos / MIN_ADMITTED_REQUESTS;
+      return isKnown ? Math.min(nanosPerItem, maxPerItem) * count : 0;
     }
   }
 
-  private final long mostWaitNanos;
-  private final Cost entries = new Cost();
-  private final ApplyCostModel turns = new ApplyCostModel(TURN_NANOS);
-  private final Cost queries = new Cost();
+  private final long maxWaitNanos;
+  private final AverageCost entries = new AverageCost();
+  private final ApplyCostModel batchCost = new ApplyCostModel(TIME_SLICE_NANOS);
+  private final AverageCost queries = new AverageCost();
   private volatile long busySince = NOT_BUSY;
   private volatile long target;
   private volatile long applied;
   private volatile long longWaitNanos;
 
-  ApplyDelayEstimator(long mostWaitNanos) {
-    this.mostWaitNanos = mostWaitNanos;
+  ApplyDelayEstimator(long maxWaitNanos) {
+    this.maxWaitNanos = maxWaitNanos;
   }
 
   /** Sets the index that the apply stage must reach. */
-  public void target(long index) {
+  public void setTargetIndex(long index) {
     target = index;
   }
 
   /** Records the start of a state machine call. */
-  public void begins(long nowNanos) {
+  public void onCallStarted(long nowNanos) {
     busySince = nowNanos;
   }
 
   /** Records that the state machine applied {@code count} entries, up to {@code lastApplied}. */
-  public void applied(int count, long lastApplied, long nowNanos) {
+  public void onApplied(int count, long lastApplied, long nowNanos) {
     entries.add(nowNanos - busySince, count);
-    turns.add(count, nowNanos - busySince);
+    batchCost.add(count, nowNanos - busySince);
     applied = lastApplied;
     busySince = NOT_BUSY;
   }
 
   /** Records that a snapshot advanced the applied index. */
-  public void restored(long index) {
+  public void onRestored(long index) {
     applied = index;
     busySince = NOT_BUSY;
   }
 
   /** Records that the state machine answered {@code count} queries, which may be zero. */
-  void answered(int count, long nowNanos) {
+  void onQueriesAnswered(int count, long nowNanos) {
     if (count > 0) {
       queries.add(nowNanos - busySince, count);
     }
@@ -93,37 +93,39 @@ public final class ApplyDelayEstimator {
   /**
    * Returns a refusal if the estimated wait with this backlog exceeds the limit, otherwise null.
    */
-  @Nullable Refusal refusal(int proposals, int reads, long nowNanos) {
-    long behind = Math.max(proposals, target - applied);
-    double wait = Math.min(entries.of(behind), turns.of(behind)) + queries.of(reads);
+  @Nullable Refusal checkBacklog(int proposals, int reads, long nowNanos) {
+    long backlog = Math.max(proposals, target - applied);
+    double wait =
+        Math.min(entries.estimateNanos(backlog), batchCost.estimateNanos(backlog))
+            + queries.estimateNanos(reads);
     long since = busySince;
     if (since != NOT_BUSY) {
       wait += nowNanos - since;
     }
-    if (wait > mostWaitNanos / 2.0) {
+    if (wait > maxWaitNanos / 2.0) {
       longWaitNanos = (long) wait;
     } else if (longWaitNanos != 0) {
       longWaitNanos = 0;
     }
-    if (wait <= mostWaitNanos) {
+    if (wait <= maxWaitNanos) {
       return null;
     }
     return new Refusal.Overloaded(
-        "applyBacklogMillis", mostWaitNanos / 1_000_000, (long) (wait / 1_000_000));
+        "applyBacklogMillis", maxWaitNanos / 1_000_000, (long) (wait / 1_000_000));
   }
 
-  /** The last estimate by {@link #refusal} if it exceeded half of the limit, otherwise 0. */
+  /** The last estimate by {@link #checkBacklog} if it exceeded half of the limit, otherwise 0. */
   long longWaitNanos() {
     return longWaitNanos;
   }
 
   /** The maximum number of entries for the next apply batch. */
-  public long turnEntries() {
-    return turns.fits();
+  public long maxBatchEntries() {
+    return batchCost.batchLimit();
   }
 
   /** Whether an iteration that started at the given time has used up its time slice. */
-  static boolean isOver(long startedNanos, long nowNanos) {
-    return nowNanos - startedNanos > TURN_NANOS;
+  static boolean isTimeSliceOver(long startedNanos, long nowNanos) {
+    return nowNanos - startedNanos > TIME_SLICE_NANOS;
   }
 }

@@ -16,61 +16,61 @@ public final class CommitLatencyTracker {
    * Bounds the queues of a leader that cannot commit. Further traces omit the fsync and replication
    * steps.
    */
-  private static final int MOST_TRACED = 4096;
+  private static final int MAX_TRACED = 4096;
 
   private final LongSupplier clock;
   private final NodeObserver observer;
-  private final boolean traces;
+  private final boolean tracing;
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
 
   /** The last index of the sampled batch, or 0 if there is none. */
-  private long timed;
+  private long sampledIndex;
 
-  private long timedNanos;
+  private long sampleStartNanos;
 
-  public CommitLatencyTracker(NodeObserver observer, LongSupplier clock, boolean traces) {
+  public CommitLatencyTracker(NodeObserver observer, LongSupplier clock, boolean tracing) {
     this.observer = observer;
-    this.traces = traces;
+    this.tracing = tracing;
     this.clock = clock;
   }
 
-  public void appended(long firstIndex, List<? extends Proposal> proposals) {
-    if (timed == 0) {
-      timed = firstIndex + proposals.size() - 1;
-      timedNanos = clock.getAsLong();
+  public void onAppended(long firstIndex, List<? extends Proposal> proposals) {
+    if (sampledIndex == 0) {
+      sampledIndex = firstIndex + proposals.size() - 1;
+      sampleStartNanos = clock.getAsLong();
     }
-    for (int i = 0; traces && i < proposals.size(); i++) {
+    for (int i = 0; tracing && i < proposals.size(); i++) {
       ProposalTrace trace = proposals.get(i).trace;
-      if (trace != null && Math.max(undurable.size(), uncommitted.size()) < MOST_TRACED) {
-        trace.appended(firstIndex + i, clock.getAsLong());
+      if (trace != null && Math.max(undurable.size(), uncommitted.size()) < MAX_TRACED) {
+        trace.onAppended(firstIndex + i, clock.getAsLong());
         undurable.add(trace);
         uncommitted.add(trace);
       }
     }
   }
 
-  public void durable(long index) {
-    reached(undurable, index, "fsync");
+  public void onDurable(long index) {
+    completeStep(undurable, index, "fsync");
   }
 
-  public void committed(long index) {
-    if (timed != 0 && timed <= index) {
-      timed = 0;
-      observer.recordCommitLatency(clock.getAsLong() - timedNanos);
+  public void onCommitted(long index) {
+    if (sampledIndex != 0 && sampledIndex <= index) {
+      sampledIndex = 0;
+      observer.recordCommitLatency(clock.getAsLong() - sampleStartNanos);
     }
-    reached(uncommitted, index, "replicate");
+    completeStep(uncommitted, index, "replicate");
   }
 
-  private void reached(ArrayDeque<ProposalTrace> waiting, long index, String step) {
+  private void completeStep(ArrayDeque<ProposalTrace> waiting, long index, String step) {
     while (!waiting.isEmpty() && waiting.element().index() <= index) {
-      waiting.remove().reached(step, clock.getAsLong());
+      waiting.remove().completeStep(step, clock.getAsLong());
     }
   }
 
   /** Drops all measurements after a role change, because their entries may be overwritten. */
-  public void forget() {
-    timed = 0;
+  public void reset() {
+    sampledIndex = 0;
     undurable.clear();
     uncommitted.clear();
   }

@@ -21,15 +21,15 @@ public final class CompletionBatch {
    * Delivers one outcome as a separate task, so that a callback that throws or blocks affects no
    * other.
    */
-  private record Callback(PendingRequest call, Runnable outcome, AdmissionControl admission)
+  private record Callback(PendingRequest request, Runnable outcome, AdmissionControl admission)
       implements Runnable {
     @Override
     public void run() {
       try {
         outcome.run();
       } finally {
-        if (call.told()) {
-          admission.giveBack(call);
+        if (request.markNotified()) {
+          admission.release(request);
         }
       }
     }
@@ -37,50 +37,50 @@ public final class CompletionBatch {
 
   private final AdmissionControl admission;
   private final List<Callback> callbacks = new ArrayList<>();
-  private final List<ReplyBuffer> touched = new ArrayList<>(2);
-  private @Nullable ReplyBuffer lastTouched;
-  private int overProposals;
-  private int overReads;
-  private long overBytes;
+  private final List<ReplyBuffer> buffersToFlush = new ArrayList<>(2);
+  private @Nullable ReplyBuffer lastBuffer;
+  private int releasedProposals;
+  private int releasedReads;
+  private long releasedBytes;
 
   public CompletionBatch(AdmissionControl admission) {
     this.admission = admission;
   }
 
   public void committed(
-      Proposal owner, long index, @Nullable Object reply, @Nullable Payload encoded) {
-    ReplyBuffer replies = owner.replyBuffer;
-    if (replies != null && owner.isOverAtOnce()) { // fast path without allocation
-      owner.committed(index, reply, encoded);
-      over(owner);
-      touch(replies);
-    } else if (owner.end()) {
-      add(owner, () -> owner.committed(index, reply, encoded));
+      Proposal proposal, long index, @Nullable Object reply, @Nullable Payload encoded) {
+    ReplyBuffer replies = proposal.replyBuffer;
+    if (replies != null && proposal.tryCompleteAndSettle()) { // fast path without allocation
+      proposal.committed(index, reply, encoded);
+      release(proposal);
+      markForFlush(replies);
+    } else if (proposal.tryComplete()) {
+      add(proposal, () -> proposal.committed(index, reply, encoded));
     }
   }
 
-  public void refused(Proposal owner, Refusal refusal) {
-    if (owner.end()) {
-      add(owner, () -> owner.refused(refusal));
+  public void refused(Proposal proposal, Refusal refusal) {
+    if (proposal.tryComplete()) {
+      add(proposal, () -> proposal.refused(refusal));
     }
   }
 
-  public void unknown(Proposal owner, String reason) {
-    if (owner.end()) {
-      add(owner, () -> owner.unknown(reason));
+  public void unknown(Proposal proposal, String reason) {
+    if (proposal.tryComplete()) {
+      add(proposal, () -> proposal.unknown(reason));
     }
   }
 
   void refused(Query query, Refusal refusal) {
-    if (query.end()) {
+    if (query.tryComplete()) {
       add(query, () -> query.refused(refusal));
     }
   }
 
   /** Refuses a read that is no longer queued anywhere, and marks it as settled. */
-  void dismiss(Query query, Refusal refusal) {
+  void refuseAndSettle(Query query, Refusal refusal) {
     refused(query, refusal);
-    settled(query);
+    settle(query);
   }
 
   /**
@@ -89,88 +89,88 @@ public final class CompletionBatch {
    * @return the size of the answer in bytes
    */
   int answer(Query query, long lastApplied) {
-    if (query.isEnded()) {
-      settled(query);
+    if (query.isCompleted()) {
+      settle(query);
       return 0;
     }
     Query.Answer answer = query.run(lastApplied);
     ReplyBuffer replies = query.replyBuffer;
-    if (replies != null && query.isOverAtOnce()) {
-      answer.tell().run();
-      over(query);
-      touch(replies);
+    if (replies != null && query.tryCompleteAndSettle()) {
+      answer.delivery().run();
+      release(query);
+      markForFlush(replies);
       return answer.bytes();
     }
-    if (query.end()) {
-      add(query, answer.tell());
+    if (query.tryComplete()) {
+      add(query, answer.delivery());
     }
-    settled(query);
+    settle(query);
     return answer.bytes();
   }
 
   /** Records that the node has no more work for the request. */
-  void settled(PendingRequest call) {
-    if (call.settled()) {
-      over(call);
+  void settle(PendingRequest request) {
+    if (request.markSettled()) {
+      release(request);
     }
   }
 
   /** Releases the capacity of expired proposals, of which only the count and size were kept. */
-  void settled(int proposals, long bytes) {
-    overProposals += proposals;
-    overBytes += bytes;
+  void settle(int proposals, long bytes) {
+    releasedProposals += proposals;
+    releasedBytes += bytes;
   }
 
-  private void over(PendingRequest call) {
-    if (call instanceof Proposal) {
-      overProposals++;
+  private void release(PendingRequest request) {
+    if (request instanceof Proposal) {
+      releasedProposals++;
     } else {
-      overReads++;
+      releasedReads++;
     }
-    overBytes += call.heldBytes();
+    releasedBytes += request.heldBytes();
   }
 
-  private void add(PendingRequest call, Runnable outcome) {
-    ReplyBuffer replies = call.replyBuffer;
+  private void add(PendingRequest request, Runnable outcome) {
+    ReplyBuffer replies = request.replyBuffer;
     if (replies == null) {
-      callbacks.add(new Callback(call, outcome, admission));
+      callbacks.add(new Callback(request, outcome, admission));
       return;
     }
     outcome.run(); // only puts a reply into the buffer
-    told(call, replies);
+    onReplyBuffered(request, replies);
   }
 
-  private void told(PendingRequest call, ReplyBuffer replies) {
-    if (call.told()) {
-      over(call);
+  private void onReplyBuffered(PendingRequest request, ReplyBuffer replies) {
+    if (request.markNotified()) {
+      release(request);
     }
-    touch(replies);
+    markForFlush(replies);
   }
 
   /**
    * Marks a buffer for flushing. Consecutive requests usually share a buffer, so the last one is
    * checked first.
    */
-  private void touch(ReplyBuffer replies) {
-    if (replies != lastTouched && !touched.contains(replies)) {
-      touched.add(replies);
+  private void markForFlush(ReplyBuffer replies) {
+    if (replies != lastBuffer && !buffersToFlush.contains(replies)) {
+      buffersToFlush.add(replies);
     }
-    lastTouched = replies;
+    lastBuffer = replies;
   }
 
   /** Delivers all collected outcomes and resets this batch for reuse. */
   public void deliver(Executor callbackExecutor) {
-    if (overProposals + overReads > 0) {
-      admission.giveBack(overProposals, overReads, overBytes);
-      overProposals = 0;
-      overReads = 0;
-      overBytes = 0;
+    if (releasedProposals + releasedReads > 0) {
+      admission.release(releasedProposals, releasedReads, releasedBytes);
+      releasedProposals = 0;
+      releasedReads = 0;
+      releasedBytes = 0;
     }
-    for (ReplyBuffer replies : touched) {
+    for (ReplyBuffer replies : buffersToFlush) {
       replies.flush();
     }
-    touched.clear();
-    lastTouched = null;
+    buffersToFlush.clear();
+    lastBuffer = null;
     if (!callbacks.isEmpty()) {
       List<Callback> batch = new ArrayList<>(callbacks);
       callbacks.clear();

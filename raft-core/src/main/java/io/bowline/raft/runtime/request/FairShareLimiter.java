@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Shared by all stages, under this object's lock.
  */
 final class FairShareLimiter {
-  private static final int TIMES_FREE = 4;
+  private static final int FREE_CAPACITY_FACTOR = 4;
 
   /** How long a caller counts as active after its last request to a loaded node. */
-  private static final long LATELY_NANOS = 10_000_000_000L;
+  private static final long ACTIVE_WINDOW_NANOS = 10_000_000_000L;
 
   private static final Object THIS_NODE = new Object();
 
@@ -36,65 +36,65 @@ final class FairShareLimiter {
   record Load(int proposals, int reads, long bytes, int inMailbox, long waitNanos) {}
 
   /** The outstanding requests of one caller. */
-  private static final class Holder {
-    final Map<Object, Holder> among;
+  private static final class Usage {
+    final Map<Object, Usage> table;
     final Object caller;
     int proposals;
     int reads;
     long bytes;
 
-    Holder(Map<Object, Holder> among, Object caller) {
-      this.among = among;
+    Usage(Map<Object, Usage> table, Object caller) {
+      this.table = table;
       this.caller = caller;
     }
 
-    int calls() {
+    int requests() {
       return proposals + reads;
     }
   }
 
   /** The callers that a request is charged to: its connection, its session, or both. */
   final class Charge {
-    private final List<Holder> to;
+    private final List<Usage> usages;
 
-    private Charge(List<Holder> to) {
-      this.to = to;
+    private Charge(List<Usage> usages) {
+      this.usages = usages;
     }
 
     /** Removes a finished request from its callers' usage. */
-    void release(PendingRequest call) {
-      add(this, call, -1);
+    void release(PendingRequest request) {
+      add(this, request, -1);
     }
   }
 
   private final RuntimeConfig config;
-  private final long mostWaitNanos;
+  private final long maxWaitNanos;
 
   /** The callers that have outstanding requests. */
-  private final Map<Object, Holder> holders = new LinkedHashMap<>();
+  private final Map<Object, Usage> usageByCaller = new LinkedHashMap<>();
 
   /**
    * Remote sessions, kept separately so that opening many does not shrink other callers' shares.
    */
-  private final Map<Object, Holder> sessions = new LinkedHashMap<>();
+  private final Map<Object, Usage> sessions = new LinkedHashMap<>();
 
-  private @Nullable Object newest;
-  private long newestNanos;
+  private @Nullable Object latestCaller;
+  private long latestCallerNanos;
 
   /** When a caller other than the latest one was last seen, or null if never. */
-  private @Nullable Long otherNanos;
+  private @Nullable Long otherCallerNanos;
 
-  FairShareLimiter(RuntimeConfig config, long mostWaitNanos) {
+  FairShareLimiter(RuntimeConfig config, long maxWaitNanos) {
     this.config = config;
-    this.mostWaitNanos = mostWaitNanos;
+    this.maxWaitNanos = maxWaitNanos;
   }
 
   /**
    * Marks the callers of refused requests as active, so that capacity is reserved for their
    * retries.
    */
-  synchronized void turnedAway(List<? extends PendingRequest> calls, long nowNanos) {
-    calls.forEach(call -> seen(call, nowNanos));
+  synchronized void onRefused(List<? extends PendingRequest> requests, long nowNanos) {
+    requests.forEach(request -> recordActivity(request, nowNanos));
   }
 
   /**
@@ -102,27 +102,27 @@ final class FairShareLimiter {
    * otherwise null.
    */
   synchronized @Nullable Refusal charge(
-      List<? extends PendingRequest> calls, Load load, long nowNanos) {
-    List<Holder> charged = new ArrayList<>(2);
+      List<? extends PendingRequest> requests, Load load, long nowNanos) {
+    List<Usage> charged = new ArrayList<>(2);
     Charge charge = null;
     PendingRequest before = null;
-    for (PendingRequest call : calls) {
-      if (charge == null || before == null || !isOfSameCallers(call, before)) {
-        seen(call, nowNanos);
-        charge = chargeFor(call);
-        charged.addAll(charge.to);
+    for (PendingRequest request : requests) {
+      if (charge == null || before == null || !hasSameCallers(request, before)) {
+        recordActivity(request, nowNanos);
+        charge = chargeFor(request);
+        charged.addAll(charge.usages);
       }
-      add(charge, call, 1);
-      call.charge = charge;
-      before = call;
+      add(charge, request, 1);
+      request.charge = charge;
+      before = request;
     }
-    if (otherNanos == null || nowNanos - otherNanos > LATELY_NANOS) {
+    if (otherCallerNanos == null || nowNanos - otherCallerNanos > ACTIVE_WINDOW_NANOS) {
       return null;
     }
-    for (Holder holder : charged) {
-      Refusal refusal = refusal(holder, calls, load);
+    for (Usage usage : charged) {
+      Refusal refusal = checkShares(usage, requests, load);
       if (refusal != null) {
-        calls.forEach(PendingRequest::discharge);
+        requests.forEach(PendingRequest::releaseCharge);
         return refusal;
       }
     }
@@ -132,86 +132,93 @@ final class FairShareLimiter {
   /**
    * Records caller activity. A connection and its sessions count as one caller for this purpose.
    */
-  private void seen(PendingRequest call, long nowNanos) {
-    Object caller = caller(call);
-    if (newest != null && !newest.equals(caller)) {
-      otherNanos = newestNanos;
+  private void recordActivity(PendingRequest request, long nowNanos) {
+    Object caller = caller(request);
+    if (latestCaller != null && !latestCaller.equals(caller)) {
+      otherCallerNanos = latestCallerNanos;
     }
-    newest = caller;
-    newestNanos = nowNanos;
+    latestCaller = caller;
+    latestCallerNanos = nowNanos;
   }
 
-  private static Object caller(PendingRequest call) {
-    if (call.replyBuffer != null) {
-      return call.replyBuffer.connection();
+  private static Object caller(PendingRequest request) {
+    if (request.replyBuffer != null) {
+      return request.replyBuffer.connection();
     }
-    Long session = session(call);
+    Long session = session(request);
     return session == null ? THIS_NODE : session;
   }
 
-  private static @Nullable Long session(PendingRequest call) {
-    return call instanceof Proposal proposal && proposal.session != null
+  private static @Nullable Long session(PendingRequest request) {
+    return request instanceof Proposal proposal && proposal.session != null
         ? proposal.session.session()
         : null;
   }
 
-  private static boolean isOfSameCallers(PendingRequest one, PendingRequest other) {
+  private static boolean hasSameCallers(PendingRequest one, PendingRequest other) {
     return one.replyBuffer == other.replyBuffer && Objects.equals(session(one), session(other));
   }
 
-  private Charge chargeFor(PendingRequest call) {
-    Holder first = holder(holders, caller(call));
-    Long session = session(call);
+  private Charge chargeFor(PendingRequest request) {
+    Usage first = usageOf(usageByCaller, caller(request));
+    Long session = session(request);
     return new Charge(
-        session == null || call.replyBuffer == null
+        session == null || request.replyBuffer == null
             ? List.of(first)
-            : List.of(first, holder(sessions, session)));
+            : List.of(first, usageOf(sessions, session)));
   }
 
-  private static Holder holder(Map<Object, Holder> among, Object caller) {
-    return among.computeIfAbsent(caller, any -> new Holder(among, caller));
+  private static Usage usageOf(Map<Object, Usage> table, Object caller) {
+    return table.computeIfAbsent(caller, any -> new Usage(table, caller));
   }
 
-  private synchronized void add(Charge charge, PendingRequest call, int sign) {
-    for (Holder holder : charge.to) {
-      if (call instanceof Proposal) {
-        holder.proposals += sign;
+  private synchronized void add(Charge charge, PendingRequest request, int sign) {
+    for (Usage usage : charge.usages) {
+      if (request instanceof Proposal) {
+        usage.proposals += sign;
       } else {
-        holder.reads += sign;
+        usage.reads += sign;
       }
-      holder.bytes += sign * call.heldBytes();
-      if (holder.calls() == 0) {
-        holder.among.remove(holder.caller);
+      usage.bytes += sign * request.heldBytes();
+      if (usage.requests() == 0) {
+        usage.table.remove(usage.caller);
       }
     }
   }
 
   /** Checks one caller against each limit. A caller's only outstanding request always passes. */
-  private @Nullable Refusal refusal(Holder of, List<? extends PendingRequest> calls, Load load) {
-    if (of.calls() == 1) {
+  private @Nullable Refusal checkShares(
+      Usage usage, List<? extends PendingRequest> requests, Load load) {
+    if (usage.requests() == 1) {
       return null;
     }
-    int count = calls.size();
-    if (calls.get(0) instanceof Proposal) {
-      if (of.proposals > 1
-          && isOver(of.proposals, load.proposals(), config.maxPendingProposals())) {
-        return shareOf(
+    int count = requests.size();
+    if (requests.get(0) instanceof Proposal) {
+      if (usage.proposals > 1
+          && exceedsShare(usage.proposals, load.proposals(), config.maxPendingProposals())) {
+        return fairShareRefusal(
             "maxPendingProposals", config.maxPendingProposals(), load.proposals() - count);
       }
-    } else if (of.reads > 1 && isOver(of.reads, load.reads(), config.maxWaitingReads())) {
-      return shareOf("maxWaitingReads", config.maxWaitingReads(), load.reads() - count);
+    } else if (usage.reads > 1
+        && exceedsShare(usage.reads, load.reads(), config.maxWaitingReads())) {
+      return fairShareRefusal("maxWaitingReads", config.maxWaitingReads(), load.reads() - count);
     }
-    if (isOver(of.bytes, load.bytes(), config.maxUncommittedBytes())) {
-      long asked = calls.stream().mapToLong(PendingRequest::heldBytes).sum();
-      return shareOf("maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - asked);
+    if (exceedsShare(usage.bytes, load.bytes(), config.maxUncommittedBytes())) {
+      long requestedBytes = requests.stream().mapToLong(PendingRequest::heldBytes).sum();
+      return fairShareRefusal(
+          "maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - requestedBytes);
     }
-    int mayWait = Math.min(of.calls(), load.inMailbox()); // upper bound on its queued requests
-    if (load.inMailbox() > count && isOver(mayWait, load.inMailbox(), config.maxMailboxItems())) {
-      return shareOf("maxMailboxItems", config.maxMailboxItems(), load.inMailbox() - count);
+    int maxQueued =
+        Math.min(usage.requests(), load.inMailbox()); // upper bound on its queued requests
+    if (load.inMailbox() > count
+        && exceedsShare(maxQueued, load.inMailbox(), config.maxMailboxItems())) {
+      return fairShareRefusal(
+          "maxMailboxItems", config.maxMailboxItems(), load.inMailbox() - count);
     }
-    long itsWaitNanos = load.waitNanos() / (load.proposals() + load.reads()) * of.calls();
-    return isOver(itsWaitNanos, load.waitNanos(), mostWaitNanos)
-        ? shareOf("applyBacklogMillis", mostWaitNanos / 1_000_000, load.waitNanos() / 1_000_000)
+    long callerWaitNanos = load.waitNanos() / (load.proposals() + load.reads()) * usage.requests();
+    return exceedsShare(callerWaitNanos, load.waitNanos(), maxWaitNanos)
+        ? fairShareRefusal(
+            "applyBacklogMillis", maxWaitNanos / 1_000_000, load.waitNanos() / 1_000_000)
         : null;
   }
 
@@ -221,17 +228,17 @@ final class FairShareLimiter {
    * completes would take most of the freed capacity, and the others would fill the rest with one
    * request each.
    */
-  private boolean isOver(long held, long all, long allowed) {
-    long most = TIMES_FREE * (allowed - all);
-    return all > most && held > Math.min(most, allowed / (2L * holders.size()));
+  private boolean exceedsShare(long held, long all, long allowed) {
+    long threshold = FREE_CAPACITY_FACTOR * (allowed - all);
+    return all > threshold && held > Math.min(threshold, allowed / (2L * usageByCaller.size()));
   }
 
-  private static Refusal shareOf(String limit, long allowed, long now) {
-    return new Refusal.Overloaded("fair share of " + limit, allowed, now);
+  private static Refusal fairShareRefusal(String limit, long allowed, long current) {
+    return new Refusal.Overloaded("fair share of " + limit, allowed, current);
   }
 
   /** The number of callers with outstanding requests. */
   synchronized int callers() {
-    return holders.size() + sessions.size();
+    return usageByCaller.size() + sessions.size();
   }
 }

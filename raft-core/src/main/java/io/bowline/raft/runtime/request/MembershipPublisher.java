@@ -23,26 +23,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MembershipPublisher {
   private final GroupId group;
-  private final UserCodeGuard foreign;
+  private final UserCodeGuard guard;
 
-  /** The open connections that have completed a handshake. Its lock also guards {@link #told}. */
-  private final Map<Greetings, ReplyBuffer> audience = new LinkedHashMap<>();
+  /**
+   * The open connections that have completed a handshake. Its lock also guards {@link #published}.
+   */
+  private final Map<Greetings, ReplyBuffer> subscribers = new LinkedHashMap<>();
 
-  private ClientReply.@Nullable Members told;
+  private ClientReply.@Nullable Members published;
 
-  public MembershipPublisher(GroupId group, UserCodeGuard foreign) {
+  public MembershipPublisher(GroupId group, UserCodeGuard guard) {
     this.group = group;
-    this.foreign = foreign;
+    this.guard = guard;
   }
 
   /** Subscribes a connection until it closes. The caller must flush the buffer. Thread-safe. */
-  public void follow(Greetings connection, ReplyBuffer replies) {
+  public void subscribe(Greetings connection, ReplyBuffer replies) {
     // do not capture this: the connection may outlive the node
-    Map<Greetings, ReplyBuffer> all = audience;
+    Map<Greetings, ReplyBuffer> all = subscribers;
     synchronized (all) {
       all.put(connection, replies);
-      if (told != null) {
-        replies.add(told);
+      if (published != null) {
+        replies.add(published);
       }
     }
     connection.atEnd(
@@ -55,27 +57,27 @@ public final class MembershipPublisher {
   }
 
   /** Whether any client is connected. Thread-safe. */
-  public boolean hasAudience() {
-    synchronized (audience) {
-      return !audience.isEmpty();
+  public boolean hasSubscribers() {
+    synchronized (subscribers) {
+      return !subscribers.isEmpty();
     }
   }
 
   /** Publishes the newest committed membership if its addresses changed. Calls must not overlap. */
-  public void committed(FoundingId founding, long index, Membership membership) {
+  public void publish(FoundingId bootstrapId, long index, Membership membership) {
     List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();
-    ClientReply.Members news = new ClientReply.Members(founding, index, addresses);
-    List<ReplyBuffer> hearers;
-    synchronized (audience) {
-      if (told != null && told.addresses().equals(news.addresses())) {
+    ClientReply.Members update = new ClientReply.Members(bootstrapId, index, addresses);
+    List<ReplyBuffer> recipients;
+    synchronized (subscribers) {
+      if (published != null && published.addresses().equals(update.addresses())) {
         return;
       }
-      told = news;
-      hearers = List.copyOf(audience.values());
+      published = update;
+      recipients = List.copyOf(subscribers.values());
     }
-    for (ReplyBuffer replies : hearers) {
-      replies.add(news);
-      foreign.call("a client's connection", replies::flush);
+    for (ReplyBuffer replies : recipients) {
+      replies.add(update);
+      guard.call("a client's connection", replies::flush);
     }
   }
 }

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PendingProposals {
   /** Proposals that were appended together, at consecutive indexes. */
-  private static final class Run {
+  private static final class AppendedBatch {
     final EntryId first;
     final int count;
     List<? extends Proposal> proposals;
     int settled; // length of the settled prefix
     long minDeadlineNanos;
-    long endedBytes; // size of the unsettled proposals, set when the list is discarded
+    long discardedBytes; // size of the unsettled proposals, set when the list is discarded
 
     /**
      * Set once the apply stage reads the list without the lock. The list must then not be
@@ -34,7 +34,7 @@ public final class PendingProposals {
      */
     boolean isClaimed;
 
-    Run(EntryId first, List<? extends Proposal> proposals) {
+    AppendedBatch(EntryId first, List<? extends Proposal> proposals) {
       this.first = first;
       this.count = proposals.size();
       this.proposals = proposals;
@@ -52,49 +52,49 @@ public final class PendingProposals {
     /**
      * Collects expired proposals. If no caller is still waiting, keeps only their count and size.
      */
-    void expire(long nowNanos, List<Proposal> late) {
-      boolean somebodyWaits = false;
+    void expire(long nowNanos, List<Proposal> expired) {
+      boolean hasWaiters = false;
       long next = Long.MAX_VALUE;
       for (Proposal proposal : proposals) {
-        if (proposal.isEnded()) {
+        if (proposal.isCompleted()) {
           continue;
         }
         if (proposal.deadlineNanos - nowNanos <= 0) {
-          late.add(proposal);
+          expired.add(proposal);
         } else {
-          somebodyWaits = true;
+          hasWaiters = true;
           next = Math.min(next, proposal.deadlineNanos);
         }
       }
       minDeadlineNanos = next;
-      if (!somebodyWaits && !isClaimed) {
-        forget();
+      if (!hasWaiters && !isClaimed) {
+        discardProposals();
       }
     }
 
-    private void forget() {
+    private void discardProposals() {
       for (Proposal proposal : proposals.subList(settled, count)) {
-        endedBytes += proposal.heldBytes();
-        proposal.discharge(); // it will not be settled individually
+        discardedBytes += proposal.heldBytes();
+        proposal.releaseCharge(); // it will not be settled individually
       }
       proposals = List.of();
     }
 
-    boolean isForgotten() {
+    boolean isDiscarded() {
       return proposals.isEmpty();
     }
   }
 
   /** Ordered by term, and by index within a term. */
-  private final ArrayDeque<Run> runs = new ArrayDeque<>();
+  private final ArrayDeque<AppendedBatch> batches = new ArrayDeque<>();
 
   /** Adds proposals that were appended at consecutive indexes from {@code first}. */
   synchronized void add(EntryId first, List<? extends Proposal> proposals) {
-    runs.add(new Run(first, proposals));
+    batches.add(new AppendedBatch(first, proposals));
   }
 
   synchronized boolean isEmpty() {
-    return runs.isEmpty();
+    return batches.isEmpty();
   }
 
   /**
@@ -103,46 +103,46 @@ public final class PendingProposals {
    */
   public @Nullable Proposal @Nullable [] claim(EntryBatch committed, CompletionBatch outcomes) {
     EntryId last = committed.last();
-    List<Run> claimed = null;
+    List<AppendedBatch> claimed = null;
     synchronized (this) {
-      for (Run run : runs) {
-        if (!isSettledBy(run, last)) {
+      for (AppendedBatch batch : batches) {
+        if (!isSettledBy(batch, last)) {
           break;
         }
-        if (!run.isForgotten()) {
+        if (!batch.isDiscarded()) {
           claimed = claimed == null ? new ArrayList<>() : claimed;
-          claimed.add(run);
-          run.isClaimed = true;
+          claimed.add(batch);
+          batch.isClaimed = true;
         }
       }
     }
-    return claimed == null ? null : assign(claimed, committed, outcomes);
+    return claimed == null ? null : matchToEntries(claimed, committed, outcomes);
   }
 
   /**
    * Settles and removes the proposals whose outcome is decided by the entries up to {@code last}.
    */
-  public void applied(EntryId last, CompletionBatch outcomes) {
-    List<Proposal> over = new ArrayList<>();
+  public void onApplied(EntryId last, CompletionBatch outcomes) {
+    List<Proposal> finished = new ArrayList<>();
     synchronized (this) {
-      Run head = runs.peek();
+      AppendedBatch head = batches.peek();
       while (head != null && isSettledBy(head, last)) {
-        boolean restIsToCome = head.first.term() == last.term() && head.last() > last.index();
-        int to = restIsToCome ? (int) (last.index() - head.first.index() + 1) : head.count;
-        if (!head.isForgotten()) {
-          over.addAll(head.proposals.subList(head.settled, to));
-        } else if (!restIsToCome) {
-          outcomes.settled(head.count - head.settled, head.endedBytes);
+        boolean partlyApplied = head.first.term() == last.term() && head.last() > last.index();
+        int to = partlyApplied ? (int) (last.index() - head.first.index() + 1) : head.count;
+        if (!head.isDiscarded()) {
+          finished.addAll(head.proposals.subList(head.settled, to));
+        } else if (!partlyApplied) {
+          outcomes.settle(head.count - head.settled, head.discardedBytes);
         }
-        if (restIsToCome) {
-          head.settled = head.isForgotten() ? head.settled : to;
+        if (partlyApplied) {
+          head.settled = head.isDiscarded() ? head.settled : to;
           break;
         }
-        runs.remove();
-        head = runs.peek();
+        batches.remove();
+        head = batches.peek();
       }
     }
-    over.forEach(outcomes::settled);
+    finished.forEach(outcomes::settle);
   }
 
   /**
@@ -150,50 +150,50 @@ public final class PendingProposals {
    * contains, so proposals up to its index have an unknown outcome and are safe to retry only in a
    * session. Proposals after it from an earlier term can never commit and are refused.
    */
-  public void covered(EntryId last, CompletionBatch outcomes) {
-    List<Run> settled = new ArrayList<>();
+  public void onSnapshotRestored(EntryId last, CompletionBatch outcomes) {
+    List<AppendedBatch> settled = new ArrayList<>();
     synchronized (this) {
-      for (Run run : runs) {
-        if (isSettledBy(run, last)) {
-          settled.add(run);
-          run.isClaimed = true;
+      for (AppendedBatch batch : batches) {
+        if (isSettledBy(batch, last)) {
+          settled.add(batch);
+          batch.isClaimed = true;
         }
       }
     }
-    for (Run run : settled) {
-      for (int i = 0; i < run.proposals.size(); i++) {
-        if (run.first.index() + i <= last.index()) {
+    for (AppendedBatch batch : settled) {
+      for (int i = 0; i < batch.proposals.size(); i++) {
+        if (batch.first.index() + i <= last.index()) {
           outcomes.unknown(
-              run.proposals.get(i),
+              batch.proposals.get(i),
               "a snapshot up to index "
                   + last.index()
                   + " replaced the entry before its outcome was known");
-        } else if (run.first.term() < last.term()) {
-          outcomes.refused(run.proposals.get(i), new Refusal.Overwritten());
+        } else if (batch.first.term() < last.term()) {
+          outcomes.refused(batch.proposals.get(i), new Refusal.Overwritten());
         }
       }
     }
-    applied(last, outcomes);
+    onApplied(last, outcomes);
   }
 
-  private static boolean isSettledBy(Run run, EntryId last) {
-    return run.first.term() < last.term()
-        || (run.first.term() == last.term() && run.first.index() <= last.index());
+  private static boolean isSettledBy(AppendedBatch batch, EntryId last) {
+    return batch.first.term() < last.term()
+        || (batch.first.term() == last.term() && batch.first.index() <= last.index());
   }
 
-  private static @Nullable Proposal[] assign(
-      List<Run> claimed, EntryBatch committed, CompletionBatch outcomes) {
-    @Nullable Proposal[] owners = new Proposal[committed.count()];
-    for (Run run : claimed) {
-      boolean wholeTermIsPast = run.first.term() < committed.last().term();
-      long from = run.first.index();
-      for (int i = 0; i < run.proposals.size(); i++) {
+  private static @Nullable Proposal[] matchToEntries(
+      List<AppendedBatch> claimed, EntryBatch committed, CompletionBatch outcomes) {
+    @Nullable Proposal[] byPosition = new Proposal[committed.count()];
+    for (AppendedBatch batch : claimed) {
+      boolean termSuperseded = batch.first.term() < committed.last().term();
+      long from = batch.first.index();
+      for (int i = 0; i < batch.proposals.size(); i++) {
         long index = from + i;
-        Proposal proposal = run.proposals.get(i);
-        boolean here = index >= committed.firstIndex() && index <= committed.lastIndex();
-        if (here && committed.termAt(index) == run.first.term()) {
-          owners[(int) (index - committed.firstIndex())] = proposal;
-        } else if (wholeTermIsPast) {
+        Proposal proposal = batch.proposals.get(i);
+        boolean inBatch = index >= committed.firstIndex() && index <= committed.lastIndex();
+        if (inBatch && committed.termAt(index) == batch.first.term()) {
+          byPosition[(int) (index - committed.firstIndex())] = proposal;
+        } else if (termSuperseded) {
           // This includes indexes before this batch. A later leader may have committed entries of
           // an older term there (Raft paper, section 5.4.2), which left this proposal undecided
           // until now.
@@ -201,24 +201,24 @@ public final class PendingProposals {
         }
       }
     }
-    return owners;
+    return byPosition;
   }
 
   /**
    * Completes expired proposals as unknown. Returns the next deadline, or {@code Long.MAX_VALUE}.
    */
   long expire(long nowNanos, CompletionBatch outcomes) {
-    List<Proposal> late = new ArrayList<>();
+    List<Proposal> expired = new ArrayList<>();
     long next = Long.MAX_VALUE;
     synchronized (this) {
-      for (Run run : runs) {
-        if (run.minDeadlineNanos - nowNanos <= 0) {
-          run.expire(nowNanos, late);
+      for (AppendedBatch batch : batches) {
+        if (batch.minDeadlineNanos - nowNanos <= 0) {
+          batch.expire(nowNanos, expired);
         }
-        next = Math.min(next, run.minDeadlineNanos);
+        next = Math.min(next, batch.minDeadlineNanos);
       }
     }
-    for (Proposal proposal : late) {
+    for (Proposal proposal : expired) {
       outcomes.unknown(
           proposal,
           "the deadline passed before the entry was known to be committed or overwritten");
@@ -228,13 +228,13 @@ public final class PendingProposals {
 
   /** Completes all proposals as unknown, because the node is stopping. */
   void abandon(String reason, CompletionBatch outcomes) {
-    List<Run> left;
+    List<AppendedBatch> left;
     synchronized (this) {
-      left = new ArrayList<>(runs);
-      runs.clear();
+      left = new ArrayList<>(batches);
+      batches.clear();
     }
-    for (Run run : left) {
-      for (Proposal proposal : run.proposals) {
+    for (AppendedBatch batch : left) {
+      for (Proposal proposal : batch.proposals) {
         outcomes.unknown(proposal, reason);
       }
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Its admission capacity is released once it is both notified and settled, in either order.
  */
 public abstract sealed class PendingRequest permits Proposal, Query {
-  private static final int ENDED = 1;
-  private static final int TOLD = 2;
+  private static final int COMPLETED = 1;
+  private static final int NOTIFIED = 2;
   private static final int SETTLED = 4;
   private static final VarHandle STATE;
 
@@ -54,42 +54,43 @@ public abstract sealed class PendingRequest permits Proposal, Query {
    * Sets all three flags in one step. Returns false if any was already set; the caller must then
    * set them separately.
    */
-  final boolean isOverAtOnce() {
-    return over(STATE.compareAndSet(this, 0, ENDED | TOLD | SETTLED));
+  final boolean tryCompleteAndSettle() {
+    return releaseChargeIf(STATE.compareAndSet(this, 0, COMPLETED | NOTIFIED | SETTLED));
   }
 
   /**
    * Marks the request as completed. Only the first caller gets true, and must deliver the outcome.
    */
-  final boolean end() {
-    return ((int) STATE.getAndBitwiseOr(this, ENDED) & ENDED) == 0;
+  final boolean tryComplete() {
+    return ((int) STATE.getAndBitwiseOr(this, COMPLETED) & COMPLETED) == 0;
   }
 
-  final boolean isEnded() {
-    return (state & ENDED) != 0;
+  final boolean isCompleted() {
+    return (state & COMPLETED) != 0;
   }
 
   /** Marks the request as notified, and returns whether its capacity must now be released. */
-  final boolean told() {
-    return over(((int) STATE.getAndBitwiseOr(this, TOLD) & (TOLD | SETTLED)) == SETTLED);
+  final boolean markNotified() {
+    return releaseChargeIf(
+        ((int) STATE.getAndBitwiseOr(this, NOTIFIED) & (NOTIFIED | SETTLED)) == SETTLED);
   }
 
   /** Marks the request as settled, and returns whether its capacity must now be released. */
-  final boolean settled() {
-    return over(
+  final boolean markSettled() {
+    return releaseChargeIf(
         (state & SETTLED) == 0
-            && ((int) STATE.getAndBitwiseOr(this, SETTLED) & (TOLD | SETTLED)) == TOLD);
+            && ((int) STATE.getAndBitwiseOr(this, SETTLED) & (NOTIFIED | SETTLED)) == NOTIFIED);
   }
 
-  private boolean over(boolean isOver) {
-    if (isOver) {
-      discharge();
+  private boolean releaseChargeIf(boolean finished) {
+    if (finished) {
+      releaseCharge();
     }
-    return isOver;
+    return finished;
   }
 
   /** Removes the request from its callers' fair shares. */
-  final void discharge() {
+  final void releaseCharge() {
     FairShareLimiter.Charge held = charge;
     if (held != null) {
       charge = null;

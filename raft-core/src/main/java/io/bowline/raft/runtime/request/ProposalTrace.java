@@ -28,7 +28,7 @@ public final class ProposalTrace {
     return parent;
   }
 
-  synchronized void appended(long at, long nowNanos) {
+  synchronized void onAppended(long at, long nowNanos) {
     index = at;
     appendedNanos = nowNanos;
   }
@@ -38,15 +38,15 @@ public final class ProposalTrace {
   }
 
   /** Records the end of a step that started when the entry was appended. */
-  synchronized void reached(String step, long nowNanos) {
+  synchronized void completeStep(String step, long nowNanos) {
     steps.add(new Tracer.Step(step, appendedNanos - arrivedNanos, nowNanos - arrivedNanos));
   }
 
-  public synchronized void applied(long fromNanos, long toNanos) {
+  public synchronized void onApplied(long fromNanos, long toNanos) {
     steps.add(new Tracer.Step("apply", fromNanos - arrivedNanos, toNanos - arrivedNanos));
   }
 
-  synchronized Tracer.Steps ended(
+  synchronized Tracer.Steps finish(
       GroupId group, NodeId node, long nowNanos, @Nullable String failure) {
     return new Tracer.Steps(group, node, index, nowNanos - arrivedNanos, steps, failure);
   }

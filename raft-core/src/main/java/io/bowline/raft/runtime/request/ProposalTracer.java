@@ -11,56 +11,57 @@ import org.jspecify.annotations.Nullable;
 
 /** Reports proposals to the host's tracer, if one is configured. Thread-safe. */
 public final class ProposalTracer {
-  private static final String SEAM = "the tracer";
+  private static final String SOURCE = "the tracer";
 
   private final @Nullable Tracer tracer;
   private final GroupId group;
   private final NodeId self;
-  private final GuardedEnvironment world;
+  private final GuardedEnvironment environment;
 
   public ProposalTracer(
-      @Nullable Tracer tracer, GroupId group, NodeId self, GuardedEnvironment world) {
+      @Nullable Tracer tracer, GroupId group, NodeId self, GuardedEnvironment environment) {
     this.tracer = tracer;
     this.group = group;
     this.self = self;
-    this.world = world;
+    this.environment = environment;
   }
 
   /**
    * Lets the tracer start a span that ends with the outcome. Called on a local proposer's thread.
    */
-  public void submitted(Proposal proposal, CompletableFuture<? extends Outcome<?>> outcome) {
-    Tracer given = tracer;
-    if (given != null) {
-      world
-          .foreign()
+  public void onSubmitted(Proposal proposal, CompletableFuture<? extends Outcome<?>> outcome) {
+    Tracer configured = tracer;
+    if (configured != null) {
+      environment
+          .guard()
           .call(
-              SEAM,
+              SOURCE,
               () -> {
-                Tracer.Span span = given.submitted(group);
+                Tracer.Span span = configured.submitted(group);
                 if (span != null) {
                   CompletableFuture<?> unused = outcome.thenAccept(span::ended);
-                  arrived(proposal, span.context());
+                  startTrace(proposal, span.context());
                 }
               });
     }
   }
 
   /** Starts timing a proposal before it is queued. Does nothing if {@code parent} is null. */
-  public void arrived(Proposal proposal, @Nullable TraceContext parent) {
+  public void startTrace(Proposal proposal, @Nullable TraceContext parent) {
     if (parent != null && tracer != null) {
-      proposal.trace = new ProposalTrace(parent, world.nanoTime());
+      proposal.trace = new ProposalTrace(parent, environment.nanoTime());
     }
   }
 
   /** Reports a completed proposal's timings. {@code failure} is null if it was committed. */
-  public void ended(Proposal proposal, @Nullable Object failure) {
+  public void finishTrace(Proposal proposal, @Nullable Object failure) {
     ProposalTrace trace = proposal.trace;
-    Tracer given = tracer;
-    if (trace != null && given != null) {
+    Tracer configured = tracer;
+    if (trace != null && configured != null) {
       Tracer.Steps steps =
-          trace.ended(group, self, world.nanoTime(), failure == null ? null : failure.toString());
-      world.foreign().call(SEAM, () -> given.proposed(trace.parent(), steps));
+          trace.finish(
+              group, self, environment.nanoTime(), failure == null ? null : failure.toString());
+      environment.guard().call(SOURCE, () -> configured.proposed(trace.parent(), steps));
     }
   }
 }

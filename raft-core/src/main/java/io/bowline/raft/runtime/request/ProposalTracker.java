@@ -83,7 +83,7 @@ public final class ProposalTracker {
 
   /** New proposals queue after the deferred ones even once the transfer is over, to keep order. */
   private void deferOrResume() {
-    collected.forEach(proposal -> deadlines.by(proposal.deadlineNanos));
+    collected.forEach(proposal -> deadlines.fireBy(proposal.deadlineNanos));
     deferred.addAll(collected);
     collected.clear();
     if (transferring) {
@@ -114,7 +114,7 @@ public final class ProposalTracker {
     }
     metrics.countAppendedProposals(batch.size());
     for (Proposal proposal : batch) {
-      deadlines.by(proposal.deadlineNanos);
+      deadlines.fireBy(proposal.deadlineNanos);
     }
   }
 
@@ -151,7 +151,7 @@ public final class ProposalTracker {
     }
     outcomes.refused(
         proposal, new Refusal.TimedOut("the proposal timed out before it was appended"));
-    outcomes.settled(proposal);
+    outcomes.settle(proposal);
     return true;
   }
 
@@ -159,7 +159,7 @@ public final class ProposalTracker {
     metrics.countRefusedProposals(proposals.size());
     for (Proposal proposal : proposals) {
       outcomes.refused(proposal, refusal);
-      outcomes.settled(proposal);
+      outcomes.settle(proposal);
     }
   }
 

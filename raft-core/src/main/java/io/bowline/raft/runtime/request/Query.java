@@ -11,10 +11,10 @@ public abstract non-sealed class Query extends PendingRequest {
   /**
    * The result of running a query, successful or not.
    *
-   * @param tell delivers the result to the caller
+   * @param delivery delivers the result to the caller
    * @param bytes the size of the result, or 0 if unknown
    */
-  public record Answer(Runnable tell, int bytes) {}
+  public record Answer(Runnable delivery, int bytes) {}
 
   public final ReadMode mode;
   private final int queryBytes;
@@ -45,10 +45,10 @@ public abstract non-sealed class Query extends PendingRequest {
    * The refusal for an expired query: {@code NotYet} if its minimum index is not applied, otherwise
    * {@code TimedOut}.
    */
-  final Refusal late(String why, long lastApplied) {
+  final Refusal timeoutRefusal(String reason, long lastApplied) {
     return mode instanceof ReadMode.AtLeast least && least.index() > lastApplied
         ? new Refusal.NotYet(least.index(), lastApplied)
-        : new Refusal.TimedOut(why);
+        : new Refusal.TimedOut(reason);
   }
 
   /** Reports that the read was refused. */

@@ -153,7 +153,7 @@ public final class ReadTracker {
       core.accept(new Input.MemberRead(ticket, needReadIndex.size()));
     }
     for (Query query : collected) {
-      deadlines.by(query.deadlineNanos);
+      deadlines.fireBy(query.deadlineNanos);
     }
     collected.clear();
   }
@@ -173,7 +173,7 @@ public final class ReadTracker {
       // In an idle group the commit index would otherwise arrive only with the next heartbeat.
       refreshWanted |= least.index() > applicableIndex;
     } else {
-      outcomes.dismiss(query, new Refusal.OtherFounding(least.founding(), here));
+      outcomes.refuseAndSettle(query, new Refusal.OtherFounding(least.founding(), here));
     }
   }
 
@@ -277,11 +277,11 @@ public final class ReadTracker {
   private long expire(List<Query> queries, long nowNanos, String reason, long applied) {
     long next = DeadlineTimer.NEVER;
     for (Query query : queries) {
-      if (query.isEnded()) {
+      if (query.isCompleted()) {
         continue;
       }
       if (query.deadlineNanos - nowNanos <= 0) {
-        outcomes.refused(query, query.late(reason, applied));
+        outcomes.refused(query, query.timeoutRefusal(reason, applied));
       } else {
         next = Math.min(next, query.deadlineNanos);
       }
@@ -294,7 +294,7 @@ public final class ReadTracker {
     for (IndexedRead read : awaitingCommit) {
       long deadline = read.query().deadlineNanos;
       if (deadline - now <= 0) {
-        outcomes.dismiss(read.query(), new Refusal.NotYet(read.index(), applied));
+        outcomes.refuseAndSettle(read.query(), new Refusal.NotYet(read.index(), applied));
       } else {
         next = Math.min(next, deadline);
       }
@@ -309,13 +309,13 @@ public final class ReadTracker {
   private boolean settleIfCompleted(List<Query> queries) {
     boolean completed = allCompleted(queries);
     if (completed) {
-      queries.forEach(outcomes::settled);
+      queries.forEach(outcomes::settle);
     }
     return completed;
   }
 
   private static boolean allCompleted(List<Query> queries) {
-    return queries.stream().allMatch(Query::isEnded);
+    return queries.stream().allMatch(Query::isCompleted);
   }
 
   /** The number of submitted batches that are still tracked. */
@@ -329,14 +329,14 @@ public final class ReadTracker {
   }
 
   private void refuse(List<Query> queries, Refusal refusal) {
-    queries.forEach(query -> outcomes.dismiss(query, refusal));
+    queries.forEach(query -> outcomes.refuseAndSettle(query, refusal));
   }
 
   /** Refuses every outstanding read. */
   public void stop(Refusal refusal) {
     unconfirmed.values().forEach(queries -> refuse(queries, refusal));
     confirmed.forEach(queries -> refuse(queries, refusal));
-    awaitingCommit.forEach(read -> outcomes.dismiss(read.query(), refusal));
+    awaitingCommit.forEach(read -> outcomes.refuseAndSettle(read.query(), refusal));
     refuse(ready, refusal);
     refuseUnsubmitted(refusal);
     unconfirmed.clear();

@@ -30,7 +30,7 @@ public final class ReplyBuffer {
   }
 
   /** Returns a refusal if the connection cannot accept another reply now, otherwise null. */
-  public @Nullable Refusal noRoom() {
+  public @Nullable Refusal checkCapacity() {
     return sink.noRoom();
   }
 

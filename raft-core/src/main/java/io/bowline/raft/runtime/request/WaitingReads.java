@@ -13,12 +13,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>The Raft stage adds reads; the apply stage owns the rest.
  */
 public final class WaitingReads {
-  private static final int MOST_OF_A_TURN = 2_048;
+  private static final int MAX_READS_PER_ITERATION = 2_048;
 
   /** The maximum number of reads answered between two clock checks. */
-  private static final int MOST_OF_A_LOOK = 16;
+  private static final int MAX_READS_PER_CLOCK_CHECK = 16;
 
-  private static final long MOST_BYTES_OF_A_TURN = 1 << 20;
+  private static final long MAX_BYTES_PER_ITERATION = 1 << 20;
 
   /** The unanswered reads of a batch that shares one read index. */
   public static final class Ready {
@@ -32,18 +32,18 @@ public final class WaitingReads {
   }
 
   private final NodeEnvironment environment;
-  private final ApplyDelayEstimator pace;
+  private final ApplyDelayEstimator delayEstimator;
   private final CompletionBatch outcomes;
   private final ConcurrentLinkedQueue<Ready> incoming = new ConcurrentLinkedQueue<>();
-  private volatile boolean someAreLeft;
+  private volatile boolean hasMoreReady;
 
   /** Confined to the apply stage. */
   private final ArrayDeque<Ready> waiting = new ArrayDeque<>();
 
   public WaitingReads(
-      NodeEnvironment environment, ApplyDelayEstimator pace, CompletionBatch outcomes) {
+      NodeEnvironment environment, ApplyDelayEstimator delayEstimator, CompletionBatch outcomes) {
     this.environment = environment;
-    this.pace = pace;
+    this.delayEstimator = delayEstimator;
     this.outcomes = outcomes;
   }
 
@@ -55,12 +55,12 @@ public final class WaitingReads {
   /**
    * Whether new reads have arrived, or the last iteration reached its limit with reads still ready.
    */
-  public boolean wantsTurn() {
-    return someAreLeft || !incoming.isEmpty();
+  public boolean hasWork() {
+    return hasMoreReady || !incoming.isEmpty();
   }
 
   /** Moves newly added reads to the apply stage's own queue. */
-  public void takeIn() {
+  public void drainIncoming() {
     for (Ready next = incoming.poll(); next != null; next = incoming.poll()) {
       waiting.add(next);
     }
@@ -68,12 +68,12 @@ public final class WaitingReads {
 
   /** Answers reads whose index is applied, up to the limits of one iteration. */
   public void answer(long lastApplied) {
-    someAreLeft = false;
+    hasMoreReady = false;
     if (isNextReady(lastApplied)) {
       long started = environment.nanoTime();
-      pace.begins(started);
+      delayEstimator.onCallStarted(started);
       int answered = answer(lastApplied, started);
-      pace.answered(answered, environment.nanoTime());
+      delayEstimator.onQueriesAnswered(answered, environment.nanoTime());
     }
   }
 
@@ -88,22 +88,23 @@ public final class WaitingReads {
    */
   private int answer(long lastApplied, long startedNanos) {
     int answered = 0;
-    int look = 1;
+    int nextClockCheck = 1;
     long bytes = 0;
     while (isNextReady(lastApplied)) {
       Ready ready = waiting.element();
       while (ready.queries.hasNext()) {
-        boolean isOver = answered == MOST_OF_A_TURN || bytes > MOST_BYTES_OF_A_TURN;
-        if (answered == look) {
-          look += Math.min(look, MOST_OF_A_LOOK);
-          isOver |= ApplyDelayEstimator.isOver(startedNanos, environment.nanoTime());
+        boolean limitReached =
+            answered == MAX_READS_PER_ITERATION || bytes > MAX_BYTES_PER_ITERATION;
+        if (answered == nextClockCheck) {
+          nextClockCheck += Math.min(nextClockCheck, MAX_READS_PER_CLOCK_CHECK);
+          limitReached |= ApplyDelayEstimator.isTimeSliceOver(startedNanos, environment.nanoTime());
         }
-        if (isOver) {
-          someAreLeft = true;
+        if (limitReached) {
+          hasMoreReady = true;
           return answered;
         }
         bytes += outcomes.answer(ready.queries.next(), lastApplied);
-        UserCodeGuard.clean("the state machine's query");
+        UserCodeGuard.clearInterrupt("the state machine's query");
         answered++;
       }
       waiting.remove();

@@ -18,7 +18,7 @@ final class ReplySizeTracker {
   /** Largest first, with ties broken by least recent use. */
   private static final Comparator<SessionState> LARGEST_FIRST =
       Comparator.<SessionState>comparingLong(session -> -session.bytes)
-          .thenComparingLong(session -> session.used);
+          .thenComparingLong(session -> session.useOrder);
 
   private final Collection<SessionState> sessions;
   private @Nullable TreeSet<SessionState> order;
@@ -34,7 +34,7 @@ final class ReplySizeTracker {
   }
 
   /** Must be called before a session's size or use order changes, and before it is removed. */
-  void changing(SessionState session) {
+  void beforeChange(SessionState session) {
     total -= session.bytes;
     if (order != null) {
       order.remove(session);
@@ -42,7 +42,7 @@ final class ReplySizeTracker {
   }
 
   /** Must be called after such a change, and after a session is added. */
-  void changed(SessionState session, long allowed) {
+  void afterChange(SessionState session, long allowed) {
     total += session.bytes;
     if (order != null) {
       order.add(session);
@@ -53,7 +53,7 @@ final class ReplySizeTracker {
   }
 
   /** Returns the largest session other than the given one, or null if no other has reply bytes. */
-  @Nullable SessionState largestBut(@Nullable SessionState stays) {
+  @Nullable SessionState largestExcept(@Nullable SessionState excluded) {
     TreeSet<SessionState> largestFirst = order;
     if (largestFirst == null) {
       largestFirst = new TreeSet<>(LARGEST_FIRST);
@@ -61,7 +61,7 @@ final class ReplySizeTracker {
       order = largestFirst;
     }
     for (SessionState session : largestFirst) { // at most two iterations
-      if (session != stays) {
+      if (session != excluded) {
         return session.bytes == 0 ? null : session;
       }
     }

@@ -30,9 +30,9 @@ final class SessionNameIndex {
     }
   }
 
-  void used(SessionState session) {
+  void markUsed(SessionState session) {
     if (session.isNamed()) {
-      Set<SessionState> all = of(session.name);
+      Set<SessionState> all = sessionsOf(session.name);
       all.remove(session);
       all.add(session);
     }
@@ -40,7 +40,7 @@ final class SessionNameIndex {
 
   void remove(SessionState session) {
     if (session.isNamed()) {
-      Set<SessionState> all = of(session.name);
+      Set<SessionState> all = sessionsOf(session.name);
       all.remove(session);
       recount(session.name, all.size() + 1, all.size());
       if (all.isEmpty()) {
@@ -53,29 +53,29 @@ final class SessionNameIndex {
    * Returns the least recently used session among the names with the most sessions, or null if no
    * session is named. {@code oldest} is the least recently used of all sessions.
    */
-  @Nullable SessionState leastUsedOfTheMost(SessionState oldest) {
+  @Nullable SessionState evictionCandidate(SessionState oldest) {
     if (byCount.isEmpty()) {
       return null;
     }
-    Set<String> most = byCount.lastEntry().getValue();
-    if (most.contains(oldest.name)) { // avoids a scan when all names have equal counts
+    Set<String> busiestNames = byCount.lastEntry().getValue();
+    if (busiestNames.contains(oldest.name)) { // avoids a scan when all names have equal counts
       return oldest;
     }
-    return most.stream()
-        .map(name -> of(name).iterator().next())
-        .min(Comparator.comparingLong(session -> session.used))
+    return busiestNames.stream()
+        .map(name -> sessionsOf(name).iterator().next())
+        .min(Comparator.comparingLong(session -> session.useOrder))
         .orElseThrow();
   }
 
-  private Set<SessionState> of(String name) {
+  private Set<SessionState> sessionsOf(String name) {
     return Objects.requireNonNull(byName.get(name));
   }
 
-  private void recount(String name, int before, int now) {
+  private void recount(String name, int before, int after) {
     byCount.computeIfPresent(
         before, (count, names) -> names.remove(name) && names.isEmpty() ? null : names);
-    if (now > 0) {
-      byCount.computeIfAbsent(now, any -> new LinkedHashSet<>()).add(name);
+    if (after > 0) {
+      byCount.computeIfAbsent(after, any -> new LinkedHashSet<>()).add(name);
     }
   }
 }

@@ -28,24 +28,24 @@ public final class SessionRecords {
 
   static final byte SESSION = 2;
   static final byte REPLY = 3;
-  private static final int DID_NOT_ENCODE = -1;
+  private static final int UNENCODABLE_LENGTH = -1;
 
-  private final boolean isKept;
+  private final boolean enabled;
 
   /** Modified sessions by ID, so that each is written once per batch. */
   private final Map<Long, SessionState> changed = new LinkedHashMap<>();
 
   /** Pending reply writes and deletions, and session deletions. */
-  private final Map<Name, StateRecord> records = new LinkedHashMap<>();
+  private final Map<RecordKey, StateRecord> records = new LinkedHashMap<>();
 
-  private record Name(byte kind, long session, long sequence) {
+  private record RecordKey(byte kind, long session, long sequence) {
     byte[] key() {
       return ByteBuffer.allocate(17).put(kind).putLong(session).putLong(sequence).array();
     }
   }
 
-  private SessionRecords(boolean isKept) {
-    this.isKept = isKept;
+  private SessionRecords(boolean enabled) {
+    this.enabled = enabled;
   }
 
   public SessionRecords() {
@@ -53,47 +53,47 @@ public final class SessionRecords {
   }
 
   /** Marks a session as modified: it was opened or used, or its client acknowledged replies. */
-  void changed(SessionState session) {
-    if (isKept) {
+  void markChanged(SessionState session) {
+    if (enabled) {
       changed.put(session.id, session);
     }
   }
 
-  void answered(SessionState session, long sequence, Verdict.Duplicate answered) {
-    if (isKept) {
-      Name name = new Name(REPLY, session.id, sequence);
-      records.put(name, StateRecord.put(name.key(), encode(answered)));
+  void putReply(SessionState session, long sequence, Verdict.Duplicate cached) {
+    if (enabled) {
+      RecordKey name = new RecordKey(REPLY, session.id, sequence);
+      records.put(name, StateRecord.put(name.key(), encode(cached)));
     }
   }
 
   /** Deletes the session's replies below the given sequence number. */
-  void forgets(SessionState session, long wanted) {
-    if (isKept) {
+  void deleteRepliesBelow(SessionState session, long wanted) {
+    if (enabled) {
       for (long next = session.lowestWanted; next < wanted && next <= session.highest(); next++) {
         if (session.get(next) != null) {
-          delete(new Name(REPLY, session.id, next));
+          delete(new RecordKey(REPLY, session.id, next));
         }
       }
     }
   }
 
-  void removed(SessionState session) {
-    if (isKept) {
-      forgets(session, Long.MAX_VALUE);
+  void deleteSession(SessionState session) {
+    if (enabled) {
+      deleteRepliesBelow(session, Long.MAX_VALUE);
       changed.remove(session.id);
-      delete(new Name(SESSION, session.id, 0));
+      delete(new RecordKey(SESSION, session.id, 0));
     }
   }
 
-  private void delete(Name name) {
+  private void delete(RecordKey name) {
     records.put(name, StateRecord.delete(name.key()));
   }
 
   /** Returns and clears the changes since the last call. */
-  public List<StateRecord> take() {
+  public List<StateRecord> drain() {
     List<StateRecord> all = new ArrayList<>(records.values());
     for (SessionState session : changed.values()) {
-      all.add(StateRecord.put(new Name(SESSION, session.id, 0).key(), encode(session)));
+      all.add(StateRecord.put(new RecordKey(SESSION, session.id, 0).key(), encode(session)));
     }
     records.clear();
     changed.clear();
@@ -101,38 +101,38 @@ public final class SessionRecords {
   }
 
   private static byte[] encode(SessionState session) {
-    return little(40 + session.name.length())
+    return littleEndianBuffer(40 + session.name.length())
         .putLong(session.key.high())
         .putLong(session.key.low())
         .putLong(session.lastUsed)
-        .putLong(session.used)
+        .putLong(session.useOrder)
         .putLong(session.lowestWanted)
         .put(session.name.getBytes(StandardCharsets.US_ASCII))
         .array();
   }
 
-  private static byte[] encode(Verdict.Duplicate answered) {
-    Payload reply = answered.reply();
+  private static byte[] encode(Verdict.Duplicate cached) {
+    Payload reply = cached.reply();
     boolean isUnencodable = SessionTable.isUnencodable(reply);
-    return little(12 + reply.length())
-        .putLong(answered.index())
-        .putInt(isUnencodable ? DID_NOT_ENCODE : reply.length())
+    return littleEndianBuffer(12 + reply.length())
+        .putLong(cached.index())
+        .putInt(isUnencodable ? UNENCODABLE_LENGTH : reply.length())
         .put(reply.view())
         .array();
   }
 
-  private static ByteBuffer little(int bytes) {
+  private static ByteBuffer littleEndianBuffer(int bytes) {
     return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   // ---- loading
 
   /** A stored session, with its replies in sequence order. */
-  record Stored(
+  record StoredSession(
       long id,
       SessionOpening opening,
       long lastUsed,
-      long used,
+      long useOrder,
       long lowestWanted,
       List<Reply> replies) {}
 
@@ -141,26 +141,27 @@ public final class SessionRecords {
    *
    * @throws IllegalArgumentException if a record is malformed
    */
-  static List<Stored> read(List<StateRecord> stored) {
-    Map<Long, Stored> sessions = new LinkedHashMap<>();
+  static List<StoredSession> read(List<StateRecord> stored) {
+    Map<Long, StoredSession> sessions = new LinkedHashMap<>();
     for (StateRecord record : stored) {
       if (record.key()[0] == SESSION) {
-        Stored session = session(ByteBuffer.wrap(record.key(), 1, 16).getLong(), value(record));
+        StoredSession session =
+            session(ByteBuffer.wrap(record.key(), 1, 16).getLong(), value(record));
         sessions.put(session.id(), session);
       }
     }
     for (StateRecord record : stored) {
       if (record.key()[0] == REPLY) {
         ByteBuffer key = ByteBuffer.wrap(record.key(), 1, 16);
-        Stored of = sessions.get(key.getLong());
-        if (of == null) {
+        StoredSession owner = sessions.get(key.getLong());
+        if (owner == null) {
           throw new IllegalArgumentException("a stored reply has no session record");
         }
-        of.replies().add(new Reply(key.getLong(), reply(value(record))));
+        owner.replies().add(new Reply(key.getLong(), reply(value(record))));
       }
     }
-    List<Stored> all = new ArrayList<>(sessions.values());
-    all.sort(Comparator.comparingLong(Stored::used));
+    List<StoredSession> all = new ArrayList<>(sessions.values());
+    all.sort(Comparator.comparingLong(StoredSession::useOrder));
     all.forEach(one -> one.replies().sort(Comparator.comparingLong(Reply::sequence)));
     return all;
   }
@@ -174,14 +175,14 @@ public final class SessionRecords {
     return ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private static Stored session(long id, ByteBuffer in) {
+  private static StoredSession session(long id, ByteBuffer in) {
     if (in.remaining() < 40) {
       throw new IllegalArgumentException(
           "the record of session " + id + " has only " + in.remaining() + " bytes");
     }
     SessionKey key = new SessionKey(in.getLong(), in.getLong());
     String name = StandardCharsets.US_ASCII.decode(in.duplicate().position(40)).toString();
-    return new Stored(
+    return new StoredSession(
         id,
         new SessionOpening(key, name),
         in.getLong(),
@@ -196,11 +197,11 @@ public final class SessionRecords {
     }
     long index = in.getLong();
     int length = in.getInt();
-    if (length != in.remaining() && length != DID_NOT_ENCODE) {
+    if (length != in.remaining() && length != UNENCODABLE_LENGTH) {
       throw new IllegalArgumentException(
           "a reply record declares " + length + " bytes but contains " + in.remaining());
     }
-    if (length == DID_NOT_ENCODE) {
+    if (length == UNENCODABLE_LENGTH) {
       return new Verdict.Duplicate(index, SessionTable.UNENCODABLE);
     }
     byte[] bytes = new byte[length];

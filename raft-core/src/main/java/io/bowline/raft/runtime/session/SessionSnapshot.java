@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class SessionSnapshot {
-  private static final int MOST_REPLIES = 1 << 20;
-  private static final int MOST_REPLY_BYTES = 1 << 30;
-  private static final int DID_NOT_ENCODE = -1;
+  private static final int MAX_REPLIES = 1 << 20;
+  private static final int MAX_REPLY_BYTES = 1 << 30;
+  private static final int UNENCODABLE_LENGTH = -1;
 
   /** The reply count uses this many low bits of an int, and the name length uses the rest. */
   private static final int COUNT_BITS = 24;
 
   /** One captured session. Ring slots without a reply are null. */
-  static final class One {
+  static final class CapturedSession {
     private final long id;
     private final SessionKey key;
     private final String name;
@@ -38,12 +38,12 @@ public final class SessionSnapshot {
     private final long highest;
     private final Verdict.@Nullable Duplicate[] ring;
 
-    One(SessionState of, long highest, Verdict.@Nullable Duplicate[] ring) {
-      this.id = of.id;
-      this.key = of.key;
-      this.name = of.name;
-      this.lastUsed = of.lastUsed;
-      this.lowestWanted = of.lowestWanted;
+    CapturedSession(SessionState source, long highest, Verdict.@Nullable Duplicate[] ring) {
+      this.id = source.id;
+      this.key = source.key;
+      this.name = source.name;
+      this.lastUsed = source.lastUsed;
+      this.lowestWanted = source.lowestWanted;
       this.highest = highest;
       this.ring = ring;
     }
@@ -53,9 +53,9 @@ public final class SessionSnapshot {
       List<Reply> kept = new ArrayList<>();
       for (long ahead = 0; ahead < ring.length && ahead <= highest - lowestWanted; ahead++) {
         long sequence = lowestWanted + ahead;
-        Verdict.Duplicate answered = ring[(int) (sequence & (ring.length - 1))];
-        if (answered != null) {
-          kept.add(new Reply(sequence, answered));
+        Verdict.Duplicate cached = ring[(int) (sequence & (ring.length - 1))];
+        if (cached != null) {
+          kept.add(new Reply(sequence, cached));
         }
       }
       return kept;
@@ -63,7 +63,7 @@ public final class SessionSnapshot {
   }
 
   /** A cached reply and its sequence number. */
-  record Reply(long sequence, Verdict.Duplicate answered) {}
+  record Reply(long sequence, Verdict.Duplicate cached) {}
 
   /** Receives each session read from a snapshot. */
   interface Receiver {
@@ -71,25 +71,25 @@ public final class SessionSnapshot {
         long id, SessionOpening opening, long lastUsed, long lowestWanted, List<Reply> replies);
   }
 
-  private final List<One> sessions;
+  private final List<CapturedSession> sessions;
 
-  SessionSnapshot(List<One> sessions) {
+  SessionSnapshot(List<CapturedSession> sessions) {
     this.sessions = sessions;
   }
 
   public void writeTo(OutputStream out) throws IOException {
     ByteBuffer fields = ByteBuffer.allocate(44).order(ByteOrder.LITTLE_ENDIAN);
-    for (One one : sessions) {
-      List<Reply> replies = one.replies();
-      fields.clear().putLong(one.id).putLong(one.key.high()).putLong(one.key.low());
-      fields.putLong(one.lastUsed).putLong(one.lowestWanted);
-      fields.putInt(replies.size() | (one.name.length() << COUNT_BITS));
+    for (CapturedSession captured : sessions) {
+      List<Reply> replies = captured.replies();
+      fields.clear().putLong(captured.id).putLong(captured.key.high()).putLong(captured.key.low());
+      fields.putLong(captured.lastUsed).putLong(captured.lowestWanted);
+      fields.putInt(replies.size() | (captured.name.length() << COUNT_BITS));
       out.write(fields.array(), 0, fields.position());
-      out.write(one.name.getBytes(StandardCharsets.US_ASCII));
+      out.write(captured.name.getBytes(StandardCharsets.US_ASCII));
       for (Reply kept : replies) {
-        Payload reply = kept.answered().reply();
-        int length = SessionTable.isUnencodable(reply) ? DID_NOT_ENCODE : reply.length();
-        fields.clear().putLong(kept.sequence()).putLong(kept.answered().index()).putInt(length);
+        Payload reply = kept.cached().reply();
+        int length = SessionTable.isUnencodable(reply) ? UNENCODABLE_LENGTH : reply.length();
+        fields.clear().putLong(kept.sequence()).putLong(kept.cached().index()).putInt(length);
         out.write(fields.array(), 0, fields.position());
         reply.writeTo(out::write);
       }
@@ -103,7 +103,7 @@ public final class SessionSnapshot {
   static void read(InputStream in, Receiver receiver) throws IOException {
     byte[] fields = new byte[44];
     for (int got = in.readNBytes(fields, 0, 44); got > 0; got = in.readNBytes(fields, 0, 44)) {
-      ByteBuffer session = whole(fields, got, 44);
+      ByteBuffer session = requireFullyRead(fields, got, 44);
       long id = session.getLong();
       SessionKey key = new SessionKey(session.getLong(), session.getLong());
       long lastUsed = session.getLong();
@@ -111,7 +111,7 @@ public final class SessionSnapshot {
       int sizes = session.getInt();
       int count = sizes & ((1 << COUNT_BITS) - 1);
 
-      if (count > MOST_REPLIES || lowestWanted < 1) {
+      if (count > MAX_REPLIES || lowestWanted < 1) {
         throw new IOException(
             "session "
                 + id
@@ -131,7 +131,8 @@ public final class SessionSnapshot {
 
   private static String name(InputStream in, int length) throws IOException {
     byte[] bytes = in.readNBytes(length);
-    String name = StandardCharsets.US_ASCII.decode(whole(bytes, bytes.length, length)).toString();
+    String name =
+        StandardCharsets.US_ASCII.decode(requireFullyRead(bytes, bytes.length, length)).toString();
     if (!SessionOpening.isName(name)) {
       throw new IOException(
           "a session in the snapshot has an invalid name of " + length + " bytes");
@@ -140,14 +141,14 @@ public final class SessionSnapshot {
   }
 
   private static Reply reply(InputStream in, byte[] fields, long lowestWanted) throws IOException {
-    ByteBuffer reply = whole(fields, in.readNBytes(fields, 0, 20), 20);
+    ByteBuffer reply = requireFullyRead(fields, in.readNBytes(fields, 0, 20), 20);
     long sequence = reply.getLong();
     long index = reply.getLong();
     int length = reply.getInt();
-    if (length < DID_NOT_ENCODE
-        || length > MOST_REPLY_BYTES
+    if (length < UNENCODABLE_LENGTH
+        || length > MAX_REPLY_BYTES
         || sequence < lowestWanted
-        || sequence - lowestWanted >= MOST_REPLIES) {
+        || sequence - lowestWanted >= MAX_REPLIES) {
       throw new IOException(
           "reply "
               + sequence
@@ -155,15 +156,16 @@ public final class SessionSnapshot {
               + length
               + " bytes)");
     }
-    if (length == DID_NOT_ENCODE) {
+    if (length == UNENCODABLE_LENGTH) {
       return new Reply(sequence, new Verdict.Duplicate(index, SessionTable.UNENCODABLE));
     }
     byte[] bytes = in.readNBytes(length);
-    whole(bytes, bytes.length, length);
+    requireFullyRead(bytes, bytes.length, length);
     return new Reply(sequence, new Verdict.Duplicate(index, Payload.of(bytes)));
   }
 
-  private static ByteBuffer whole(byte[] bytes, int got, int wanted) throws EOFException {
+  private static ByteBuffer requireFullyRead(byte[] bytes, int got, int wanted)
+      throws EOFException {
     if (got < wanted) {
       throw new EOFException("the session data in the snapshot is truncated");
     }

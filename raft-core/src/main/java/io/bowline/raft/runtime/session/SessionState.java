@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the apply stage.
  */
 final class SessionState {
-  private static final int SMALLEST_RING = 8;
+  private static final int INITIAL_RING_SIZE = 8;
 
   final long id;
   final SessionKey key;
@@ -23,7 +23,7 @@ final class SessionState {
   long lastUsed;
 
   /** The table's use counter at this session's last use, which orders sessions by recency. */
-  long used;
+  long useOrder;
 
   long lowestWanted = 1;
 
@@ -33,13 +33,13 @@ final class SessionState {
   /** The highest sequence number that has been answered. */
   private long highest;
 
-  private Verdict.@Nullable Duplicate[] ring = new Verdict.@Nullable Duplicate[SMALLEST_RING];
+  private Verdict.@Nullable Duplicate[] ring = new Verdict.@Nullable Duplicate[INITIAL_RING_SIZE];
 
   /** Whether a snapshot shares the ring, which must then be copied before it is modified. */
   private boolean shared;
 
   /** The hash of the reply in each ring slot, so that a reply is hashed only once. */
-  private long[] marks = new long[SMALLEST_RING];
+  private long[] replyHashes = new long[INITIAL_RING_SIZE];
 
   /** Precomputed hash input that never changes. */
   private final long mixedId;
@@ -68,7 +68,7 @@ final class SessionState {
     return !name.isEmpty();
   }
 
-  void putBefore(SessionState other) {
+  void linkBefore(SessionState other) {
     previous = other.previous;
     next = other;
     previous.next = this;
@@ -92,17 +92,17 @@ final class SessionState {
   }
 
   /** Caches a reply and returns its hash. */
-  long put(long sequence, Verdict.Duplicate answered) {
+  long put(long sequence, Verdict.Duplicate cached) {
     while (sequence - lowestWanted >= ring.length) {
       grow();
     }
-    ownRing();
-    long mark = mark(sequence, answered);
-    ring[slot(sequence)] = answered;
-    marks[slot(sequence)] = mark;
-    bytes += answered.reply().length();
+    copyRingIfShared();
+    long hash = hash(sequence, cached);
+    ring[slot(sequence)] = cached;
+    replyHashes[slot(sequence)] = hash;
+    bytes += cached.reply().length();
     highest = Math.max(highest, sequence);
-    return mark;
+    return hash;
   }
 
   /** Discards the replies below the sequence number, and returns the sum of their hashes. */
@@ -110,11 +110,11 @@ final class SessionState {
     long discarded = 0;
     for (long sequence = lowestWanted; sequence < wanted && sequence <= highest; sequence++) {
       int slot = slot(sequence);
-      Verdict.Duplicate answered = ring[slot];
-      if (answered != null) {
-        ownRing();
-        discarded += marks[slot];
-        bytes -= answered.reply().length();
+      Verdict.Duplicate cached = ring[slot];
+      if (cached != null) {
+        copyRingIfShared();
+        discarded += replyHashes[slot];
+        bytes -= cached.reply().length();
         ring[slot] = null;
       }
     }
@@ -123,12 +123,12 @@ final class SessionState {
   }
 
   /** Captures the session for a snapshot, sharing the ring copy-on-write. */
-  SessionSnapshot.One capture() {
+  SessionSnapshot.CapturedSession capture() {
     shared = true;
-    return new SessionSnapshot.One(this, highest, ring);
+    return new SessionSnapshot.CapturedSession(this, highest, ring);
   }
 
-  private void ownRing() {
+  private void copyRingIfShared() {
     if (shared) {
       ring = ring.clone();
       shared = false;
@@ -138,13 +138,13 @@ final class SessionState {
   private void grow() {
     shared = false;
     Verdict.@Nullable Duplicate[] old = ring;
-    long[] oldMarks = marks;
+    long[] oldHashes = replyHashes;
     ring = new Verdict.@Nullable Duplicate[old.length * 2];
-    marks = new long[ring.length];
+    replyHashes = new long[ring.length];
     for (long sequence = lowestWanted; sequence <= highest; sequence++) {
       int from = (int) (sequence & (old.length - 1));
       ring[slot(sequence)] = old[from];
-      marks[slot(sequence)] = oldMarks[from];
+      replyHashes[slot(sequence)] = oldHashes[from];
     }
   }
 
@@ -152,12 +152,12 @@ final class SessionState {
     return (int) (sequence & (ring.length - 1));
   }
 
-  long mark() {
+  long hash() {
     return mix(mix(mixedKey + lastUsed) + lowestWanted);
   }
 
-  private long mark(long sequence, Verdict.Duplicate answered) {
-    return mix(mix(mixedId + sequence) + mix(answered.index()) + answered.reply().hashCode());
+  private long hash(long sequence, Verdict.Duplicate cached) {
+    return mix(mix(mixedId + sequence) + mix(cached.index()) + cached.reply().hashCode());
   }
 
   /** The finalizer of SplitMix64. */

@@ -69,10 +69,10 @@ public final class SessionTable {
   }
 
   /** A session's reply limit is {@code maxReplyBytes} divided by this number. */
-  private static final int SHARE = 16;
+  private static final int SESSION_SHARE_DIVISOR = 16;
 
   /** A session unused for this long counts as idle and may be evicted for a new one. */
-  private static final long LATELY_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Map<Long, SessionState> sessions = new LinkedHashMap<>();
 
@@ -83,7 +83,7 @@ public final class SessionTable {
    * Sentinel of the circular LRU list: {@code next} is the oldest session, {@code previous} the
    * newest.
    */
-  private final SessionState ends = new SessionState(0, new SessionKey(0, 0), 0);
+  private final SessionState lruSentinel = new SessionState(0, new SessionKey(0, 0), 0);
 
   private final SessionNameIndex names = new SessionNameIndex();
   private final ReplySizeTracker bytes = new ReplySizeTracker(sessions.values());
@@ -95,7 +95,7 @@ public final class SessionTable {
   private long oldestUse;
 
   /** Incremented whenever a different session becomes the most recently used. */
-  private long uses;
+  private long useCounter;
 
   private GroupSettings settings;
   private long hash;
@@ -113,7 +113,7 @@ public final class SessionTable {
   public void settings(GroupSettings changed) {
     settings = changed;
     evict();
-    evictLargestBut(null);
+    evictLargestExcept(null);
   }
 
   /**
@@ -130,20 +130,20 @@ public final class SessionTable {
       return null;
     }
     if (sessions.size() >= settings.maxSessions()) {
-      SessionState goes = makesWay(opening, timeNanos);
-      if (goes == null) {
+      SessionState victim = chooseVictim(opening, timeNanos);
+      if (victim == null) {
         return new Refusal.Overloaded("maxSessions", settings.maxSessions(), sessions.size());
       }
-      remove(goes);
+      remove(victim);
     }
     SessionState opened = new SessionState(index, opening, timeNanos);
-    opened.used = ++uses;
-    opened.putBefore(ends);
+    opened.useOrder = ++useCounter;
+    opened.linkBefore(lruSentinel);
     add(opened);
     newest = opened;
-    hash += opened.mark();
-    bytes.changed(opened, settings.maxReplyBytes());
-    records.changed(opened);
+    hash += opened.hash();
+    bytes.afterChange(opened, settings.maxReplyBytes());
+    records.markChanged(opened);
     return null;
   }
 
@@ -151,17 +151,17 @@ public final class SessionTable {
    * Chooses a session to evict, or returns null. A named client that floods the table evicts its
    * own sessions; an unnamed client can evict only idle ones.
    */
-  private @Nullable SessionState makesWay(SessionOpening opening, long timeNanos) {
-    SessionState oldest = ends.next;
-    boolean isIdle = timeNanos - oldest.lastUsed >= LATELY_NANOS;
+  private @Nullable SessionState chooseVictim(SessionOpening opening, long timeNanos) {
+    SessionState oldest = lruSentinel.next;
+    boolean isIdle = timeNanos - oldest.lastUsed >= IDLE_NANOS;
     if (opening.name().isEmpty() || (isIdle && !oldest.isNamed())) {
       return isIdle ? oldest : null;
     }
-    return names.leastUsedOfTheMost(oldest);
+    return names.evictionCandidate(oldest);
   }
 
   /** Returns the ID of the session that {@link #open} created for the key. */
-  public long opened(SessionKey key) {
+  public long sessionIdOf(SessionKey key) {
     SessionState session = byKey.get(key);
     if (session == null) {
       throw new IllegalStateException("no session was opened with that key");
@@ -195,14 +195,14 @@ public final class SessionTable {
     if (header.sequence() < session.lowestWanted) {
       return Verdict.Plain.FORGOTTEN;
     }
-    Verdict.Duplicate answered = session.get(header.sequence());
-    if (answered != null) {
-      return answered;
+    Verdict.Duplicate cached = session.get(header.sequence());
+    if (cached != null) {
+      return cached;
     }
     if (header.sequence() - session.lowestWanted >= settings.maxRepliesPerSession()) {
       return Verdict.Plain.BEYOND_WINDOW;
     }
-    long share = settings.maxReplyBytes() / SHARE;
+    long share = settings.maxReplyBytes() / SESSION_SHARE_DIVISOR;
     return session.bytes < share
         ? Verdict.Plain.FRESH
         : new Verdict.OverBytes(share, session.bytes);
@@ -215,12 +215,12 @@ public final class SessionTable {
       throw new IllegalStateException(
           "record() was called without a preceding lookup() for " + header);
     }
-    Verdict.Duplicate answered = new Verdict.Duplicate(index, reply);
-    bytes.changing(session);
-    hash += session.put(header.sequence(), answered);
-    records.answered(session, header.sequence(), answered);
-    bytes.changed(session, settings.maxReplyBytes());
-    evictLargestBut(session);
+    Verdict.Duplicate cached = new Verdict.Duplicate(index, reply);
+    bytes.beforeChange(session);
+    hash += session.put(header.sequence(), cached);
+    records.putReply(session, header.sequence(), cached);
+    bytes.afterChange(session, settings.maxReplyBytes());
+    evictLargestExcept(session);
   }
 
   /**
@@ -228,8 +228,8 @@ public final class SessionTable {
    * not copied.
    */
   public SessionSnapshot capture() {
-    List<SessionSnapshot.One> all = new ArrayList<>(sessions.size());
-    for (SessionState session = ends.next; session != ends; session = session.next) {
+    List<SessionSnapshot.CapturedSession> all = new ArrayList<>(sessions.size());
+    for (SessionState session = lruSentinel.next; session != lruSentinel; session = session.next) {
       all.add(session.capture());
     }
     return new SessionSnapshot(all);
@@ -240,30 +240,30 @@ public final class SessionTable {
       throws IOException {
     SessionTable table = new SessionTable(settings);
     SessionSnapshot.read(captured, table::restore);
-    table.oldestUse = table.ends.next.lastUsed;
+    table.oldestUse = table.lruSentinel.next.lastUsed;
     return table;
   }
 
   /** Loads a table from a durable state machine's records. Later changes go to {@code changes}. */
   public static SessionTable load(
-      GroupSettings settings, List<StateRecord> stored, SessionRecords to) {
+      GroupSettings settings, List<StateRecord> stored, SessionRecords changes) {
     SessionTable table = new SessionTable(settings);
-    for (SessionRecords.Stored one : SessionRecords.read(stored)) {
-      table.uses = one.used() - 1;
+    for (SessionRecords.StoredSession one : SessionRecords.read(stored)) {
+      table.useCounter = one.useOrder() - 1;
       table.restore(one.id(), one.opening(), one.lastUsed(), one.lowestWanted(), one.replies());
     }
-    table.oldestUse = table.ends.next.lastUsed;
-    table.records = to;
+    table.oldestUse = table.lruSentinel.next.lastUsed;
+    table.records = changes;
     return table;
   }
 
   /** Writes the entire table, and every later change, to {@code changes}. */
-  public void keep(SessionRecords to) {
-    records = to;
-    for (SessionState session = ends.next; session != ends; session = session.next) {
-      records.changed(session);
+  public void persistTo(SessionRecords changes) {
+    records = changes;
+    for (SessionState session = lruSentinel.next; session != lruSentinel; session = session.next) {
+      records.markChanged(session);
       for (SessionSnapshot.Reply reply : session.capture().replies()) {
-        records.answered(session, reply.sequence(), reply.answered());
+        records.putReply(session, reply.sequence(), reply.cached());
       }
     }
   }
@@ -275,15 +275,15 @@ public final class SessionTable {
       long lowestWanted,
       List<SessionSnapshot.Reply> replies) {
     SessionState session = new SessionState(id, opening, lastUsed);
-    session.used = ++uses;
+    session.useOrder = ++useCounter;
     session.lowestWanted = lowestWanted;
     for (SessionSnapshot.Reply reply : replies) {
-      hash += session.put(reply.sequence(), reply.answered());
+      hash += session.put(reply.sequence(), reply.cached());
     }
-    hash += session.mark();
-    session.putBefore(ends);
+    hash += session.hash();
+    session.linkBefore(lruSentinel);
     add(session);
-    bytes.changed(session, settings.maxReplyBytes());
+    bytes.afterChange(session, settings.maxReplyBytes());
     newest = session;
   }
 
@@ -321,52 +321,53 @@ public final class SessionTable {
 
   private void use(SessionState session, long timeNanos) {
     if (session != newest) {
-      bytes.changing(session);
-      session.used = ++uses;
-      bytes.changed(session, settings.maxReplyBytes());
+      bytes.beforeChange(session);
+      session.useOrder = ++useCounter;
+      bytes.afterChange(session, settings.maxReplyBytes());
       session.unlink();
-      session.putBefore(ends);
-      names.used(session);
+      session.linkBefore(lruSentinel);
+      names.markUsed(session);
       newest = session;
     }
     if (session.lastUsed != timeNanos) {
-      hash -= session.mark();
+      hash -= session.hash();
       session.lastUsed = timeNanos;
-      hash += session.mark();
+      hash += session.hash();
     }
-    records.changed(session);
+    records.markChanged(session);
   }
 
   private void discard(SessionState session, long wanted) {
-    records.forgets(session, wanted);
-    bytes.changing(session);
-    hash -= session.mark();
+    records.deleteRepliesBelow(session, wanted);
+    bytes.beforeChange(session);
+    hash -= session.hash();
     hash -= session.discardBelow(wanted);
-    hash += session.mark();
-    bytes.changed(session, settings.maxReplyBytes());
+    hash += session.hash();
+    bytes.afterChange(session, settings.maxReplyBytes());
   }
 
   private void expire(long timeNanos) {
     if (timeNanos - oldestUse < settings.sessionLifetimeNanos()) {
       return;
     }
-    SessionState oldest = ends.next;
-    while (oldest != ends && timeNanos - oldest.lastUsed >= settings.sessionLifetimeNanos()) {
+    SessionState oldest = lruSentinel.next;
+    while (oldest != lruSentinel
+        && timeNanos - oldest.lastUsed >= settings.sessionLifetimeNanos()) {
       remove(oldest);
-      oldest = ends.next;
+      oldest = lruSentinel.next;
     }
-    oldestUse = oldest == ends ? timeNanos : oldest.lastUsed;
+    oldestUse = oldest == lruSentinel ? timeNanos : oldest.lastUsed;
   }
 
   private void evict() {
     while (sessions.size() > settings.maxSessions()) {
-      remove(ends.next);
+      remove(lruSentinel.next);
     }
   }
 
-  private void evictLargestBut(@Nullable SessionState inUse) {
+  private void evictLargestExcept(@Nullable SessionState inUse) {
     while (bytes.total() > settings.maxReplyBytes()) {
-      SessionState largest = bytes.largestBut(inUse);
+      SessionState largest = bytes.largestExcept(inUse);
       if (largest == null) {
         return;
       }
@@ -381,16 +382,16 @@ public final class SessionTable {
   }
 
   private void remove(SessionState session) {
-    records.removed(session);
+    records.deleteSession(session);
     sessions.remove(session.id);
     byKey.remove(session.key, session);
     names.remove(session);
     session.unlink();
-    bytes.changing(session);
+    bytes.beforeChange(session);
     if (newest == session) {
       newest = null;
     }
-    hash -= session.mark() + session.discardBelow(Long.MAX_VALUE);
+    hash -= session.hash() + session.discardBelow(Long.MAX_VALUE);
   }
 
   @SuppressWarnings("ReferenceEquality") // a real reply may be empty too

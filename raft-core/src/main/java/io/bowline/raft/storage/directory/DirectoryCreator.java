@@ -65,7 +65,7 @@ final class DirectoryCreator {
   }
 
   void begin(Identity identity) throws IOException {
-    OfflineDirectory.replace(disk, directory, identity.fencedBecause(fence));
+    OfflineDirectory.replaceIdentity(disk, directory, identity.fencedBecause(fence));
   }
 
   void finish(Identity identity, long term, LogRecoveryHints hints) throws IOException {
@@ -75,7 +75,7 @@ final class DirectoryCreator {
         directory.resolve(PeersFile.NAME),
         PeersFile.encode(identity.incarnation(), Map.of()));
     disk.syncDirectory(directory);
-    OfflineDirectory.replace(disk, directory, identity);
+    OfflineDirectory.replaceIdentity(disk, directory, identity);
   }
 
   /** Refuses any content except the leftovers of an interrupted run of the same command. */
@@ -89,7 +89,7 @@ final class DirectoryCreator {
       boolean emptySubdirectory = subdirectories.contains(child) && disk.list(child).isEmpty();
       if (!emptySubdirectory
           && !name.equals(SegmentedStorage.LOCK)
-          && !name.equals(IdentityFile.NEXT)) {
+          && !name.equals(IdentityFile.TEMP_NAME)) {
         throw new DirectoryRefusedException(
             DirectoryRefusedException.Reason.NOT_EMPTY,
             directory
@@ -119,7 +119,7 @@ final class DirectoryCreator {
             TermVoteFile.NAME,
             TermVoteFile.COPY,
             PeersFile.NAME,
-            IdentityFile.NEXT,
+            IdentityFile.TEMP_NAME,
             IdentityFile.NAME)) {
       WholeFile.deleteIfThere(disk, directory.resolve(name));
       disk.syncDirectory(directory);

@@ -45,7 +45,7 @@ final class DirectoryMetadata {
   }
 
   /** Advances the bootstrap state (identity 2 to 4). */
-  synchronized void saveFounding(Founding next) throws StorageException {
+  synchronized void saveBootstrapState(Founding next) throws StorageException {
     replace(identity.movedTo(next));
   }
 
@@ -56,15 +56,15 @@ final class DirectoryMetadata {
   }
 
   private void replace(Identity next) throws StorageException {
-    write(IdentityFile.NEXT, IdentityFile.NAME, IdentityFile.encode(next));
+    write(IdentityFile.TEMP_NAME, IdentityFile.NAME, IdentityFile.encode(next));
     identity = next;
   }
 
-  synchronized Map<Incarnation, StartPair> remembered() {
+  synchronized Map<Incarnation, StartPair> peerBootIds() {
     return Map.copyOf(peers);
   }
 
-  synchronized @Nullable Incarnation remember(
+  synchronized @Nullable Incarnation savePeerBootId(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = peers.get(of);
     if (known != null && known.counter() >= pair.counter()) {
@@ -72,7 +72,7 @@ final class DirectoryMetadata {
     }
     Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
     Incarnation forgotten = PeersFile.put(next, of, pair, isMember);
-    write(PeersFile.NEXT, PeersFile.NAME, PeersFile.encode(identity.incarnation(), next));
+    write(PeersFile.TEMP_NAME, PeersFile.NAME, PeersFile.encode(identity.incarnation(), next));
     peers = next;
     return forgotten;
   }

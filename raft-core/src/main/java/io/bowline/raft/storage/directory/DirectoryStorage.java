@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DirectoryStorage implements RaftStorage {
   private final Closeable lock;
-  private final DirectoryMetadata records;
-  private final TermVoteFile ballotFile;
+  private final DirectoryMetadata metadata;
+  private final TermVoteFile termVoteFile;
   private final SegmentedLog log;
   private final SnapshotFiles snapshots;
   private final Poison poison;
@@ -41,47 +41,47 @@ final class DirectoryStorage implements RaftStorage {
 
   DirectoryStorage(
       Closeable lock,
-      DirectoryMetadata records,
-      TermVoteFile ballotFile,
+      DirectoryMetadata metadata,
+      TermVoteFile termVoteFile,
       SegmentedLog log,
       SnapshotFiles snapshots,
       Poison poison,
       RecoveryReport report) {
     this.lock = lock;
-    this.records = records;
-    this.ballotFile = ballotFile;
+    this.metadata = metadata;
+    this.termVoteFile = termVoteFile;
     this.log = log;
     this.snapshots = snapshots;
     this.poison = poison;
-    this.ballot = ballotFile.ballot();
+    this.ballot = termVoteFile.ballot();
     this.shape = log.shape();
     this.report = report;
   }
 
   @Override
   public Identity identity() {
-    return records.identity();
+    return metadata.identity();
   }
 
   @Override
   public void saveFounding(Founding next) throws StorageException {
-    records.saveFounding(next);
+    metadata.saveBootstrapState(next);
   }
 
   @Override
   public Map<Incarnation, StartPair> remembered() {
-    return records.remembered();
+    return metadata.peerBootIds();
   }
 
   @Override
   public @Nullable Incarnation remember(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
-    return records.remember(of, pair, isMember);
+    return metadata.savePeerBootId(of, pair, isMember);
   }
 
   @Override
   public void fence(String why) throws StorageException {
-    records.fence(why);
+    metadata.fence(why);
   }
 
   @Override
@@ -105,24 +105,24 @@ final class DirectoryStorage implements RaftStorage {
     if (poison.refuses(done)) {
       return;
     }
-    ballotFile.save(
+    termVoteFile.save(
         next, hints(), failure -> done.completed(failure == null ? null : poison.by(failure)));
   }
 
   private LogRecoveryHints hints() {
-    return LogRecoveryHints.ofWhole(log.durableBlock(), log.commitIndex());
+    return LogRecoveryHints.forIntactLog(log.durableBlock(), log.commitIndex());
   }
 
   @Override
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
     identity().requireFounded();
     long term = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).last().term();
-    if (term > ballotFile.ballot().term()) {
+    if (term > termVoteFile.ballot().term()) {
       throw new IllegalArgumentException(
           "cannot append an entry of term "
               + term
               + " before that term is durable: the stored term is "
-              + ballotFile.ballot().term());
+              + termVoteFile.ballot().term());
     }
     log.append(batches, commitIndex, done);
   }
@@ -134,17 +134,17 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public void onRoom(RoomListener listener) {
-    log.onRoom(listener);
+    log.setFreeSpaceListener(listener);
   }
 
   @Override
   public void seekRoom() {
-    log.seekRoom();
+    log.retryAllocation();
   }
 
   @Override
   public void waitNoLonger() {
-    log.waitNoLonger();
+    log.stopWaitingForSpace();
   }
 
   @Override
@@ -169,7 +169,7 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public long usableBytes() {
-    return records.usableBytes();
+    return metadata.usableBytes();
   }
 
   @Override
@@ -179,7 +179,7 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public long beginsBehind() {
-    return log.beginsBehind();
+    return log.baseIndex();
   }
 
   @Override
@@ -188,7 +188,7 @@ final class DirectoryStorage implements RaftStorage {
       return;
     }
     try {
-      log.beginBehind(snapshot.last(), snapshot.replicatedTime());
+      log.resetAfter(snapshot.last(), snapshot.replicatedTime());
       done.completed(null);
     } catch (IOException e) {
       done.completed(poison.by(e));
@@ -202,13 +202,13 @@ final class DirectoryStorage implements RaftStorage {
       return;
     }
     closed = true;
-    records.close();
+    metadata.close();
     snapshots.close();
     try (lock;
-        ballotFile;
+        termVoteFile;
         Closeable logFiles = log::close) { // close even if saving the hints fails
       if (!poison.isSet()) {
-        ballotFile.saveNow(ballotFile.ballot(), hints()); // durability F5
+        termVoteFile.saveBlocking(termVoteFile.ballot(), hints()); // durability F5
       }
     } catch (IOException e) {
       // No acknowledged data depends on a clean close; the next start runs crash recovery.

@@ -43,23 +43,23 @@ record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
    * P1).
    */
   static void requireNoRepair(LogRecoveryHints hints, Path directory) throws StorageException {
-    if (hints.wholeUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
+    if (hints.intactUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
       throw new StorageException(
           new NewerFormatException(
               directory
                   + ": the ballot file marks the log as intact only up to index "
-                  + hints.wholeUpTo()
+                  + hints.intactUpTo()
                   + "; its repair"));
     }
   }
 
   /** Returns the membership in effect at {@code index}, which must not precede the snapshot. */
   static Membership membershipAt(
-      long index, Membership founding, @Nullable SnapshotMeta snapshot, LogShape log) {
-    Membership found = snapshot == null ? founding : snapshot.membership().membership();
-    long behind = snapshot == null ? 0 : snapshot.last().index();
+      long index, Membership initial, @Nullable SnapshotMeta snapshot, LogShape log) {
+    Membership found = snapshot == null ? initial : snapshot.membership().membership();
+    long snapshotIndex = snapshot == null ? 0 : snapshot.last().index();
     for (MembershipAt entry : log.memberships()) {
-      if (entry.id().index() > behind && entry.id().index() <= index) {
+      if (entry.id().index() > snapshotIndex && entry.id().index() <= index) {
         found = entry.membership();
       }
     }

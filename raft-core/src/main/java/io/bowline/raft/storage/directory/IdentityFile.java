@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IdentityFile {
   static final String NAME = "identity";
-  static final String NEXT = "identity.tmp";
-  static final String UNFINISHED = "identity.bootstrap";
+  static final String TEMP_NAME = "identity.tmp";
+  static final String BOOTSTRAP_NAME = "identity.bootstrap";
   static final int MAX_BYTES = 1 << 20;
 
   static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
@@ -44,9 +44,9 @@ final class IdentityFile {
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */
   private static final int MIN_VERSION = 3;
 
-  private static final int IDS = 64;
-  private static final int PAST = IDS + 3 * Fields.NAME_BYTES;
-  private static final int FIXED_BYTES = PAST + 8;
+  private static final int NAMES_OFFSET = 64;
+  private static final int HISTORY_OFFSET = NAMES_OFFSET + 3 * Fields.NAME_BYTES;
+  private static final int FIXED_BYTES = HISTORY_OFFSET + 8;
   private static final int JOINED = 1;
   private static final int RECOVERY_BYTES = 32;
 
@@ -70,10 +70,12 @@ final class IdentityFile {
     out.putInt(identity.before().size()).putInt(nonces.size());
     out.putInt(list.length).putInt(code(identity.founding().state()));
     out.putInt(record.length).putInt(fence.length);
-    Fields.putName(out, IDS, identity.cluster().value());
-    Fields.putName(out, IDS + Fields.NAME_BYTES, identity.group().value());
-    Fields.putName(out, IDS + 2 * Fields.NAME_BYTES, identity.node().value());
-    out.position(PAST).putInt(identity.past().joined() ? JOINED : 0).putInt(recoveries.size());
+    Fields.putName(out, NAMES_OFFSET, identity.cluster().value());
+    Fields.putName(out, NAMES_OFFSET + Fields.NAME_BYTES, identity.group().value());
+    Fields.putName(out, NAMES_OFFSET + 2 * Fields.NAME_BYTES, identity.node().value());
+    out.position(HISTORY_OFFSET)
+        .putInt(identity.past().joined() ? JOINED : 0)
+        .putInt(recoveries.size());
     for (Incarnation earlier : identity.before()) {
       out.putLong(earlier.high()).putLong(earlier.low());
     }
@@ -109,7 +111,7 @@ final class IdentityFile {
       throw unreadable(
           file, "the file does not begin with the magic number of an identity file", null);
     }
-    NewerFormatDetector.refuse(file, in, in.getInt(12), VERSION);
+    NewerFormatDetector.rejectIfNewer(file, in, in.getInt(12), VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "unsupported format version " + in.getInt(8), null);
     }
@@ -130,7 +132,7 @@ final class IdentityFile {
     int earlier = in.getInt(40);
     int nonces = in.getInt(44);
     int[] lengths = {in.getInt(48), in.getInt(56), in.getInt(60)};
-    int recoveries = in.getInt(PAST + 4);
+    int recoveries = in.getInt(HISTORY_OFFSET + 4);
     if (earlier < 0
         || nonces < 0
         || recoveries < 0
@@ -155,15 +157,15 @@ final class IdentityFile {
     for (int i = 0; i < nonces; i++) {
       kept.add(in.getLong());
     }
-    Past past = past(in, recoveries);
+    Past past = decodeHistory(in, recoveries);
     Membership list = Membership.decode(part(in, lengths[0]));
     ByteBuffer record = part(in, lengths[1]);
     byte[] fence = new byte[lengths[2]];
     in.get(fence);
     return new Identity(
-        ClusterId.of(Fields.name(in, IDS)),
-        GroupId.of(Fields.name(in, IDS + Fields.NAME_BYTES)),
-        NodeId.of(Fields.name(in, IDS + 2 * Fields.NAME_BYTES)),
+        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
+        GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
+        NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES)),
         new Incarnation(in.getLong(24), in.getLong(32)),
         before,
         list,
@@ -174,8 +176,8 @@ final class IdentityFile {
         fence.length == 0 ? null : new String(fence, StandardCharsets.UTF_8));
   }
 
-  private static Past past(ByteBuffer in, int count) {
-    int flags = in.getInt(PAST);
+  private static Past decodeHistory(ByteBuffer in, int count) {
+    int flags = in.getInt(HISTORY_OFFSET);
     if ((flags & ~JOINED) != 0) {
       throw new IllegalArgumentException("unknown flags " + flags);
     }

@@ -23,7 +23,7 @@ public final class LogInspector {
   private final Disk disk = new FileDisk();
   private final Path directory;
   private final Identity identity;
-  private final TermVoteFile.Found slots;
+  private final TermVoteFile.Slots slots;
 
   /**
    * Reads the identity, term and vote.
@@ -35,7 +35,7 @@ public final class LogInspector {
     this.directory = directory;
     this.identity = DirectoryInspector.identityOf(directory);
     try {
-      this.slots = TermVoteFile.find(disk, directory, identity);
+      this.slots = TermVoteFile.readSlots(disk, directory, identity);
     } catch (IOException e) {
       throw StorageException.of(directory + ": cannot read the term and vote", e);
     }

@@ -10,15 +10,15 @@ import io.bowline.raft.model.EntryId;
  * @param commit the commit index at that time, capped at the last durable entry (durability O5)
  * @param votePosition reserved for a log under repair (durability P1); otherwise {@link
  *     EntryId#ZERO}
- * @param wholeUpTo the last intact index of a log under repair (durability P1); otherwise 0
+ * @param intactUpTo the last intact index of a log under repair (durability P1); otherwise 0
  * @param atBlock the block number at which the two repair fields were recorded
  */
 record LogRecoveryHints(
-    long durableBlock, long commit, EntryId votePosition, long wholeUpTo, long atBlock) {
+    long durableBlock, long commit, EntryId votePosition, long intactUpTo, long atBlock) {
   /** Hints for an empty log. */
-  static final LogRecoveryHints NONE = ofWhole(0, 0);
+  static final LogRecoveryHints NONE = forIntactLog(0, 0);
 
-  static LogRecoveryHints ofWhole(long durableBlock, long commit) {
+  static LogRecoveryHints forIntactLog(long durableBlock, long commit) {
     return new LogRecoveryHints(durableBlock, commit, EntryId.ZERO, 0, 0);
   }
 }

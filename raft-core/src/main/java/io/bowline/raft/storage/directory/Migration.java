@@ -207,16 +207,16 @@ public final class Migration {
     disk.createDirectories(directory);
     SegmentedLog log =
         new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
-            .begin(identity, random, new Poison());
+            .create(identity, random, new Poison());
     try (Closeable open = log::close) {
-      log.waitNoLonger(); // fail on a full disk instead of waiting for free space
+      log.stopWaitingForSpace(); // fail on a full disk instead of waiting for free space
       LogCopier copier = new LogCopier(log, progress);
       source.log().forEach(copier);
       if (!copier.written.equals(lastEntry())) {
         throw new StorageException(
             source.path() + " changed during the migration: stop all members and run it again");
       }
-      return LogRecoveryHints.ofWhole(log.durableBlock(), 0);
+      return LogRecoveryHints.forIntactLog(log.durableBlock(), 0);
     }
   }
 

@@ -17,7 +17,7 @@ final class NewerFormatDetector {
   /**
    * Throws if the first {@code size} bytes have a valid checksum and a version above {@code known}.
    */
-  static void refuse(Path file, ByteBuffer in, int size, int known) throws StorageException {
+  static void rejectIfNewer(Path file, ByteBuffer in, int size, int known) throws StorageException {
     if (in.getInt(8) > known
         && size >= 16
         && size <= in.limit()

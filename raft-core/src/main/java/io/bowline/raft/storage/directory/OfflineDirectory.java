@@ -48,7 +48,7 @@ final class OfflineDirectory implements Closeable {
     try {
       try {
         lock = disk.lock(path.resolve(SegmentedStorage.LOCK), holder);
-        TermVoteFile.requireUnclaimed(disk, path);
+        TermVoteFile.requireUnlocked(disk, path);
       } catch (IOException e) {
         if (StorageException.isForbidden(e) || StorageException.isRetryable(e)) {
           throw StorageException.of(path + " cannot be locked", e);
@@ -70,9 +70,9 @@ final class OfflineDirectory implements Closeable {
    * Returns the latest term and vote slot, or {@code null} if it cannot be trusted (durability
    * D-d).
    */
-  @Nullable TermVoteSlot ballot() throws IOException {
+  @Nullable TermVoteSlot readTermVote() throws IOException {
     try {
-      return TermVoteFile.find(disk, path, identity).newest();
+      return TermVoteFile.readSlots(disk, path, identity).newest();
     } catch (StorageException e) {
       if (e.retryable() || NewerFormatException.caused(e)) {
         throw e;
@@ -95,9 +95,9 @@ final class OfflineDirectory implements Closeable {
    * peers.
    */
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
-    replace(
+    replaceIdentity(
         disk, path, next.fencedBecause("`bowline " + command + "` did not finish: run it again"));
-    TermVoteFile.create(disk, path, next, ballot, LogRecoveryHints.ofWhole(0, commit));
+    TermVoteFile.create(disk, path, next, ballot, LogRecoveryHints.forIntactLog(0, commit));
     WholeFile.write(
         disk, path.resolve(PeersFile.NAME), PeersFile.encode(next.incarnation(), Map.of()));
     disk.syncDirectory(path);
@@ -105,12 +105,12 @@ final class OfflineDirectory implements Closeable {
 
   /** Removes the fence. All other changes must already be durable. */
   void end(Identity next) throws IOException {
-    replace(disk, path, next.unfenced());
+    replaceIdentity(disk, path, next.unfenced());
   }
 
   /** Atomically and durably replaces or creates the identity file. */
-  static void replace(Disk disk, Path path, Identity next) throws IOException {
-    Path temp = path.resolve(IdentityFile.NEXT);
+  static void replaceIdentity(Disk disk, Path path, Identity next) throws IOException {
+    Path temp = path.resolve(IdentityFile.TEMP_NAME);
     WholeFile.write(disk, temp, IdentityFile.encode(next));
     WholeFile.publish(disk, temp, path.resolve(IdentityFile.NAME));
   }

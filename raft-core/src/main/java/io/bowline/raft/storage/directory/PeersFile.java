@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeersFile {
   static final String NAME = "peers";
-  static final String NEXT = "peers.tmp";
+  static final String TEMP_NAME = "peers.tmp";
 
-  static final int MOST = RaftStorage.MOST_REMEMBERED;
+  static final int MAX_PEERS = RaftStorage.MOST_REMEMBERED;
 
   private static final long MAGIC = 0x3152454550574f42L; // "BOWPEER1"
   private static final int VERSION = 1;
@@ -52,7 +52,7 @@ final class PeersFile {
       throw new IllegalArgumentException("invalid boot ID " + pair + " for incarnation " + of);
     }
     Incarnation forgotten = null;
-    if (peers.remove(of) == null && peers.size() >= MOST) {
+    if (peers.remove(of) == null && peers.size() >= MAX_PEERS) {
       forgotten = peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
       peers.remove(forgotten);
     }
@@ -81,8 +81,8 @@ final class PeersFile {
     if (!disk.exists(file)) {
       throw unreadable(file, "it is missing");
     }
-    int most = FIXED_BYTES + ENTRY_BYTES * MOST + 4;
-    return decode(file, WholeFile.read(disk, file, most), identity.incarnation());
+    int maxBytes = FIXED_BYTES + ENTRY_BYTES * MAX_PEERS + 4;
+    return decode(file, WholeFile.read(disk, file, maxBytes), identity.incarnation());
   }
 
   private static Map<Incarnation, StartPair> decode(Path file, byte[] bytes, Incarnation owner)
@@ -91,14 +91,14 @@ final class PeersFile {
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(file, "wrong magic number");
     }
-    NewerFormatDetector.refuse(file, in, bytes.length, VERSION);
+    NewerFormatDetector.rejectIfNewer(file, in, bytes.length, VERSION);
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw unreadable(file, "unsupported format version " + in.getInt(8));
     }
     int count = in.getInt(12);
     long size = FIXED_BYTES + (long) ENTRY_BYTES * count + 4;
     if (count < 0
-        || count > MOST
+        || count > MAX_PEERS
         || size != bytes.length
         || in.getInt((int) size - 4) != Fields.checksum(in, 0, (int) size - 4, new CRC32C())) {
       throw unreadable(file, "checksum mismatch");

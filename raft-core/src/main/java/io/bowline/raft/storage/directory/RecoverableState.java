@@ -20,35 +20,36 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability D-d)
  * @param snapshot the newest intact snapshot, or {@code null}
- * @param spoilt corrupt snapshots that are newer than {@code snapshot}, newest first
+ * @param corruptSnapshots corrupt snapshots that are newer than {@code snapshot}, newest first
  */
 record RecoverableState(
     @Nullable TermVoteSlot ballot,
     @Nullable SnapshotMeta snapshot,
-    List<EntryId> spoilt,
+    List<EntryId> corruptSnapshots,
     RecoverableLog log) {
 
   /** Reads the directory without changing it. */
   static RecoverableState of(OfflineDirectory directory) throws IOException {
     SnapshotFiles snapshots = directory.snapshots();
-    List<EntryId> spoilt = new ArrayList<>();
+    List<EntryId> corruptSnapshots = new ArrayList<>();
     for (EntryId last : snapshots.kept()) {
-      if (isWhole(snapshots, last)) {
+      if (isIntact(snapshots, last)) {
         break;
       }
       snapshots.damaged(last);
-      spoilt.add(last);
+      corruptSnapshots.add(last);
     }
     SnapshotMeta snapshot = snapshots.newest();
-    TermVoteSlot ballot = directory.ballot();
+    TermVoteSlot ballot = directory.readTermVote();
     LogRecoveryHints hints = ballot == null ? LogRecoveryHints.NONE : ballot.hints();
     ExpectedLogBounds.requireNoRepair(hints, directory.path);
     EntryId base = snapshot == null ? EntryId.ZERO : snapshot.last();
-    RecoverableLog log = directory.log().survey(directory.identity, hints.durableBlock(), base);
-    return new RecoverableState(ballot, snapshot, spoilt, log);
+    RecoverableLog log =
+        directory.log().findIntactPrefix(directory.identity, hints.durableBlock(), base);
+    return new RecoverableState(ballot, snapshot, corruptSnapshots, log);
   }
 
-  private static boolean isWhole(SnapshotFiles snapshots, EntryId last) throws IOException {
+  private static boolean isIntact(SnapshotFiles snapshots, EntryId last) throws IOException {
     try {
       snapshots.verify(last, SnapshotPace.FREE);
       return true;
@@ -70,8 +71,11 @@ record RecoverableState(
   /** Returns the last entry that can be recovered without a gap. */
   EntryId last() {
     EntryId base = base();
-    boolean goesOn = log.wholeUpTo() > base.index() && termAt(base.index()) == base.term();
-    return goesOn ? new EntryId(log.wholeUpTo(), termAt(log.wholeUpTo())) : base; // durability D-i
+    boolean extendsSnapshot =
+        log.intactUpTo() > base.index() && termAt(base.index()) == base.term();
+    return extendsSnapshot
+        ? new EntryId(log.intactUpTo(), termAt(log.intactUpTo()))
+        : base; // durability D-i
   }
 
   /** Returns 0 if the log has no such entry. */
@@ -87,19 +91,19 @@ record RecoverableState(
 
   /** Describes the data lost after {@link #last}; returns {@code null} if none was lost. */
   @Nullable String damage() {
-    if (log.damage() != null || spoiltIndex() <= last().index()) {
+    if (log.damage() != null || corruptSnapshotIndex() <= last().index()) {
       return log.damage();
     }
-    return "the snapshot at " + spoilt.get(0) + " is corrupt, and the log ends before it";
+    return "the snapshot at " + corruptSnapshots.get(0) + " is corrupt, and the log ends before it";
   }
 
-  private long spoiltIndex() {
-    return spoilt.isEmpty() ? 0 : spoilt.get(0).index();
+  private long corruptSnapshotIndex() {
+    return corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.get(0).index();
   }
 
   /** The highest index that the directory is known to have held. */
   long lastSeen() {
-    return Math.max(Math.max(log.lastSeen(), spoiltIndex()), commitHint());
+    return Math.max(Math.max(log.lastSeen(), corruptSnapshotIndex()), commitHint());
   }
 
   private long commitHint() {
@@ -108,13 +112,14 @@ record RecoverableState(
 
   /** Returns the highest recoverable index that is known to be committed. */
   long commit() {
-    long known = Math.max(Math.max(commitHint(), log.commit()), spoiltIndex());
+    long known = Math.max(Math.max(commitHint(), log.commit()), corruptSnapshotIndex());
     return Math.max(base().index(), Math.min(known, last().index()));
   }
 
   /** Returns the highest term of any entry or snapshot in the directory. */
   long highestTerm() {
-    return Math.max(log.highestTerm(), spoilt.isEmpty() ? 0 : spoilt.get(0).term());
+    return Math.max(
+        log.highestTerm(), corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.get(0).term());
   }
 
   /** Returns the membership in effect at {@code index}. */

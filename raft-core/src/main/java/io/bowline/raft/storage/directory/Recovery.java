@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * finishes an interrupted recovery as originally planned, ignoring its own options.
  */
 public final class Recovery {
-  private static final String AUDIT_NEXT = "recovered.tmp";
+  private static final String AUDIT_TEMP = "recovered.tmp";
 
   private Recovery() {}
 
@@ -57,12 +57,12 @@ public final class Recovery {
    * @throws DirectoryRefusedException if the recovery would be refused
    * @throws StorageException if a file is unreadable or belongs to another directory
    */
-  public static String plan(Disk disk, Path directory, RecoveryWish wish)
+  public static String plan(Disk disk, Path directory, RecoveryWish options)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
       return stopped.isJustRecovered()
-          ? begunBefore(stopped.identity)
-          : new RecoveryPlan(stopped, RecoverableState.of(stopped), wish).text();
+          ? describePreviousRecovery(stopped.identity)
+          : new RecoveryPlan(stopped, RecoverableState.of(stopped), options).text();
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -81,22 +81,26 @@ public final class Recovery {
    * @throws StorageException if I/O fails or a file belongs to another directory
    */
   public static Result recover(
-      Disk disk, Path directory, RecoveryWish wish, RandomGenerator random, Consumer<String> first)
+      Disk disk,
+      Path directory,
+      RecoveryWish options,
+      RandomGenerator random,
+      Consumer<String> first)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
-      RecoverableState remains = RecoverableState.of(stopped);
+      RecoverableState recoverable = RecoverableState.of(stopped);
       Identity next = stopped.identity;
       if (stopped.isJustRecovered()) {
-        first.accept(begunBefore(next));
+        first.accept(describePreviousRecovery(next));
       } else {
-        RecoveryPlan plan = new RecoveryPlan(stopped, remains, wish);
+        RecoveryPlan plan = new RecoveryPlan(stopped, recoverable, options);
         first.accept(plan.text());
         next = plan.identity(random);
         byte[] audit = plan.audit(next).getBytes(StandardCharsets.UTF_8);
-        WholeFile.write(disk, directory.resolve(AUDIT_NEXT), audit);
+        WholeFile.write(disk, directory.resolve(AUDIT_TEMP), audit);
         disk.syncDirectory(directory);
       }
-      return carryOut(stopped, remains, next, random);
+      return execute(stopped, recoverable, next, random);
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -104,7 +108,7 @@ public final class Recovery {
     }
   }
 
-  private static String begunBefore(Identity identity) {
+  private static String describePreviousRecovery(Identity identity) {
     return "A recovery to bootstrap ID "
         + identity.founding().id()
         + " was already started, and no node has run here since. It finishes as "
@@ -120,22 +124,26 @@ public final class Recovery {
   }
 
   /** Every step is idempotent, because an interrupted run may have done part of it. */
-  private static Result carryOut(
-      OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
+  private static Result execute(
+      OfflineDirectory directory,
+      RecoverableState recoverable,
+      Identity next,
+      RandomGenerator random)
       throws IOException {
     EntryId entry = entry(next);
     Ballot ballot = new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
-    directory.begin(next, "recover", ballot, Math.min(remains.commit(), entry.index() - 1));
+    directory.begin(next, "recover", ballot, Math.min(recoverable.commit(), entry.index() - 1));
     Path snapshots = directory.path.resolve(SnapshotFiles.DIRECTORY);
-    for (EntryId spoilt : remains.spoilt()) { // may cover entries that are being discarded
-      directory.disk.delete(snapshots.resolve(SnapshotNames.name(spoilt)));
+    for (EntryId corrupt :
+        recoverable.corruptSnapshots()) { // may cover entries that are being discarded
+      directory.disk.delete(snapshots.resolve(SnapshotNames.name(corrupt)));
     }
     directory.snapshots().settle();
-    if (remains.log().damage() != null) {
-      directory.log().cutOff(remains.log(), next, random);
+    if (recoverable.log().damage() != null) {
+      directory.log().truncateAtCorruption(recoverable.log(), next, random);
     }
-    append(directory, remains, next, random);
-    Path written = directory.path.resolve(AUDIT_NEXT);
+    append(directory, recoverable, next, random);
+    Path written = directory.path.resolve(AUDIT_TEMP);
     Path audit = directory.path.resolve("recovered-" + next.founding().id() + ".txt");
     if (directory.disk.exists(written)) {
       WholeFile.publish(directory.disk, written, audit);
@@ -146,11 +154,14 @@ public final class Recovery {
 
   @SuppressWarnings("try") // the resource only closes the log
   private static void append(
-      OfflineDirectory directory, RecoverableState remains, Identity next, RandomGenerator random)
+      OfflineDirectory directory,
+      RecoverableState recoverable,
+      Identity next,
+      RandomGenerator random)
       throws IOException {
     EntryId entry = entry(next);
     long kept = entry.index() - 1;
-    if (remains.last().index() < kept) {
+    if (recoverable.last().index() < kept) {
       throw new StorageException(
           directory.path
               + " has lost entries up to "
@@ -158,18 +169,19 @@ public final class Recovery {
               + " since its recovery started. Recover from an earlier copy of the directory");
     }
     LogDirectory files = directory.log();
-    files.read(next, 0, 0, entry.term(), remains.base(), remains.base().index());
+    files.read(next, 0, 0, entry.term(), recoverable.base(), recoverable.base().index());
     SegmentedLog log = files.reopen(next, random, new Poison());
     try (Closeable open = log::close) {
-      log.waitNoLonger(); // fail on a full disk instead of waiting
-      SnapshotMeta snapshot = remains.snapshot();
+      log.stopWaitingForSpace(); // fail on a full disk instead of waiting
+      SnapshotMeta snapshot = recoverable.snapshot();
       long time = snapshot == null ? 0 : snapshot.replicatedTime();
-      if (!log.holds(remains.base())) { // durability D-i
-        log.beginBehind(remains.base(), time);
+      if (!log.contains(recoverable.base())) { // durability D-i
+        log.resetAfter(recoverable.base(), time);
       }
       Membership record = Objects.requireNonNull(next.founding().record());
       byte[] alone =
-          new Membership(record.members(), remains.membershipAt(kept, record).settings()).encode();
+          new Membership(record.members(), recoverable.membershipAt(kept, record).settings())
+              .encode();
       EntryBatch own =
           EntryBatch.builder(entry, 1, alone.length, Math.max(time, log.shape().lastTime()))
               .add(EntryType.MEMBERSHIP, alone)

@@ -28,22 +28,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecoveryPlan {
   /** Orders logs by how up-to-date they are (Raft paper, section 5.4.1). */
-  private static final Comparator<EntryId> LATER =
+  private static final Comparator<EntryId> UP_TO_DATE_ORDER =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
   private final OfflineDirectory directory;
   private final Identity old;
   private final Membership record;
-  private final RecoverableState remains;
-  private final RecoveryWish wish;
+  private final RecoverableState recoverable;
+  private final RecoveryWish options;
   private final List<String> survivors = new ArrayList<>();
 
-  RecoveryPlan(OfflineDirectory directory, RecoverableState remains, RecoveryWish wish)
+  RecoveryPlan(OfflineDirectory directory, RecoverableState recoverable, RecoveryWish options)
       throws IOException {
     this.directory = directory;
     this.old = directory.identity;
-    this.remains = remains;
-    this.wish = wish;
+    this.recoverable = recoverable;
+    this.options = options;
     Membership found = old.founding().record();
     if (found == null || !old.founding().mayHaveLog()) {
       throw refused(
@@ -54,17 +54,17 @@ final class RecoveryPlan {
               + " docs/operations/founding.md");
     }
     this.record = found;
-    for (Path other : wish.others()) {
+    for (Path other : options.others()) {
       compare(other);
     }
-    requireGivenUp();
-    if (wish.applied() > remains.last().index()) {
+    requireLossAccepted();
+    if (options.applied() > recoverable.last().index()) {
       throw refused(
           Reason.STATE_AHEAD,
           "has a log that is intact up to "
-              + remains.last()
+              + recoverable.last()
               + ", but its state machine has applied index "
-              + wish.applied()
+              + options.applied()
               + ". Clear the state machine's store so that it is rebuilt, and omit --applied");
     }
   }
@@ -88,34 +88,34 @@ final class RecoveryPlan {
                 + "omit it");
       }
       EntryId last = RecoverableState.of(other).last();
-      String told = other.identity.node() + " in " + path + " ends at " + last;
-      if (LATER.compare(last, remains.last()) > 0) {
+      String summary = other.identity.node() + " in " + path + " ends at " + last;
+      if (UP_TO_DATE_ORDER.compare(last, recoverable.last()) > 0) {
         throw refused(
             Reason.BETTER_SURVIVOR,
             "ends at "
-                + remains.last()
+                + recoverable.last()
                 + ", but "
-                + told
+                + summary
                 + ": recover that one instead, then join its group");
       }
-      survivors.add(told);
+      survivors.add(summary);
     }
   }
 
-  private void requireGivenUp() throws DirectoryRefusedException {
-    String damage = remains.damage();
-    if (damage == null && wish.givenUp() != null) {
-      throw refused(Reason.NOT_DAMAGED, "is intact: omit --give-up " + wish.givenUp());
+  private void requireLossAccepted() throws DirectoryRefusedException {
+    String damage = recoverable.damage();
+    if (damage == null && options.givenUp() != null) {
+      throw refused(Reason.NOT_DAMAGED, "is intact: omit --give-up " + options.givenUp());
     }
-    if (damage != null && !lost().equals(wish.givenUp())) {
+    if (damage != null && !lostRange().equals(options.givenUp())) {
       throw refused(
           Reason.DAMAGED,
           "is damaged ("
               + damage
               + "). Entries after a gap cannot be applied, so the log is usable only up to "
-              + remains.last()
+              + recoverable.last()
               + ". Recover another survivor, or discard the rest with --give-up "
-              + lost());
+              + lostRange());
     }
   }
 
@@ -123,24 +123,26 @@ final class RecoveryPlan {
    * Returns the lost indexes. The length of a missing tail is unknown, so at least one index counts
    * as lost.
    */
-  private Range lost() {
-    long first = remains.last().index() + 1;
-    return new Range(first, Math.max(first, remains.lastSeen()));
+  private Range lostRange() {
+    long first = recoverable.last().index() + 1;
+    return new Range(first, Math.max(first, recoverable.lastSeen()));
   }
 
   /** The last index that is kept. */
-  private long kept() {
-    return wish.dropsTail() ? Math.max(remains.commit(), wish.applied()) : remains.last().index();
+  private long lastKeptIndex() {
+    return options.dropsTail()
+        ? Math.max(recoverable.commit(), options.applied())
+        : recoverable.last().index();
   }
 
   private EntryId entry() {
-    TermVoteSlot slot = remains.ballot();
-    long term = Math.max(remains.highestTerm(), slot == null ? 0 : slot.ballot().term());
-    return new EntryId(kept() + 1, term + 1);
+    TermVoteSlot slot = recoverable.ballot();
+    long term = Math.max(recoverable.highestTerm(), slot == null ? 0 : slot.ballot().term());
+    return new EntryId(lastKeptIndex() + 1, term + 1);
   }
 
-  private Membership newest() {
-    return remains.membershipAt(remains.last().index(), record);
+  private Membership latestMembership() {
+    return recoverable.membershipAt(recoverable.last().index(), record);
   }
 
   /**
@@ -149,13 +151,13 @@ final class RecoveryPlan {
   private Member self() {
     Member found =
         Stream.of(
-                newest().member(new Peer(old.node(), old.incarnation())),
-                newest().member(old.node()),
+                latestMembership().member(new Peer(old.node(), old.incarnation())),
+                latestMembership().member(old.node()),
                 old.list().member(old.node()))
             .filter(Objects::nonNull)
             .findFirst()
             .orElseThrow();
-    String address = wish.address();
+    String address = options.address();
     return (address == null ? found : found.at(address)).as(Member.Role.VOTER);
   }
 
@@ -175,25 +177,28 @@ final class RecoveryPlan {
     StringBuilder text = new StringBuilder();
     line(text, "recovers", old.node() + " of group " + old.group() + ", cluster " + old.cluster());
     line(text, "was", "incarnation " + old.incarnation() + ", bootstrap ID " + old.founding().id());
-    line(text, "members", newest().members().stream().map(m -> m.id() + " " + m.role()).toList());
-    line(text, "last", remains.last() + ", known committed up to " + remains.commit());
+    line(
+        text,
+        "members",
+        latestMembership().members().stream().map(m -> m.id() + " " + m.role()).toList());
+    line(text, "last", recoverable.last() + ", known committed up to " + recoverable.commit());
     if (old.fenced()) {
       line(text, "fence", old.fence());
     }
-    if (remains.ballot() == null) {
+    if (recoverable.ballot() == null) {
       line(text, "ballot", "lost");
     }
     line(text, "survivors", survivors.isEmpty() ? "none given" : String.join("; ", survivors));
-    line(text, "keeps", "entries up to " + kept());
-    if (kept() < remains.last().index()) {
-      Range tail = new Range(kept() + 1, remains.last().index());
+    line(text, "keeps", "entries up to " + lastKeptIndex());
+    if (lastKeptIndex() < recoverable.last().index()) {
+      Range tail = new Range(lastKeptIndex() + 1, recoverable.last().index());
       line(text, "drops", tail + ", which may have been acknowledged");
     }
-    if (remains.damage() != null) {
-      line(text, "gives up", lost() + " (" + remains.damage() + ")");
+    if (recoverable.damage() != null) {
+      line(text, "gives up", lostRange() + " (" + recoverable.damage() + ")");
     }
-    if (!remains.spoilt().isEmpty()) {
-      line(text, "removes", "the corrupt snapshots at " + remains.spoilt());
+    if (!recoverable.corruptSnapshots().isEmpty()) {
+      line(text, "removes", "the corrupt snapshots at " + recoverable.corruptSnapshots());
     }
     line(
         text,
@@ -207,7 +212,7 @@ final class RecoveryPlan {
     StringBuilder text = new StringBuilder(text());
     line(
         text, "is", "incarnation " + next.incarnation() + ", bootstrap ID " + next.founding().id());
-    line(text, "note", wish.note());
+    line(text, "note", options.note());
     return text.toString();
   }
 

@@ -58,45 +58,47 @@ public final class Renewal {
       throw new DirectoryRefusedException(
           Reason.RECOVERY_BEGUN, directory.path + " is fenced: " + old.fence());
     }
-    RecoverableState remains = RecoverableState.of(directory);
+    RecoverableState recoverable = RecoverableState.of(directory);
     Identity next =
         old.reborn(
             Incarnation.draw(random),
-            joining(directory, remains),
+            joining(directory, recoverable),
             new Identity.Past(true, old.past().recoveries()),
             random.nextLong());
-    directory.begin(next, "renew", new Ballot(remains.highestTerm(), null), remains.commit());
+    directory.begin(
+        next, "renew", new Ballot(recoverable.highestTerm(), null), recoverable.commit());
     directory.end(next);
-    return new Renewed(old.incarnation(), next, remains.last());
+    return new Renewed(old.incarnation(), next, recoverable.last());
   }
 
-  private static Founding joining(OfflineDirectory directory, RecoverableState remains)
+  private static Founding joining(OfflineDirectory directory, RecoverableState recoverable)
       throws DirectoryRefusedException {
-    String empty = ": move it aside, and let the node join with an empty directory";
+    String remedy = ": move it aside, and let the node join with an empty directory";
     Founding founding = directory.identity.founding();
     Membership record = founding.record();
-    if (remains.damage() != null) {
+    if (recoverable.damage() != null) {
       throw new DirectoryRefusedException(
-          Reason.DAMAGED, directory.path + " has a corrupt log (" + remains.damage() + ")" + empty);
+          Reason.DAMAGED,
+          directory.path + " has a corrupt log (" + recoverable.damage() + ")" + remedy);
     }
     if (record == null || !founding.mayHaveLog()) {
-      if (remains.highestTerm() > 0) {
+      if (recoverable.highestTerm() > 0) {
         throw new DirectoryRefusedException(
-            Reason.NOT_FOUNDED, directory.path + " has log entries but no bootstrap ID" + empty);
+            Reason.NOT_FOUNDED, directory.path + " has log entries but no bootstrap ID" + remedy);
       }
       return Founding.JOINING;
     }
     // A copy of a sole voter may have elected itself and written entries that differ from the
     // original's in the same terms.
     if (ExpectedLogBounds.isOnlyVoter(
-        directory.identity, remains.membershipAt(remains.last().index(), record))) {
+        directory.identity, recoverable.membershipAt(recoverable.last().index(), record))) {
       throw new DirectoryRefusedException(
           Reason.ONLY_VOTER,
           directory.path
               + " is the only voter in its log, so no leader could add it back. Use"
               + " `bowline recover` to continue with this node alone. If the group still "
               + "runs elsewhere"
-              + empty);
+              + remedy);
     }
     return Founding.rejoining(record);
   }

@@ -81,11 +81,11 @@ public final class Restoration {
    * @throws StorageException if the backup is corrupt or has a newer format, or I/O fails
    */
   public static Result restore(
-      InputStream backup, Disk disk, Path directory, Wish wish, RandomGenerator random)
+      InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
     try {
       DirectoryCreator creator = new DirectoryCreator(disk, directory, "restore");
-      return creator.create(() -> fill(creator, backup, disk, directory, wish, random));
+      return creator.create(() -> fill(creator, backup, disk, directory, options, random));
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -98,11 +98,11 @@ public final class Restoration {
       InputStream backup,
       Disk disk,
       Path directory,
-      Wish wish,
+      Wish options,
       RandomGenerator random)
       throws IOException {
-    Member self = Member.voter(wish.node(), wish.address()).named(Incarnation.draw(random));
-    creator.begin(identity(wish, new Membership(List.of(self), wish.settings()), random));
+    Member self = Member.voter(options.node(), options.address()).named(Incarnation.draw(random));
+    creator.begin(identity(options, new Membership(List.of(self), options.settings()), random));
     FoundingId[] from = new FoundingId[1];
     SnapshotMeta meta =
         BackupFormat.adopt(
@@ -112,7 +112,8 @@ public final class Restoration {
             old -> {
               from[0] = FoundingId.of(old.founding());
               Membership record =
-                  record(self, wish.settings(), old.membership().membership().settings());
+                  bootstrapRecord(
+                      self, options.settings(), old.membership().membership().settings());
               return new SnapshotMeta(
                   SnapshotId.draw(random),
                   old.last(),
@@ -120,7 +121,7 @@ public final class Restoration {
                   record,
                   new MembershipAt(EntryId.ZERO, record));
             });
-    Identity identity = identity(wish, meta.founding(), random);
+    Identity identity = identity(options, meta.founding(), random);
     beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
     creator.finish(identity, meta.last().term(), LogRecoveryHints.NONE);
     return new Result(identity, meta.last(), from[0]);
@@ -137,28 +138,29 @@ public final class Restoration {
     disk.createDirectories(directory);
     SegmentedLog log =
         new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
-            .begin(identity, random, new Poison());
+            .create(identity, random, new Poison());
     try (Closeable open = log::close) {
-      log.waitNoLonger(); // fail on a full disk instead of waiting
-      log.beginBehind(meta.last(), meta.replicatedTime());
+      log.stopWaitingForSpace(); // fail on a full disk instead of waiting
+      log.resetAfter(meta.last(), meta.replicatedTime());
     }
   }
 
   /**
    * Keeps the backup's feature and application levels, because the restored state depends on them.
    */
-  private static Membership record(Member self, GroupSettings wished, GroupSettings old) {
+  private static Membership bootstrapRecord(
+      Member self, GroupSettings requested, GroupSettings old) {
     return new Membership(
         List.of(self.able(Membership.FEATURE_LEVEL, old.applicationLevel())),
-        wished.withLevels(old.featureLevel(), old.applicationLevel()));
+        requested.withLevels(old.featureLevel(), old.applicationLevel()));
   }
 
-  private static Identity identity(Wish wish, Membership record, RandomGenerator random) {
+  private static Identity identity(Wish options, Membership record, RandomGenerator random) {
     Incarnation own = requireNonNull(record.members().get(0).incarnation());
     return Identity.begun(
-        wish.cluster(),
-        wish.group(),
-        wish.node(),
+        options.cluster(),
+        options.group(),
+        options.node(),
         own,
         record,
         Founding.complete(record),

@@ -112,22 +112,22 @@ public final class SegmentedStorage implements StorageProvider {
   public RaftStorage bootstrap(
       ClusterId cluster, GroupId group, NodeId node, Membership list, RandomGenerator random)
       throws StorageException {
-    return make(cluster, group, node, list, Founding.FRESH, random);
+    return create(cluster, group, node, list, Founding.FRESH, random);
   }
 
   @Override
   public RaftStorage join(
       ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
       throws StorageException {
-    return make(cluster, group, node, self, Founding.JOINING, random);
+    return create(cluster, group, node, self, Founding.JOINING, random);
   }
 
-  private RaftStorage make(
+  private RaftStorage create(
       ClusterId cluster,
       GroupId group,
       NodeId node,
       Membership list,
-      Founding begins,
+      Founding initialState,
       RandomGenerator random)
       throws StorageException {
     try {
@@ -138,8 +138,8 @@ public final class SegmentedStorage implements StorageProvider {
     }
     Incarnation incarnation = Incarnation.draw(random);
     Identity identity =
-        Identity.begun(cluster, group, node, incarnation, list, begins, random.nextLong());
-    return locked(identity, lock -> bootstrap(lock, identity, random));
+        Identity.begun(cluster, group, node, incarnation, list, initialState, random.nextLong());
+    return openLocked(identity, lock -> bootstrap(lock, identity, random));
   }
 
   @Override
@@ -151,7 +151,7 @@ public final class SegmentedStorage implements StorageProvider {
     }
     Identity owner = owner();
     owner.requireOwner(directory.toString(), cluster, group, node);
-    return locked(owner, lock -> resume(lock, cluster, group, node, random));
+    return openLocked(owner, lock -> resume(lock, cluster, group, node, random));
   }
 
   @Override
@@ -163,7 +163,7 @@ public final class SegmentedStorage implements StorageProvider {
     }
   }
 
-  private RaftStorage locked(Identity owner, Opener opener) throws StorageException {
+  private RaftStorage openLocked(Identity owner, Opener opener) throws StorageException {
     String holder = "node " + owner.node() + ", group " + owner.group();
     Closeable lock;
     try {
@@ -205,9 +205,9 @@ public final class SegmentedStorage implements StorageProvider {
   private RaftStorage bootstrap(Closeable lock, Identity identity, RandomGenerator random)
       throws IOException {
     requireVacant();
-    Path unfinished = directory.resolve(IdentityFile.UNFINISHED);
+    Path unfinished = directory.resolve(IdentityFile.BOOTSTRAP_NAME);
     if (disk.exists(unfinished)) {
-      removeHalfMade();
+      removeIncompleteBootstrap();
     }
     WholeFile.write(disk, unfinished, IdentityFile.encode(identity));
     disk.syncDirectory(directory);
@@ -217,16 +217,16 @@ public final class SegmentedStorage implements StorageProvider {
         disk, directory.resolve(PeersFile.NAME), PeersFile.encode(identity.incarnation(), peers));
     SnapshotFiles snapshots = snapshots();
     Poison poison = new Poison();
-    SegmentedLog log = logFiles().begin(identity, random, poison);
+    SegmentedLog log = logFiles().create(identity, random, poison);
     try {
       // The ballot and peers files must be durable before the identity appears.
       disk.syncDirectory(directory);
       WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
       TermVoteFile ballot =
-          TermVoteFile.open(disk, directory, TermVoteFile.find(disk, directory, identity));
-      DirectoryMetadata records = new DirectoryMetadata(disk, directory, poison, identity, peers);
+          TermVoteFile.open(disk, directory, TermVoteFile.readSlots(disk, directory, identity));
+      DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
       return new DirectoryStorage(
-          lock, records, ballot, log, snapshots, poison, RecoveryReport.FRESH);
+          lock, metadata, ballot, log, snapshots, poison, RecoveryReport.FRESH);
     } catch (IOException e) {
       closeQuietly(log::close);
       throw e;
@@ -237,7 +237,7 @@ public final class SegmentedStorage implements StorageProvider {
    * Deletes the files of an interrupted bootstrap, before its marker file is replaced. On a full
    * disk the marker may not be recreated, and a directory without it must be empty.
    */
-  private void removeHalfMade() throws IOException {
+  private void removeIncompleteBootstrap() throws IOException {
     Path log = directory.resolve(LOG);
     for (String name : disk.list(log)) {
       disk.delete(log.resolve(name));
@@ -262,7 +262,7 @@ public final class SegmentedStorage implements StorageProvider {
               + owner.cluster()
               + " already: resume it, or choose an empty directory");
     }
-    boolean unfinished = disk.exists(directory.resolve(IdentityFile.UNFINISHED));
+    boolean unfinished = disk.exists(directory.resolve(IdentityFile.BOOTSTRAP_NAME));
     boolean empty =
         disk.list(directory.resolve(LOG)).isEmpty()
             && !disk.exists(directory.resolve(TermVoteFile.NAME))
@@ -287,10 +287,10 @@ public final class SegmentedStorage implements StorageProvider {
     found.requireNotFenced(directory.toString());
     SnapshotFiles snapshots = snapshots();
     Map<Incarnation, StartPair> peers = peers(found, snapshots);
-    TermVoteFile.Found slots = TermVoteFile.find(disk, directory, found);
+    TermVoteFile.Slots slots = TermVoteFile.readSlots(disk, directory, found);
     LogDirectory log = logFiles();
     new ExpectedLogBounds(slots.newest(), snapshots).read(log, found, directory);
-    requireFounded(found, slots.newest().ballot().term(), log.hasEntries());
+    requireNoDataBeforeBootstrap(found, slots.newest().ballot().term(), log.hasEntries());
     Membership initial = found.founding().record();
     if (initial != null && found.founding().isComplete()) {
       requireSupported(new MembershipAt(EntryId.ZERO, initial));
@@ -313,18 +313,20 @@ public final class SegmentedStorage implements StorageProvider {
     } catch (StorageException e) {
       if (e.retryable()
           || NewerFormatException.caused(e)
-          || !ExpectedLogBounds.isOnlyVoter(owner, inForce(owner, snapshots))) {
+          || !ExpectedLogBounds.isOnlyVoter(owner, currentMembership(owner, snapshots))) {
         throw e;
       }
       return Map.of();
     }
   }
 
-  private Membership inForce(Identity owner, SnapshotFiles snapshots) throws IOException {
+  private Membership currentMembership(Identity owner, SnapshotFiles snapshots) throws IOException {
     Membership record = owner.founding().record();
     SnapshotMeta newest = snapshots.newest();
     LogShape log =
-        logFiles().survey(owner, 0, newest == null ? EntryId.ZERO : newest.last()).shape();
+        logFiles()
+            .findIntactPrefix(owner, 0, newest == null ? EntryId.ZERO : newest.last())
+            .shape();
     return ExpectedLogBounds.membershipAt(
         Long.MAX_VALUE, record == null ? owner.list() : record, newest, log);
   }
@@ -363,7 +365,7 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /** Rejects votes or entries that exist although bootstrap is not complete (identity 6). */
-  private void requireFounded(Identity found, long term, boolean hasEntries)
+  private void requireNoDataBeforeBootstrap(Identity found, long term, boolean hasEntries)
       throws StorageException {
     if (!found.founding().mayHaveLog() && (term > 0 || hasEntries)) {
       throw new StorageException(
@@ -386,7 +388,7 @@ public final class SegmentedStorage implements StorageProvider {
       Closeable lock,
       Identity identity,
       Map<Incarnation, StartPair> peers,
-      TermVoteFile.Found slots,
+      TermVoteFile.Slots slots,
       LogDirectory files,
       SnapshotFiles snapshots,
       RandomGenerator random)
@@ -394,17 +396,18 @@ public final class SegmentedStorage implements StorageProvider {
     TermVoteFile ballot = TermVoteFile.open(disk, directory, slots); // also locks the files
     boolean opened = false;
     try {
-      Path next = directory.resolve(IdentityFile.NEXT);
+      Path next = directory.resolve(IdentityFile.TEMP_NAME);
       WholeFile.write(disk, next, IdentityFile.encode(identity));
       WholeFile.publish(disk, next, directory.resolve(IdentityFile.NAME));
       LogRecoveryHints before = slots.newest().hints();
-      ballot.saveNow(
-          slots.newest().ballot(), LogRecoveryHints.ofWhole(files.lastBlock(), before.commit()));
+      ballot.saveBlocking(
+          slots.newest().ballot(),
+          LogRecoveryHints.forIntactLog(files.lastBlock(), before.commit()));
       snapshots.settle(); // before deleting any segment that a snapshot covers
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
-      DirectoryMetadata records = new DirectoryMetadata(disk, directory, poison, identity, peers);
-      RaftStorage storage = open(lock, records, ballot, log, snapshots, poison, files.report());
+      DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
+      RaftStorage storage = open(lock, metadata, ballot, log, snapshots, poison, files.report());
       opened = true;
       return storage;
     } finally {
@@ -416,25 +419,25 @@ public final class SegmentedStorage implements StorageProvider {
 
   private static RaftStorage open(
       Closeable lock,
-      DirectoryMetadata records,
+      DirectoryMetadata metadata,
       TermVoteFile ballot,
       SegmentedLog log,
       SnapshotFiles snapshots,
       Poison poison,
       RecoveryReport report)
       throws IOException {
-    boolean fits = false;
+    boolean succeeded = false;
     try {
       SnapshotMeta newest = snapshots.newest();
-      if (newest != null && !log.holds(newest.last())) { // durability D-i
-        log.beginBehind(newest.last(), newest.replicatedTime());
+      if (newest != null && !log.contains(newest.last())) { // durability D-i
+        log.resetAfter(newest.last(), newest.replicatedTime());
       }
-      fits = true;
+      succeeded = true;
     } finally {
-      if (!fits) {
+      if (!succeeded) {
         log.close();
       }
     }
-    return new DirectoryStorage(lock, records, ballot, log, snapshots, poison, report);
+    return new DirectoryStorage(lock, metadata, ballot, log, snapshots, poison, report);
   }
 }

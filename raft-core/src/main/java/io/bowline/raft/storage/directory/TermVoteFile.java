@@ -34,7 +34,7 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /** The contents of both slots, as read from disk. */
-  record Found(TermVoteSlot even, TermVoteSlot odd) {
+  record Slots(TermVoteSlot even, TermVoteSlot odd) {
     TermVoteSlot newest() {
       return even.sequence() > odd.sequence() ? even : odd;
     }
@@ -65,19 +65,19 @@ final class TermVoteFile implements AutoCloseable {
    * @throws StorageException if both copies of a slot are lost. The slot may have held the latest
    *     vote, so the node must not start with an older term or vote (durability D-d)
    */
-  static Found find(Disk disk, Path directory, Identity identity) throws IOException {
+  static Slots readSlots(Disk disk, Path directory, Identity identity) throws IOException {
     Path name = directory.resolve(NAME);
     Path copyName = directory.resolve(COPY);
     TermVoteSlot[] found = new TermVoteSlot[2];
-    for (int place = 0; place < found.length; place++) {
+    for (int slotIndex = 0; slotIndex < found.length; slotIndex++) {
       TermVoteSlot slot =
-          newer(read(disk, name, place, identity), read(disk, copyName, place, identity));
+          newer(read(disk, name, slotIndex, identity), read(disk, copyName, slotIndex, identity));
       if (slot == null) {
-        throw fenced(name, place);
+        throw fenced(name, slotIndex);
       }
-      found[place] = slot;
+      found[slotIndex] = slot;
     }
-    return new Found(found[0], found[1]);
+    return new Slots(found[0], found[1]);
   }
 
   /**
@@ -85,15 +85,16 @@ final class TermVoteFile implements AutoCloseable {
    * even if LOCK was deleted. A missing file is recreated (durability F7) after the remaining one
    * has been locked.
    */
-  static TermVoteFile open(Disk disk, Path directory, Found found) throws IOException {
+  static TermVoteFile open(Disk disk, Path directory, Slots found) throws IOException {
     Path name = directory.resolve(NAME);
     Path copyName = directory.resolve(COPY);
     DiskFile[] open = new DiskFile[2];
     boolean opened = false;
     try {
       boolean hasName = disk.exists(name);
-      open[hasName ? 0 : 1] = claimed(disk, hasName ? name : copyName);
-      open[hasName ? 1 : 0] = claimed(disk, present(disk, hasName ? copyName : name, found));
+      open[hasName ? 0 : 1] = openLocked(disk, hasName ? name : copyName);
+      open[hasName ? 1 : 0] =
+          openLocked(disk, recreateIfMissing(disk, hasName ? copyName : name, found));
       opened = true;
       return new TermVoteFile(open[0], open[1], found.newest());
     } finally {
@@ -108,15 +109,15 @@ final class TermVoteFile implements AutoCloseable {
   /**
    * Throws if a running process has locked the files, which detects a node whose LOCK was deleted.
    */
-  static void requireUnclaimed(Disk disk, Path directory) throws IOException {
+  static void requireUnlocked(Disk disk, Path directory) throws IOException {
     for (String name : List.of(NAME, COPY)) {
       if (disk.exists(directory.resolve(name))) {
-        claimed(disk, directory.resolve(name)).close();
+        openLocked(disk, directory.resolve(name)).close();
       }
     }
   }
 
-  private static DiskFile claimed(Disk disk, Path file) throws IOException {
+  private static DiskFile openLocked(Disk disk, Path file) throws IOException {
     DiskFile open = disk.open(file);
     boolean claimed = false;
     try {
@@ -130,7 +131,7 @@ final class TermVoteFile implements AutoCloseable {
     }
   }
 
-  private static Path present(Disk disk, Path file, Found found) throws IOException {
+  private static Path recreateIfMissing(Disk disk, Path file, Slots found) throws IOException {
     if (!disk.exists(file)) {
       Path temp = file.resolveSibling(file.getFileName() + ".tmp");
       WholeFile.write(disk, temp, bytes(found.even(), found.odd()));
@@ -139,17 +140,17 @@ final class TermVoteFile implements AutoCloseable {
     return file;
   }
 
-  private static @Nullable TermVoteSlot read(Disk disk, Path name, int place, Identity identity)
+  private static @Nullable TermVoteSlot read(Disk disk, Path name, int slotIndex, Identity identity)
       throws IOException {
     if (!disk.exists(name)) {
       return null;
     }
     ByteBuffer block = Fields.buffer(TermVoteSlot.BLOCK_BYTES);
     try (DiskFile file = disk.open(name)) {
-      file.read(block, (long) place * TermVoteSlot.BLOCK_BYTES);
+      file.read(block, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
     }
     block.flip();
-    TermVoteSlot slot = TermVoteSlot.decode(name, block, place);
+    TermVoteSlot slot = TermVoteSlot.decode(name, block, slotIndex);
     if (slot != null
         && !(slot.cluster().equals(identity.cluster())
             && slot.incarnation().equals(identity.incarnation()))) {
@@ -176,13 +177,13 @@ final class TermVoteFile implements AutoCloseable {
     return a.sequence() >= b.sequence() ? a : b;
   }
 
-  private static StorageException fenced(Path name, int place) {
+  private static StorageException fenced(Path name, int slotIndex) {
     return new StorageException(
         name
             + ": slot "
-            + place
+            + slotIndex
             + " at byte "
-            + place * TermVoteSlot.BLOCK_BYTES
+            + slotIndex * TermVoteSlot.BLOCK_BYTES
             + " is unreadable, and in "
             + COPY
             + " too: it may have held this node's newest vote, so the node is fenced and does not"
@@ -205,7 +206,7 @@ final class TermVoteFile implements AutoCloseable {
     write(
         file,
         bytes,
-        next.place(),
+        next.slotIndex(),
         failure -> {
           if (failure != null) {
             done.completed(failure);
@@ -215,7 +216,7 @@ final class TermVoteFile implements AutoCloseable {
           write(
               copy,
               bytes.rewind(),
-              next.place(),
+              next.slotIndex(),
               copyFailure -> {
                 if (copyFailure == null) {
                   newest = next;
@@ -225,9 +226,9 @@ final class TermVoteFile implements AutoCloseable {
         });
   }
 
-  private static void write(DiskFile to, ByteBuffer bytes, int place, Completion done) {
+  private static void write(DiskFile to, ByteBuffer bytes, int slotIndex, Completion done) {
     try {
-      to.write(bytes, (long) place * TermVoteSlot.BLOCK_BYTES);
+      to.write(bytes, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
     } catch (IOException e) {
       done.completed(e);
       return;
@@ -236,11 +237,11 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /** Blocking version of {@link #save}. */
-  void saveNow(Ballot ballot, LogRecoveryHints hints) throws IOException {
+  void saveBlocking(Ballot ballot, LogRecoveryHints hints) throws IOException {
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();
     for (DiskFile to : List.of(file, copy)) {
-      to.write(bytes.rewind(), (long) next.place() * TermVoteSlot.BLOCK_BYTES);
+      to.write(bytes.rewind(), (long) next.slotIndex() * TermVoteSlot.BLOCK_BYTES);
       to.force();
     }
     newest = next;

@@ -42,7 +42,7 @@ record TermVoteSlot(
   private static final int CRC = RECORD_BYTES - 4;
 
   /** Returns the slot's position in the file, 0 or 1. */
-  int place() {
+  int slotIndex() {
     return (int) (sequence & 1);
   }
 
@@ -52,7 +52,7 @@ record TermVoteSlot(
     out.putLong(incarnation.high()).putLong(incarnation.low()).putLong(ballot.term());
     out.putLong(hints.durableBlock()).putLong(hints.commit());
     out.putLong(hints.votePosition().index()).putLong(hints.votePosition().term());
-    out.putLong(hints.wholeUpTo()).putLong(hints.atBlock());
+    out.putLong(hints.intactUpTo()).putLong(hints.atBlock());
     Fields.putName(out, CLUSTER, cluster.value());
     Peer vote = ballot.votedFor();
     if (vote != null) {
@@ -69,9 +69,9 @@ record TermVoteSlot(
    *
    * @throws StorageException if the checksum is valid but the content is not
    */
-  static @Nullable TermVoteSlot decode(Path file, ByteBuffer in, int place)
+  static @Nullable TermVoteSlot decode(Path file, ByteBuffer in, int slotIndex)
       throws StorageException {
-    if (!isIntact(in) || (in.getLong(16) & 1) != place) {
+    if (!isIntact(in) || (in.getLong(16) & 1) != slotIndex) {
       return null;
     }
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION || in.getInt(12) != 0) {

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * decrease. Recovery would reject a log that breaks these rules.
  */
 final class AppendValidator {
-  private final TermAndMembershipIndex outline;
+  private final TermAndMembershipIndex termIndex;
   private final EntryReader reader;
 
-  AppendValidator(TermAndMembershipIndex outline, EntryReader reader) {
-    this.outline = outline;
+  AppendValidator(TermAndMembershipIndex termIndex, EntryReader reader) {
+    this.termIndex = termIndex;
     this.reader = reader;
   }
 
@@ -24,15 +24,15 @@ final class AppendValidator {
    *
    * @throws StorageException if the entry before an overwrite cannot be read
    */
-  void require(List<EntryBatch> batches) throws StorageException {
-    long last = outline.last().index();
+  void validate(List<EntryBatch> batches) throws StorageException {
+    long last = termIndex.last().index();
     for (int i = 0; i < batches.size(); i++) {
       EntryBatch batch = batches.get(i);
       if (batch.isEmpty()) {
         continue;
       }
       long first = batch.firstIndex();
-      if (first <= outline.before().index()
+      if (first <= termIndex.before().index()
           || first > last + 1
           || batch.lastIndex() > Fields.MOST) {
         throw refused(batch, "leaves a gap or is out of range: the log ends at " + last);
@@ -53,33 +53,34 @@ final class AppendValidator {
   }
 
   private long termBefore(List<EntryBatch> batches, int end, long first) {
-    EntryBatch before = holder(batches, end, first - 1);
-    return before == null ? outline.termAt(first - 1) : before.termAt(first - 1);
+    EntryBatch before = batchContaining(batches, end, first - 1);
+    return before == null ? termIndex.termAt(first - 1) : before.termAt(first - 1);
   }
 
   private long timeBefore(List<EntryBatch> batches, int end, long first) throws StorageException {
-    EntryBatch before = holder(batches, end, first - 1);
+    EntryBatch before = batchContaining(batches, end, first - 1);
     if (before != null) {
       return before.timeAt(first - 1);
     }
-    return timeAt(outline, reader, first - 1);
+    return timeAt(termIndex, reader, first - 1);
   }
 
   /** Returns an entry's replicated time. Only an overwrite requires reading it from disk. */
-  static long timeAt(TermAndMembershipIndex outline, EntryReader reader, long index)
+  static long timeAt(TermAndMembershipIndex termIndex, EntryReader reader, long index)
       throws StorageException {
-    if (index == outline.last().index()) {
-      return outline.lastTime();
+    if (index == termIndex.last().index()) {
+      return termIndex.lastTime();
     }
-    return index == outline.before().index()
-        ? outline.timeBefore()
+    return index == termIndex.before().index()
+        ? termIndex.timeBefore()
         : reader.read(index, 1).lastTime();
   }
 
   /**
    * Returns the last batch before position {@code end} that contains the index, or {@code null}.
    */
-  private static @Nullable EntryBatch holder(List<EntryBatch> batches, int end, long index) {
+  private static @Nullable EntryBatch batchContaining(
+      List<EntryBatch> batches, int end, long index) {
     for (int i = end - 1; i >= 0; i--) {
       EntryBatch batch = batches.get(i);
       if (!batch.isEmpty() && index >= batch.firstIndex() && index <= batch.lastIndex()) {

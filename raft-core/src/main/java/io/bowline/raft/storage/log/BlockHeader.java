@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the block's offset in its file
  * @param number the block's sequence number across all segments (durability F3)
  * @param durableBlock all blocks up to this number had been fsynced when this one was written
- * @param firstOfBlockBefore the first index of the previous block (durability D-g)
+ * @param previousBlockFirstIndex the first index of the previous block (durability D-g)
  * @param previous the entry before the block's first entry
  * @param first the first entry's index; for a sync block, the log's next index
  * @param last the last entry; for a sync block, the log's last entry
@@ -31,7 +31,7 @@ record BlockHeader(
     long offset,
     long number,
     long durableBlock,
-    long firstOfBlockBefore,
+    long previousBlockFirstIndex,
     EntryId previous,
     long first,
     EntryId last,
@@ -44,7 +44,7 @@ record BlockHeader(
   /**
    * A larger group commit is split into several blocks. Only a single entry may exceed this size.
    */
-  static final int MAX_JOINED_BYTES = 8 << 20;
+  static final int MAX_BLOCK_BYTES = 8 << 20;
 
   private static final int MAGIC = 0x4b4c4242; // "BBLK"
   private static final int CRC = HEADER_BYTES - 4;
@@ -86,7 +86,7 @@ record BlockHeader(
     int start = out.position();
     out.putInt(MAGIC).put(kind.code).put((byte) 0).putShort((short) 0);
     out.putLong(epoch).putLong(offset).putLong(number).putLong(durableBlock);
-    out.putLong(firstOfBlockBefore).putLong(previous.index()).putLong(previous.term());
+    out.putLong(previousBlockFirstIndex).putLong(previous.index()).putLong(previous.term());
     out.putLong(first).putLong(last.index()).putLong(last.term());
     out.putInt(count).putInt(byteLength).putLong(commit).putInt(headersCrc);
     while (out.position() < start + CRC) {
@@ -159,7 +159,7 @@ record BlockHeader(
   private boolean hasSaneNumbers() {
     return Fields.isSane(number)
         && Fields.isSane(durableBlock)
-        && Fields.isSane(firstOfBlockBefore)
+        && Fields.isSane(previousBlockFirstIndex)
         && Fields.isSane(previous.index())
         && Fields.isSane(previous.term())
         && Fields.isSane(first)

@@ -13,29 +13,29 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class BlockReplayer {
-  private final TermAndMembershipIndex outline;
+  private final TermAndMembershipIndex termIndex;
   private final SparseLogIndex index = new SparseLogIndex();
   private final EntryReader reader;
-  private final Deque<Found> pending = new ArrayDeque<>();
+  private final Deque<LocatedBlock> pending = new ArrayDeque<>();
   private @Nullable IntactBlock applied;
   private @Nullable Segment appliedIn;
 
   /**
    * Creates a replayer with no blocks.
    *
-   * @param outline an empty index that defines where the log starts
+   * @param termIndex an empty index that defines where the log starts
    * @param files used to read the entry before an overwrite
    */
-  BlockReplayer(TermAndMembershipIndex outline, SegmentFileCache files) {
-    this.outline = outline;
+  BlockReplayer(TermAndMembershipIndex termIndex, SegmentFileCache files) {
+    this.termIndex = termIndex;
     reader = new EntryReader(index, files);
   }
 
   /** An intact block and where it was found. */
-  record Found(Segment segment, IntactBlock block) {}
+  record LocatedBlock(Segment segment, IntactBlock block) {}
 
-  TermAndMembershipIndex outline() {
-    return outline;
+  TermAndMembershipIndex termIndex() {
+    return termIndex;
   }
 
   SparseLogIndex index() {
@@ -44,47 +44,47 @@ final class BlockReplayer {
 
   /** Queues the next intact block, after applying the blocks that its header proves durable. */
   void add(Segment segment, IntactBlock block) throws StorageException {
-    prove(block.block().durableBlock());
-    pending.add(new Found(segment, block));
+    markDurable(block.block().durableBlock());
+    pending.add(new LocatedBlock(segment, block));
   }
 
   /** Applies all pending blocks up to {@code number}, which are known to be durable. */
-  void prove(long number) throws StorageException {
+  void markDurable(long number) throws StorageException {
     while (!pending.isEmpty() && pending.getFirst().block().number() <= number) {
       apply(pending.removeFirst());
     }
   }
 
-  private void apply(Found found) throws StorageException {
+  private void apply(LocatedBlock found) throws StorageException {
     IntactBlock scanned = found.block();
     BlockHeader block = scanned.block();
     if (block.kind() == BlockHeader.Kind.OVERWRITE
         && block.first() >= 1
-        && block.first() <= outline.before().index()) {
+        && block.first() <= termIndex.before().index()) {
       // The block overwrote entries of a compacted segment, so the log starts earlier than the
       // segment header says.
-      outline.beginBehind(block.previous(), 0);
+      termIndex.resetAfter(block.previous(), 0);
     } else {
-      requireFit(found.segment(), block);
+      requireContiguous(found.segment(), block);
     }
     if (block.count() > 0) {
-      requireTime(found.segment(), scanned);
-      outline.append(scanned.runs(), scanned.memberships(), scanned.lastTime());
+      requireMonotonicTime(found.segment(), scanned);
+      termIndex.append(scanned.runs(), scanned.memberships(), scanned.lastTime());
     }
     index.add(found.segment(), block, scanned::walk);
     applied = scanned;
     appliedIn = found.segment();
   }
 
-  private void requireFit(Segment segment, BlockHeader block) throws StorageException {
-    EntryId last = outline.last();
+  private void requireContiguous(Segment segment, BlockHeader block) throws StorageException {
+    EntryId last = termIndex.last();
     boolean overwrites = block.kind() == BlockHeader.Kind.OVERWRITE;
     boolean fits =
         block.kind() != BlockHeader.Kind.FILL
-            && block.first() > outline.before().index()
+            && block.first() > termIndex.before().index()
             && overwrites == (block.first() <= last.index())
             && block.first() <= last.index() + 1
-            && outline.termAt(block.previous().index()) == block.previous().term();
+            && termIndex.termAt(block.previous().index()) == block.previous().term();
     if (!fits) {
       throw new StorageException(
           segment.path()
@@ -107,9 +107,9 @@ final class BlockReplayer {
    * Rejects a block whose replicated time decreases. The library never writes one and could not
    * read it.
    */
-  private void requireTime(Segment segment, IntactBlock scanned) throws StorageException {
+  private void requireMonotonicTime(Segment segment, IntactBlock scanned) throws StorageException {
     BlockHeader block = scanned.block();
-    long before = AppendValidator.timeAt(outline, reader, block.previous().index());
+    long before = AppendValidator.timeAt(termIndex, reader, block.previous().index());
     if (scanned.firstTime() < before) {
       throw new StorageException(
           segment.path()
@@ -134,7 +134,7 @@ final class BlockReplayer {
   }
 
   /** Returns the intact blocks that are not known to be durable. */
-  Deque<Found> pending() {
+  Deque<LocatedBlock> pending() {
     return pending;
   }
 
@@ -149,7 +149,7 @@ final class BlockReplayer {
   }
 
   /** Returns whether the last applied block is in the given segment. */
-  boolean isIn(@Nullable Segment segment) {
+  boolean lastAppliedIsIn(@Nullable Segment segment) {
     return appliedIn != null && appliedIn == segment;
   }
 

@@ -20,9 +20,9 @@ final class BlockWriter {
   private static final int MAX_STAGING = 1 << 20;
   private static final byte[] ZEROS = new byte[4096];
 
-  private final TermAndMembershipIndex outline;
+  private final TermAndMembershipIndex termIndex;
   private final SparseLogIndex index;
-  private final FrameHeaderChecksum run = new FrameHeaderChecksum();
+  private final FrameHeaderChecksum frameChecksum = new FrameHeaderChecksum();
 
   /**
    * Holds file content from offset {@link #stagedAt}. Between writes it keeps the last partial
@@ -35,7 +35,7 @@ final class BlockWriter {
 
   private Segment segment;
   private DiskFile file;
-  private SegmentPreallocator zeros;
+  private SegmentPreallocator preallocator;
   private boolean headerIsWritten;
   private long position;
   private final CRC32C headers = new CRC32C();
@@ -49,7 +49,7 @@ final class BlockWriter {
   private long commit;
 
   /** The entries and kind of a block that is about to be written. */
-  private record Piece(EntryBatch batch, BlockHeader.Kind kind) {}
+  private record PlannedBlock(EntryBatch batch, BlockHeader.Kind kind) {}
 
   /**
    * Creates a writer for a segment that has no header or blocks yet.
@@ -63,8 +63,8 @@ final class BlockWriter {
   BlockWriter(
       Segment segment,
       DiskFile file,
-      SegmentPreallocator zeros,
-      TermAndMembershipIndex outline,
+      SegmentPreallocator preallocator,
+      TermAndMembershipIndex termIndex,
       SparseLogIndex index,
       long durableBlock,
       long firstOfLastBlock,
@@ -72,25 +72,25 @@ final class BlockWriter {
       long commit) {
     this.segment = segment;
     this.file = file;
-    this.zeros = zeros;
-    this.outline = outline;
+    this.preallocator = preallocator;
+    this.termIndex = termIndex;
     this.index = index;
     this.lastBlock = lastNumber;
     this.durableBlock = durableBlock;
     this.firstOfLastBlock = firstOfLastBlock;
     this.commit = commit;
-    this.position = segment.begin();
+    this.position = segment.firstBlockOffset();
     this.unit = file.writeUnit();
   }
 
   /** Switches to a new segment, whose header is written together with its first block. */
-  void startSegment(Segment next, DiskFile nextFile, SegmentPreallocator nextZeros) {
+  void startSegment(Segment next, DiskFile nextFile, SegmentPreallocator nextPreallocator) {
     segment = next;
     file = nextFile;
-    zeros = nextZeros;
+    preallocator = nextPreallocator;
     unit = nextFile.writeUnit();
     headerIsWritten = false;
-    position = next.begin();
+    position = next.firstBlockOffset();
     headers.reset();
     blocks = 0;
     entries = 0;
@@ -105,8 +105,8 @@ final class BlockWriter {
     return file;
   }
 
-  SegmentPreallocator zeros() {
-    return zeros;
+  SegmentPreallocator preallocator() {
+    return preallocator;
   }
 
   /** Returns the file offset of the next block. */
@@ -137,29 +137,29 @@ final class BlockWriter {
     return blocks == 0 || lastKind == BlockHeader.Kind.SYNC;
   }
 
-  /** Calls {@link #durable} unless the segment is empty. */
-  void durableIfWritten() {
+  /** Calls {@link #markDurable} unless the segment is empty. */
+  void markDurableIfWritten() {
     if (blocks > 0) {
-      durable();
+      markDurable();
     }
   }
 
   /** Marks all written blocks as durable. The next block header records this (durability F3). */
-  void durable() {
+  void markDurable() {
     durableBlock = lastBlock;
   }
 
   /** Advances the commit index hint, capped at the last durable entry (durability O5). */
-  void noteCommit(long index) {
-    commit = Math.max(commit, Math.min(index, outline.last().index()));
+  void advanceCommitHint(long index) {
+    commit = Math.max(commit, Math.min(index, termIndex.last().index()));
   }
 
   /** Returns an upper bound on the file space that {@link #write} needs for these batches. */
-  long room(List<EntryBatch> batches) {
+  long requiredBytes(List<EntryBatch> batches) {
     long bytes = 0;
     for (EntryBatch batch : batches) {
       long joined = batch.byteLength();
-      long cuts = joined / BlockHeader.MAX_JOINED_BYTES * 2 + 1;
+      long cuts = joined / BlockHeader.MAX_BLOCK_BYTES * 2 + 1;
       bytes += joined + cuts * (BlockHeader.HEADER_BYTES + segment.header().alignment());
     }
     return bytes;
@@ -168,13 +168,13 @@ final class BlockWriter {
   /** Writes one group commit into preallocated space, without fsync. */
   void write(List<EntryBatch> batches) throws IOException {
     beginStaging();
-    List<Piece> pieces = pieces(batches);
+    List<PlannedBlock> pieces = planBlocks(batches);
     BlockHeader[] written = new BlockHeader[pieces.size()];
     for (int i = 0; i < written.length; i++) {
       EntryBatch batch = pieces.get(i).batch();
       written[i] = block(pieces.get(i).kind(), batch.firstIndex(), batch.last(), batch);
       stage(written[i], batch);
-      outline.append(batch);
+      termIndex.append(batch);
     }
     finish();
     for (int i = 0; i < written.length; i++) { // expose blocks to readers only once written
@@ -186,7 +186,7 @@ final class BlockWriter {
   /** Writes an empty block that records the durability of all earlier blocks (durability D-c). */
   void writeSync() throws IOException {
     beginStaging();
-    EntryId last = outline.last();
+    EntryId last = termIndex.last();
     BlockHeader block = block(BlockHeader.Kind.SYNC, last.index() + 1, last, EntryBatch.EMPTY);
     stage(block, EntryBatch.EMPTY);
     finish();
@@ -207,7 +207,7 @@ final class BlockWriter {
             position,
             header.number(),
             lastBlock,
-            outline.last(),
+            termIndex.last(),
             blocks,
             entries,
             (int) headers.getValue())
@@ -218,10 +218,10 @@ final class BlockWriter {
   /**
    * Merges consecutive batches into blocks, starting a new block at an overwrite or the size limit.
    */
-  private List<Piece> pieces(List<EntryBatch> batches) {
-    List<Piece> pieces = new ArrayList<>(batches.size());
+  private List<PlannedBlock> planBlocks(List<EntryBatch> batches) {
+    List<PlannedBlock> pieces = new ArrayList<>(batches.size());
     List<EntryBatch> joined = new ArrayList<>(batches.size());
-    long last = outline.last().index();
+    long last = termIndex.last().index();
     long bytes = 0;
     BlockHeader.Kind kind = BlockHeader.Kind.APPEND;
     for (EntryBatch batch : batches) {
@@ -233,8 +233,8 @@ final class BlockWriter {
             "entries from " + batch.firstIndex() + " leave a gap after index " + last);
       }
       boolean overwrites = batch.firstIndex() <= last;
-      if (overwrites || bytes + batch.byteLength() > BlockHeader.MAX_JOINED_BYTES) {
-        cut(joined, kind, pieces);
+      if (overwrites || bytes + batch.byteLength() > BlockHeader.MAX_BLOCK_BYTES) {
+        splitIntoBlocks(joined, kind, pieces);
         kind = overwrites ? BlockHeader.Kind.OVERWRITE : BlockHeader.Kind.APPEND;
         bytes = 0;
       }
@@ -242,28 +242,29 @@ final class BlockWriter {
       bytes += batch.byteLength();
       last = batch.lastIndex();
     }
-    cut(joined, kind, pieces);
+    splitIntoBlocks(joined, kind, pieces);
     return pieces;
   }
 
-  private static void cut(List<EntryBatch> joined, BlockHeader.Kind first, List<Piece> pieces) {
+  private static void splitIntoBlocks(
+      List<EntryBatch> joined, BlockHeader.Kind first, List<PlannedBlock> pieces) {
     if (joined.isEmpty()) {
       return;
     }
     EntryBatch rest = EntryBatch.join(joined);
     joined.clear();
     BlockHeader.Kind kind = first;
-    while (rest.byteLength() > BlockHeader.MAX_JOINED_BYTES && rest.count() > 1) {
-      EntryBatch head = rest.cut(rest.firstIndex(), BlockHeader.MAX_JOINED_BYTES);
-      pieces.add(new Piece(head, kind));
+    while (rest.byteLength() > BlockHeader.MAX_BLOCK_BYTES && rest.count() > 1) {
+      EntryBatch head = rest.cut(rest.firstIndex(), BlockHeader.MAX_BLOCK_BYTES);
+      pieces.add(new PlannedBlock(head, kind));
       kind = BlockHeader.Kind.APPEND;
       rest = rest.range(head.lastIndex() + 1, rest.lastIndex());
     }
-    pieces.add(new Piece(rest, kind));
+    pieces.add(new PlannedBlock(rest, kind));
   }
 
   private BlockHeader block(BlockHeader.Kind kind, long first, EntryId last, EntryBatch batch) {
-    EntryId previous = new EntryId(first - 1, outline.termAt(first - 1));
+    EntryId previous = new EntryId(first - 1, termIndex.termAt(first - 1));
     return new BlockHeader(
         kind,
         segment.header().epoch(),
@@ -277,7 +278,7 @@ final class BlockWriter {
         batch.count(),
         (int) batch.byteLength(),
         Math.min(commit, previous.index()),
-        FrameCursor.headersCrc(batch, run));
+        FrameCursor.headersCrc(batch, frameChecksum));
   }
 
   private void beginStaging() {
@@ -285,7 +286,7 @@ final class BlockWriter {
       staging.clear();
       stagedAt = 0;
       staging.put(segment.header().encode());
-      padTo(segment.begin());
+      padTo(segment.firstBlockOffset());
       headerIsWritten = true;
     }
   }
@@ -342,23 +343,23 @@ final class BlockWriter {
    */
   private void finish() throws IOException {
     int length = staging.position();
-    int whole = length + unit - 1 & -unit;
-    staging.put(ZEROS, 0, whole - length);
-    writeOut(whole);
-    zeros.used(stagedAt + whole);
+    int alignedLength = length + unit - 1 & -unit;
+    staging.put(ZEROS, 0, alignedLength - length);
+    writeOut(alignedLength);
+    preallocator.releaseUnused(stagedAt + alignedLength);
     keep(length & -unit, length);
   }
 
   /** Frees buffer space by writing all complete write units. */
   private void flush() throws IOException {
     int length = staging.position();
-    int whole = length & -unit;
-    writeOut(whole);
-    keep(whole, length);
+    int alignedLength = length & -unit;
+    writeOut(alignedLength);
+    keep(alignedLength, length);
   }
 
   private void writeOut(int length) throws IOException {
-    if (stagedAt + length > zeros.reached()) {
+    if (stagedAt + length > preallocator.allocatedEnd()) {
       throw new IllegalStateException(
           segment.name()
               + ": a write up to byte "

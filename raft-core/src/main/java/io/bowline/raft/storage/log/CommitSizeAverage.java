@@ -6,7 +6,7 @@ final class CommitSizeAverage {
    * Above this average, preallocation is skipped: writing every byte twice would cost more than the
    * file system journal commit needed to extend the file.
    */
-  private static final long LARGE = 16 << 10;
+  private static final long LARGE_COMMIT_BYTES = 16 << 10;
 
   private long mean;
 
@@ -14,7 +14,7 @@ final class CommitSizeAverage {
     mean += (bytes - mean) / 16;
   }
 
-  boolean areLarge() {
-    return mean > LARGE;
+  boolean isLarge() {
+    return mean > LARGE_COMMIT_BYTES;
   }
 }

@@ -26,7 +26,7 @@ final class EntryReader {
     if (firstIndex < 1) {
       throw new IllegalArgumentException("entries begin at index 1, not at " + firstIndex);
     }
-    SparseLogIndex.Part[] parts = index.find(firstIndex, maxBytes);
+    SparseLogIndex.FileRange[] parts = index.find(firstIndex, maxBytes);
     if (parts.length == 0) {
       return EntryBatch.EMPTY;
     }
@@ -48,14 +48,14 @@ final class EntryReader {
     return found;
   }
 
-  private EntryBatch read(SparseLogIndex.Part[] parts, long firstIndex, long maxBytes)
+  private EntryBatch read(SparseLogIndex.FileRange[] parts, long firstIndex, long maxBytes)
       throws StorageException {
     byte[] bytes = load(parts);
     int from = 0;
     int to = 0;
     CRC32C crc = new CRC32C();
-    for (SparseLogIndex.Part part : parts) {
-      to = compact(part, bytes, from, to, crc);
+    for (SparseLogIndex.FileRange part : parts) {
+      to = packFrames(part, bytes, from, to, crc);
       from += part.length();
     }
     try {
@@ -66,16 +66,16 @@ final class EntryReader {
   }
 
   /** Loads the file ranges, merging adjacent ones into a single read. */
-  private byte[] load(SparseLogIndex.Part[] parts) throws StorageException {
+  private byte[] load(SparseLogIndex.FileRange[] parts) throws StorageException {
     long length = 0;
-    for (SparseLogIndex.Part part : parts) {
+    for (SparseLogIndex.FileRange part : parts) {
       length += part.length();
     }
     byte[] bytes = new byte[Math.toIntExact(length)];
     int at = 0;
     int i = 0;
     while (i < parts.length) {
-      SparseLogIndex.Part first = parts[i];
+      SparseLogIndex.FileRange first = parts[i];
       long end = first.end();
       i++;
       while (i < parts.length
@@ -98,7 +98,8 @@ final class EntryReader {
   }
 
   /** Moves the frames of a part at {@code from} down to {@code to}; returns where they end. */
-  private static int compact(SparseLogIndex.Part part, byte[] bytes, int from, int to, CRC32C crc)
+  private static int packFrames(
+      SparseLogIndex.FileRange part, byte[] bytes, int from, int to, CRC32C crc)
       throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     long shift = part.offset() - from;
@@ -106,7 +107,8 @@ final class EntryReader {
     int at = from;
     int frames = part.left();
     int target = to;
-    boolean cut = part.left() > 0; // starts mid-block, so the block's last index is unknown
+    boolean mayBeOverwritten =
+        part.left() > 0; // starts mid-block, so the block's last index is unknown
     while (at < end) {
       if (frames == 0) {
         BlockHeader block = BlockHeader.decode(in, at, at + shift, crc);
@@ -115,10 +117,10 @@ final class EntryReader {
         }
         at += BlockHeader.HEADER_BYTES;
         frames = block.byteLength();
-        cut = block.last().index() > part.last();
+        mayBeOverwritten = block.last().index() > part.last();
       }
       int length = Math.min(frames, end - at);
-      int kept = cut ? upTo(part.last(), bytes, at, length) : length;
+      int kept = mayBeOverwritten ? bytesUpTo(part.last(), bytes, at, length) : length;
       System.arraycopy(bytes, at, bytes, target, kept);
       target += kept;
       if (kept < length) {
@@ -134,7 +136,7 @@ final class EntryReader {
   }
 
   /** Returns the total size of the leading frames with indexes up to {@code last}. */
-  private static int upTo(long last, byte[] bytes, int from, int length) {
+  private static int bytesUpTo(long last, byte[] bytes, int from, int length) {
     int at = from;
     int end = from + length;
     while (end - at >= Frame.HEADER_BYTES) {
@@ -150,7 +152,7 @@ final class EntryReader {
     return length; // includes any corrupt frame, which decoding will report
   }
 
-  private static StorageException damaged(SparseLogIndex.Part part, String what) {
+  private static StorageException damaged(SparseLogIndex.FileRange part, String what) {
     return new StorageException(part.segment().path() + ": at byte " + part.offset() + ": " + what);
   }
 }

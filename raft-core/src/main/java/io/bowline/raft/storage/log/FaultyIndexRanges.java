@@ -19,7 +19,7 @@ final class FaultyIndexRanges {
    */
   static long first(@Nullable BlockHeader before, long from, long to, @Nullable BlockHeader next) {
     if (from == to && next != null) {
-      return next.firstOfBlockBefore(); // each header records the previous block's first index
+      return next.previousBlockFirstIndex(); // each header records the previous block's first index
     }
     return before == null ? 1 : before.commit() + 1;
   }

@@ -47,7 +47,7 @@ final class FileReadWindow {
   private void move(long offset, int needed) throws IOException {
     int kept = offset >= start && offset < start + length ? (int) (start + length - offset) : 0;
     byte[] before = bytes;
-    int from = at(offset);
+    int from = positionOf(offset);
     if (needed > view.capacity()) {
       bytes = new byte[needed]; // bounded by the file size
       view = wrap(bytes);
@@ -60,7 +60,7 @@ final class FileReadWindow {
     view.limit(length);
   }
 
-  /** The window's bytes; see {@link #at}. */
+  /** The window's bytes; see {@link #positionOf}. */
   ByteBuffer view() {
     return view;
   }
@@ -70,7 +70,7 @@ final class FileReadWindow {
   }
 
   /** Converts a loaded file offset to a position in the window. */
-  int at(long offset) {
+  int positionOf(long offset) {
     return (int) (offset - start);
   }
 
@@ -79,7 +79,7 @@ final class FileReadWindow {
     long end = offset;
     long at = offset;
     while (at < size && load(at, 1)) {
-      int last = lastContent(at(at), length);
+      int last = lastNonZero(positionOf(at), length);
       end = last < 0 ? end : start + last + 1;
       at = start + length;
     }
@@ -87,7 +87,7 @@ final class FileReadWindow {
   }
 
   /** Returns the position of the last non-zero byte in this range of the window, or -1. */
-  private int lastContent(int from, int to) {
+  private int lastNonZero(int from, int to) {
     int at = to;
     while (at - Long.BYTES >= from && view.getLong(at - Long.BYTES) == 0) {
       at -= Long.BYTES;

@@ -23,11 +23,11 @@ import java.util.zip.CRC32C;
 final class FrameVerifier {
   private final Path path;
   private final BlockHeader block;
-  private final FrameHeaderChecksum run;
+  private final FrameHeaderChecksum frameChecksum;
   private final CRC32C crc;
   private final boolean decodeMemberships;
   private final List<TermRun> runs = new ArrayList<>(1);
-  private final List<LogCorruption> spoilt = new ArrayList<>(0);
+  private final List<LogCorruption> corruptions = new ArrayList<>(0);
   private List<EntryBatch.MembershipAt> memberships = List.of();
   private List<IntactBlock.Anchor> anchors = List.of();
   private long firstTime;
@@ -36,13 +36,13 @@ final class FrameVerifier {
   FrameVerifier(
       Path path,
       BlockHeader block,
-      FrameHeaderChecksum run,
+      FrameHeaderChecksum frameChecksum,
       CRC32C crc,
       boolean decodeMemberships) {
     this.decodeMemberships = decodeMemberships;
     this.path = path;
     this.block = block;
-    this.run = run;
+    this.frameChecksum = frameChecksum;
     this.crc = crc;
   }
 
@@ -50,22 +50,23 @@ final class FrameVerifier {
    * Verifies frames that start at position {@code from} in the array and at {@code offset} in the
    * file.
    */
-  void read(byte[] bytes, int from, long offset) throws StorageException {
-    boolean headersAgree = walksThrough(bytes, from);
+  void verify(byte[] bytes, int from, long offset) throws StorageException {
+    boolean headersAgree = headersMatchBlock(bytes, from);
     int at = from;
     int end = from + block.byteLength();
     int lastAnchor = from;
     long runTerm = block.previous().term();
     long runFirst = block.first();
     for (long index = block.first(); index <= block.last().index(); index++) {
-      if (!headersAgree && !isWhole(bytes, at, end, index, runTerm)) {
-        spoil(index, block.last().index(), "no valid frame for entry " + index, offset + at - from);
+      if (!headersAgree && !isHeaderIntact(bytes, at, end, index, runTerm)) {
+        recordCorruption(
+            index, block.last().index(), "no valid frame for entry " + index, offset + at - from);
         return;
       }
-      requireKnown(bytes, at, end, offset + at - from);
+      requireSupported(bytes, at, end, offset + at - from);
       long term = Frame.term(bytes, at);
       if (term != runTerm) {
-        close(runTerm, runFirst, index - 1);
+        endTermRun(runTerm, runFirst, index - 1);
         runTerm = term;
         runFirst = index;
       }
@@ -79,16 +80,16 @@ final class FrameVerifier {
       if (time < lastTime || time > Fields.MOST) {
         String what =
             "entry " + index + " has invalid time " + time + " (previous time " + lastTime + ")";
-        spoil(index, block.last().index(), what, offset + at - from);
+        recordCorruption(index, block.last().index(), what, offset + at - from);
         return;
       }
       firstTime = index == block.first() ? time : firstTime;
       lastTime = time;
       at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
     }
-    close(runTerm, runFirst, block.last().index());
-    if (!headersAgree && spoilt.isEmpty()) {
-      spoil(
+    endTermRun(runTerm, runFirst, block.last().index());
+    if (!headersAgree && corruptions.isEmpty()) {
+      recordCorruption(
           block.first(),
           block.last().index(),
           "the frame headers do not agree with the block header",
@@ -99,8 +100,8 @@ final class FrameVerifier {
   /**
    * Returns whether the frames are in order, fill the block exactly and match its header checksum.
    */
-  private boolean walksThrough(byte[] bytes, int from) {
-    run.reset();
+  private boolean headersMatchBlock(byte[] bytes, int from) {
+    frameChecksum.reset();
     int at = from;
     int end = from + block.byteLength();
     long term = block.previous().term();
@@ -109,27 +110,28 @@ final class FrameVerifier {
         return false;
       }
       term = Frame.term(bytes, at);
-      run.add(bytes, at);
+      frameChecksum.add(bytes, at);
       at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
     }
     boolean lastFits = block.count() == 0 || term == block.last().term();
-    return at == end && lastFits && run.value() == block.headersCrc();
+    return at == end && lastFits && frameChecksum.value() == block.headersCrc();
   }
 
   private static boolean fits(byte[] bytes, int at, int end, long index, long atLeastTerm) {
-    int room = end - at - Frame.HEADER_BYTES;
-    return room >= 0
+    int remaining = end - at - Frame.HEADER_BYTES;
+    return remaining >= 0
         && Frame.payloadLength(bytes, at) >= 0
-        && Frame.payloadLength(bytes, at) <= room
+        && Frame.payloadLength(bytes, at) <= remaining
         && Frame.index(bytes, at) == index
         && Frame.term(bytes, at) >= atLeastTerm;
   }
 
-  private boolean isWhole(byte[] bytes, int at, int end, long index, long atLeastTerm) {
+  private boolean isHeaderIntact(byte[] bytes, int at, int end, long index, long atLeastTerm) {
     return Frame.headerIsValid(bytes, at, end, crc) && fits(bytes, at, end, index, atLeastTerm);
   }
 
-  private void requireKnown(byte[] bytes, int at, int end, long offset) throws StorageException {
+  private void requireSupported(byte[] bytes, int at, int end, long offset)
+      throws StorageException {
     try {
       EntryType type = EntryType.of(Frame.typeCode(bytes, at));
       if (Frame.flags(bytes, at) != 0) {
@@ -159,25 +161,25 @@ final class FrameVerifier {
               new EntryId(index, term),
               (int) crc.getValue(),
               Frame.payloadCrc(bytes, at));
-      spoil(index, index, why, offset);
+      recordCorruption(index, index, why, offset);
     }
   }
 
-  private void spoil(long first, long last, String what, long offset) {
-    spoilt.add(
-        new LogCorruption.SpoiltEntries(
+  private void recordCorruption(long first, long last, String what, long offset) {
+    corruptions.add(
+        new LogCorruption.CorruptEntries(
             path, block.number(), first, last, what + " at byte " + offset));
   }
 
-  private void close(long term, long first, long last) {
+  private void endTermRun(long term, long first, long last) {
     if (last >= first) {
       runs.add(new TermRun(term, first, last));
     }
   }
 
   /** Returns the corruption found; empty if all frames are intact. */
-  List<LogCorruption> spoilt() {
-    return spoilt;
+  List<LogCorruption> corruptions() {
+    return corruptions;
   }
 
   /** Returns the verified block. Valid only if no corruption was found. */

@@ -11,31 +11,31 @@ import org.jspecify.annotations.Nullable;
  */
 final class FreeSpaceState {
   private @Nullable RoomListener listener;
-  private @Nullable IOException lack;
+  private @Nullable IOException shortage;
 
-  synchronized void listen(RoomListener to) {
+  synchronized void setListener(RoomListener to) {
     listener = to;
-    if (lack != null) {
-      to.room(lack);
+    if (shortage != null) {
+      to.room(shortage);
     }
   }
 
-  synchronized boolean lacking() {
-    return lack != null;
+  synchronized boolean hasShortage() {
+    return shortage != null;
   }
 
-  synchronized void lacks(IOException why) {
-    boolean tell = lack == null;
-    lack = StorageException.inWords("cannot create a log segment", why);
-    if (tell && listener != null) {
-      listener.room(lack);
+  synchronized void reportShortage(IOException why) {
+    boolean changed = shortage == null;
+    shortage = StorageException.inWords("cannot create a log segment", why);
+    if (changed && listener != null) {
+      listener.room(shortage);
     }
   }
 
-  synchronized void found() {
-    boolean tell = lack != null;
-    lack = null;
-    if (tell && listener != null) {
+  synchronized void clearShortage() {
+    boolean changed = shortage != null;
+    shortage = null;
+    if (changed && listener != null) {
       listener.room(null);
     }
   }

@@ -156,7 +156,7 @@ public final class LegacyLog {
     if (header == null) {
       scan.scanWithoutHeader(0);
     } else {
-      new SegmentHeaderValidator(file, header).requireOwn(number, owner);
+      new SegmentHeaderValidator(file, header).requireOwner(number, owner);
       scan.scan(header, null, intact -> blocks.add(intact.block()));
     }
     durableBlock = Math.max(durableBlock, scan.provenBlock());

@@ -27,17 +27,17 @@ sealed interface LogCorruption {
   long lastIndex();
 
   /** Describes the file, offset and problem. */
-  String what();
+  String description();
 
   /** Describes all corruptions in one message. */
-  static String text(List<LogCorruption> all) {
+  static String describeAll(List<LogCorruption> all) {
     return all.stream()
-        .map(one -> one.what() + ": " + one.indexes())
+        .map(one -> one.description() + ": " + one.describeIndexes())
         .collect(Collectors.joining("; "));
   }
 
   /** Describes the range of faulty indexes. */
-  default String indexes() {
+  default String describeIndexes() {
     if (lastIndex() == OPEN_END) {
       return "indexes from " + firstIndex() + " on are faulty";
     }
@@ -50,10 +50,10 @@ sealed interface LogCorruption {
   }
 
   /** A block with an intact header and corrupt frames. */
-  record SpoiltEntries(Path file, long firstBlock, long firstIndex, long lastIndex, String why)
+  record CorruptEntries(Path file, long firstBlock, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override
-    public String what() {
+    public String description() {
       return file + ": in block " + firstBlock + ", " + why;
     }
   }
@@ -63,7 +63,7 @@ sealed interface LogCorruption {
       Path file, long offset, long firstBlock, long lastBlock, long firstIndex, long lastIndex)
       implements LogCorruption {
     @Override
-    public String what() {
+    public String description() {
       String which =
           lastBlock == firstBlock
               ? "block " + firstBlock
@@ -73,7 +73,7 @@ sealed interface LogCorruption {
   }
 
   /** A segment that is missing, or whose header or footer is corrupt. */
-  record SpoiltSegment(Path file, long firstIndex, long lastIndex, String why)
+  record CorruptSegment(Path file, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override
     public long firstBlock() {
@@ -81,7 +81,7 @@ sealed interface LogCorruption {
     }
 
     @Override
-    public String what() {
+    public String description() {
       return file + ": " + why;
     }
   }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * D-h). Not thread-safe.
  */
 public final class LogDirectory {
-  private static final int COPIED_AT_ONCE = 1 << 20;
+  private static final int COPY_BUFFER_BYTES = 1 << 20;
 
   private final Disk disk;
   private final Path directory;
@@ -46,9 +46,9 @@ public final class LogDirectory {
   }
 
   /** Creates an empty log. */
-  public SegmentedLog begin(Identity owner, RandomGenerator random, Poison poison)
+  public SegmentedLog create(Identity owner, RandomGenerator random, Poison poison)
       throws IOException {
-    return open(reopening(owner, random).begin(), random, poison);
+    return open(reopener(owner, random).create(), random, poison);
   }
 
   /**
@@ -85,20 +85,20 @@ public final class LogDirectory {
    * @param snapshot the last entry of the newest intact snapshot
    * @throws StorageException if segments belong to another directory or contradict each other
    */
-  public RecoverableLog survey(Identity owner, long durableBlock, EntryId snapshot)
+  public RecoverableLog findIntactPrefix(Identity owner, long durableBlock, EntryId snapshot)
       throws IOException {
     long index = snapshot.index();
     return new RecoveryScan(disk, directory, owner, durableBlock, durableBlock, index, index)
-        .survey(snapshot.term());
+        .findIntactPrefix(snapshot.term());
   }
 
   /**
    * Truncates the log at the first corruption. Deletes the newest files first, so that a retry
    * after a crash finds the same intact prefix.
    */
-  public void cutOff(RecoverableLog found, Identity owner, RandomGenerator random)
+  public void truncateAtCorruption(RecoverableLog found, Identity owner, RandomGenerator random)
       throws IOException {
-    Path last = found.wholeIn();
+    Path last = found.lastIntactFile();
     List<String> names = new ArrayList<>(disk.list(directory));
     Collections.reverse(names);
     for (String name : names) {
@@ -108,9 +108,9 @@ public final class LogDirectory {
       }
     }
     if (last == null) {
-      begin(owner, random, new Poison()).close();
+      create(owner, random, new Poison()).close();
     } else {
-      shorten(last, found.wholeBytes());
+      shorten(last, found.intactBytes());
     }
   }
 
@@ -118,7 +118,7 @@ public final class LogDirectory {
     Path temp = segment.resolveSibling(segment.getFileName() + NextSegmentPreparer.TEMP);
     try (DiskFile from = disk.open(segment);
         DiskFile to = disk.create(temp)) {
-      ByteBuffer piece = ByteBuffer.allocate((int) Math.min(bytes, COPIED_AT_ONCE));
+      ByteBuffer piece = ByteBuffer.allocate((int) Math.min(bytes, COPY_BUFFER_BYTES));
       for (long at = 0; at < bytes; at += piece.capacity()) {
         from.read(piece.clear().limit((int) Math.min(piece.capacity(), bytes - at)), at);
         to.write(piece.flip(), at);
@@ -128,7 +128,7 @@ public final class LogDirectory {
     WholeFile.publish(disk, temp, segment);
   }
 
-  private RecoveryScan found() {
+  private RecoveryScan completedScan() {
     RecoveryScan scan = found;
     if (scan == null) {
       throw new IllegalStateException(directory + " was not read yet");
@@ -138,7 +138,7 @@ public final class LogDirectory {
 
   /** Whether any entry was read, proven durable or not. */
   public boolean hasEntries() {
-    return found().hasEntries();
+    return completedScan().hasEntries();
   }
 
   /**
@@ -147,11 +147,11 @@ public final class LogDirectory {
    * @param commitHint the commit index in the ballot file; block headers may record a higher one
    */
   public @Nullable MembershipAt lastCommittedMembership(long commitHint) {
-    BlockReplayer replay = found().replay();
+    BlockReplayer replay = completedScan().replay();
     IntactBlock last =
         replay.pending().isEmpty() ? replay.applied() : replay.pending().getLast().block();
     long commit = Math.max(commitHint, last == null ? 0 : last.block().commit());
-    return replay.outline().shape().memberships().stream()
+    return replay.termIndex().shape().memberships().stream()
         .filter(entry -> entry.id().index() <= commit)
         .reduce((earlier, later) -> later)
         .orElse(null);
@@ -159,26 +159,26 @@ public final class LogDirectory {
 
   /** Returns the number of the last block known to be durable. */
   public long lastBlock() {
-    return found().replay().appliedNumber();
+    return completedScan().replay().appliedNumber();
   }
 
   /** Returns the recovery findings for the operator. */
   public RecoveryReport report() {
-    return found().report();
+    return completedScan().report();
   }
 
   /** Returns a read-only view of the log. Requires {@link #read}. */
   public ReadOnlyLog view() throws IOException {
-    return new ReadOnlyLog(disk, found().replay());
+    return new ReadOnlyLog(disk, completedScan().replay());
   }
 
   /** Opens the log for appending. Requires {@link #read}. */
   public SegmentedLog reopen(Identity owner, RandomGenerator random, Poison poison)
       throws IOException {
-    return open(reopening(owner, random).reopen(found()), random, poison);
+    return open(reopener(owner, random).reopen(completedScan()), random, poison);
   }
 
-  private LogReopener reopening(Identity owner, RandomGenerator random) {
+  private LogReopener reopener(Identity owner, RandomGenerator random) {
     return new LogReopener(disk, directory, owner, options.blockAlignment(), random);
   }
 

@@ -37,7 +37,7 @@ final class LogReopener {
   }
 
   /** Creates an empty log. */
-  RecoveredLog begin() throws IOException {
+  RecoveredLog create() throws IOException {
     SegmentHeader header = header(1, 1, EntryId.ZERO);
     Path path = directory.resolve(NextSegmentPreparer.name(1, NextSegmentPreparer.LOG));
     return publish(
@@ -50,8 +50,8 @@ final class LogReopener {
 
   /** Opens a scanned log for appending. */
   RecoveredLog reopen(RecoveryScan found) throws IOException {
-    removeHalfMade();
-    for (Path gone : found.settled()) { // oldest first, so that a crash leaves no gap
+    removeTemporaryFiles();
+    for (Path gone : found.obsoleteFiles()) { // oldest first, so that a crash leaves no gap
       disk.delete(gone);
       disk.syncDirectory(directory);
     }
@@ -62,7 +62,7 @@ final class LogReopener {
       seal(sealed, found.tailEnd(), replay);
       number++;
     } // Otherwise nothing in the last file is known to be durable, so it is replaced entirely.
-    SegmentHeader header = header(number, found.highestNumber() + 1, replay.outline().last());
+    SegmentHeader header = header(number, found.highestNumber() + 1, replay.termIndex().last());
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     List<Segment> before =
         found.segments().stream().filter(segment -> !segment.path().equals(path)).toList();
@@ -84,7 +84,7 @@ final class LogReopener {
   }
 
   /** Deletes preallocated and temporary files left by an earlier process. */
-  private void removeHalfMade() throws IOException {
+  private void removeTemporaryFiles() throws IOException {
     boolean removed = false;
     for (String name : disk.list(directory)) {
       if (name.endsWith(NextSegmentPreparer.READY) || name.endsWith(NextSegmentPreparer.TEMP)) {
@@ -113,7 +113,7 @@ final class LogReopener {
             end,
             segment.header().number(),
             last.number(),
-            replay.outline().last(),
+            replay.termIndex().last(),
             last.blocks(),
             last.entries(),
             last.headersCrc());
@@ -145,9 +145,9 @@ final class LogReopener {
       BlockWriter writer = write(segment, file, replay, highestNumber);
       file.force();
       WholeFile.publish(disk, temp, path);
-      writer.durableIfWritten();
+      writer.markDurableIfWritten();
       published = true;
-      return new RecoveredLog(replay.outline(), replay.index(), writer, sealed);
+      return new RecoveredLog(replay.termIndex(), replay.index(), writer, sealed);
     } finally {
       if (!published) {
         file.close();
@@ -162,14 +162,14 @@ final class LogReopener {
   private BlockWriter write(
       Segment segment, DiskFile file, BlockReplayer replay, long highestNumber) throws IOException {
     SegmentPreallocator zeros = new SegmentPreallocator(file, 0, SegmentPreallocator.FIRST_STEP);
-    zeros.reach(SegmentPreallocator.FIRST_STEP);
+    zeros.allocateTo(SegmentPreallocator.FIRST_STEP);
     IntactBlock last = replay.applied();
     BlockWriter writer =
         new BlockWriter(
             segment,
             file,
             zeros,
-            replay.outline(),
+            replay.termIndex(),
             replay.index(),
             replay.appliedNumber(),
             last == null ? 1 : last.block().first(),
@@ -178,7 +178,7 @@ final class LogReopener {
     writer.writeHeader();
     if (!replay.pending().isEmpty()) { // all pending blocks are in the last file
       try (DiskFile from = disk.open(replay.pending().getFirst().segment().path())) {
-        for (BlockReplayer.Found found : replay.pending()) {
+        for (BlockReplayer.LocatedBlock found : replay.pending()) {
           copy(found, from, writer);
         }
       }
@@ -186,16 +186,18 @@ final class LogReopener {
     return writer;
   }
 
-  private static void copy(BlockReplayer.Found found, DiskFile from, BlockWriter writer)
+  private static void copy(BlockReplayer.LocatedBlock found, DiskFile from, BlockWriter writer)
       throws IOException {
     if (found.block().block().count() > 0) {
       List<EntryBatch> copy = List.of(load(found, from));
-      writer.zeros().reach(writer.position() + writer.room(copy) + SegmentFooter.BYTES);
+      writer
+          .preallocator()
+          .allocateTo(writer.position() + writer.requiredBytes(copy) + SegmentFooter.BYTES);
       writer.write(copy);
     }
   }
 
-  static EntryBatch load(BlockReplayer.Found found, DiskFile from) throws IOException {
+  static EntryBatch load(BlockReplayer.LocatedBlock found, DiskFile from) throws IOException {
     BlockHeader block = found.block().block();
     ByteBuffer bytes = ByteBuffer.allocate(block.byteLength()).order(ByteOrder.LITTLE_ENDIAN);
     from.read(bytes, block.offset() + BlockHeader.HEADER_BYTES);

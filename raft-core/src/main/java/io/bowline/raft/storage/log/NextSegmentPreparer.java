@@ -25,24 +25,24 @@ final class NextSegmentPreparer {
   private final Path directory;
   private final RecycledSegmentPool spares;
   private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable Ready ready;
-  private long used;
+  private @Nullable PreparedSegment ready;
+  private long lastUsedNumber;
   private boolean closed;
 
   /** A prepared, open segment file. */
-  record Ready(Path path, long number, DiskFile file, SegmentPreallocator zeros) {}
+  record PreparedSegment(Path path, long number, DiskFile file, SegmentPreallocator preallocator) {}
 
   /** Creates a preparer for the segments after number {@code used}. */
-  NextSegmentPreparer(Disk disk, Path directory, RecycledSegmentPool spares, long used) {
+  NextSegmentPreparer(Disk disk, Path directory, RecycledSegmentPool spares, long lastUsedNumber) {
     this.disk = disk;
     this.directory = directory;
     this.spares = spares;
-    this.used = used;
+    this.lastUsedNumber = lastUsedNumber;
   }
 
   /** Returns a file name made of the 20-digit segment number and a suffix. */
-  static String name(long number, String kind) {
-    return String.format(Locale.ROOT, "%020d%s", number, kind);
+  static String name(long number, String suffix) {
+    return String.format(Locale.ROOT, "%020d%s", number, suffix);
   }
 
   /**
@@ -52,7 +52,7 @@ final class NextSegmentPreparer {
   void prepareAhead(long number, long zeroBytes) throws IOException {
     lock.lock();
     try {
-      if (!closed && number > used) {
+      if (!closed && number > lastUsedNumber) {
         prepare(number, zeroBytes);
       }
     } finally {
@@ -61,10 +61,10 @@ final class NextSegmentPreparer {
   }
 
   /** Returns the prepared file, creating it if necessary. */
-  Ready prepare(long number, long zeroBytes) throws IOException {
+  PreparedSegment prepare(long number, long zeroBytes) throws IOException {
     lock.lock();
     try {
-      Ready made = ready;
+      PreparedSegment made = ready;
       if (made != null && made.number() == number) {
         return made;
       }
@@ -78,8 +78,8 @@ final class NextSegmentPreparer {
       Path spare = spares.take();
       made =
           spare == null
-              ? make(directory.resolve(name(number, READY)), number, zeroBytes)
-              : makeOf(spare, number, zeroBytes);
+              ? createFile(directory.resolve(name(number, READY)), number, zeroBytes)
+              : recycleFile(spare, number, zeroBytes);
       ready = made;
       return made;
     } finally {
@@ -87,16 +87,16 @@ final class NextSegmentPreparer {
     }
   }
 
-  private Ready make(Path path, long number, long zeroBytes) throws IOException {
+  private PreparedSegment createFile(Path path, long number, long zeroBytes) throws IOException {
     WholeFile.deleteIfThere(disk, path);
     DiskFile file = disk.create(path);
     boolean done = false;
     try {
-      SegmentPreallocator zeros = new SegmentPreallocator(file, 0, zeroBytes);
-      zeros.reach(zeroBytes);
+      SegmentPreallocator preallocator = new SegmentPreallocator(file, 0, zeroBytes);
+      preallocator.allocateTo(zeroBytes);
       file.force();
       done = true;
-      return new Ready(path, number, file, zeros);
+      return new PreparedSegment(path, number, file, preallocator);
     } finally {
       if (!done) {
         discard(path, file);
@@ -108,14 +108,15 @@ final class NextSegmentPreparer {
    * Reuses a compacted segment file. Zeroes its header, which would otherwise validate the old
    * blocks.
    */
-  private Ready makeOf(Path spare, long number, long step) throws IOException {
+  private PreparedSegment recycleFile(Path spare, long number, long step) throws IOException {
     DiskFile file = disk.open(spare);
     boolean done = false;
     try {
-      new SegmentPreallocator(file, 0, step).reach(DiskFile.MOST_UNIT);
+      new SegmentPreallocator(file, 0, step).allocateTo(DiskFile.MOST_UNIT);
       file.force();
       done = true;
-      return new Ready(spare, number, file, new SegmentPreallocator(file, file.size(), step));
+      return new PreparedSegment(
+          spare, number, file, new SegmentPreallocator(file, file.size(), step));
     } finally {
       if (!done) {
         discard(spare, file);
@@ -139,10 +140,10 @@ final class NextSegmentPreparer {
   }
 
   /** Records that the prepared file is now the active segment. */
-  void used(long number) {
+  void markUsed(long number) {
     lock.lock();
     try {
-      used = number;
+      lastUsedNumber = number;
       ready = null;
     } finally {
       lock.unlock();

@@ -17,14 +17,14 @@ public final class ReadOnlyLog implements Closeable {
   private long lastProven;
 
   /** Trailing entries not known to be durable, which a start would copy (durability D-h). */
-  private final List<EntryBatch> copied = new ArrayList<>();
+  private final List<EntryBatch> unprovenTail = new ArrayList<>();
 
   ReadOnlyLog(Disk disk, BlockReplayer replay) throws IOException {
     this.files = new SegmentFileCache(disk);
     this.proven = new EntryReader(replay.index(), files);
-    this.first = replay.outline().before().index() + 1;
-    this.lastProven = replay.outline().last().index();
-    for (BlockReplayer.Found found : replay.pending()) {
+    this.first = replay.termIndex().before().index() + 1;
+    this.lastProven = replay.termIndex().last().index();
+    for (BlockReplayer.LocatedBlock found : replay.pending()) {
       if (found.block().block().count() > 0) {
         try (DiskFile from = disk.open(found.segment().path())) {
           add(LogReopener.load(found, from));
@@ -37,10 +37,10 @@ public final class ReadOnlyLog implements Closeable {
   private void add(EntryBatch batch) {
     long end = batch.firstIndex() - 1;
     lastProven = Math.min(lastProven, end);
-    copied.removeIf(before -> before.firstIndex() > end);
-    copied.replaceAll(
+    unprovenTail.removeIf(before -> before.firstIndex() > end);
+    unprovenTail.replaceAll(
         before -> before.lastIndex() > end ? before.range(before.firstIndex(), end) : before);
-    copied.add(batch);
+    unprovenTail.add(batch);
   }
 
   /** Returns the index at which the log starts, even if it is empty. */
@@ -50,7 +50,9 @@ public final class ReadOnlyLog implements Closeable {
 
   /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
   public long lastIndex() {
-    return copied.isEmpty() ? lastProven : copied.get(copied.size() - 1).lastIndex();
+    return unprovenTail.isEmpty()
+        ? lastProven
+        : unprovenTail.get(unprovenTail.size() - 1).lastIndex();
   }
 
   /**
@@ -64,7 +66,7 @@ public final class ReadOnlyLog implements Closeable {
           ? found
           : found.range(firstIndex, lastProven);
     }
-    for (EntryBatch batch : copied) {
+    for (EntryBatch batch : unprovenTail) {
       if (firstIndex <= batch.lastIndex()) {
         return batch.cut(firstIndex, maxBytes);
       }

@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
  * The intact prefix of a log, for offline recovery and renewal.
  *
  * @param shape a summary of the blocks before the first corruption
- * @param wholeUpTo the last trustworthy index (durability D-g); at most the shape's last index
+ * @param intactUpTo the last trustworthy index (durability D-g); at most the shape's last index
  * @param lastSeen the highest index that the log is known to have held
  * @param commit the commit index recorded in the last intact block
  * @param highestTerm the highest term of any entry, including overwritten and torn ones
  * @param damage a description of the corruption, or {@code null} if there is none
- * @param wholeIn the file with the last intact block, or {@code null} if there is none
- * @param wholeBytes the offset at which that block ends
+ * @param lastIntactFile the file with the last intact block, or {@code null} if there is none
+ * @param intactBytes the offset at which that block ends
  */
 public record RecoverableLog(
     LogShape shape,
-    long wholeUpTo,
+    long intactUpTo,
     long lastSeen,
     long commit,
     long highestTerm,
     @Nullable String damage,
-    @Nullable Path wholeIn,
-    long wholeBytes) {}
+    @Nullable Path lastIntactFile,
+    long intactBytes) {}

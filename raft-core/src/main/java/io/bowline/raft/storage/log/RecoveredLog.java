@@ -8,7 +8,7 @@ import java.util.List;
  * @param sealed the segments before the active one, oldest first
  */
 record RecoveredLog(
-    TermAndMembershipIndex outline,
+    TermAndMembershipIndex termIndex,
     SparseLogIndex index,
     BlockWriter writer,
     List<Segment> sealed) {}

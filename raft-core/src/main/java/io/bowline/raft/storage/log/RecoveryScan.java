@@ -24,23 +24,23 @@ final class RecoveryScan {
   private final Disk disk;
   private final Path directory;
   private final Identity identity;
-  private final SegmentFileCache before;
+  private final SegmentFileCache fileCache;
   private final long snapshotIndex;
-  private final long namedIndex;
+  private final long newestSnapshotFileIndex;
   private final ScannedBlockHeaders seen = new ScannedBlockHeaders();
   private BlockReplayer replay;
 
   /** The files scanned so far, valid or not. */
-  private final List<Path> read = new ArrayList<>();
+  private final List<Path> scannedFiles = new ArrayList<>();
 
   /** Files that a snapshot covers but that have not been deleted yet, oldest first. */
-  private final List<Path> settled = new ArrayList<>();
+  private final List<Path> obsoleteFiles = new ArrayList<>();
 
   /** Blocks up to this number may be missing, because a snapshot covers them. */
-  private long settledBlock;
+  private long lastObsoleteBlock;
 
   private final List<Segment> segments = new ArrayList<>();
-  private final List<LogCorruption> damages = new ArrayList<>();
+  private final List<LogCorruption> corruptions = new ArrayList<>();
 
   private @Nullable BlockHeader lastHeader;
   private long proven;
@@ -61,14 +61,14 @@ final class RecoveryScan {
       long durableBlock,
       long usedBlock,
       long snapshotIndex,
-      long namedIndex) {
+      long newestSnapshotFileIndex) {
     this.snapshotIndex = snapshotIndex;
-    this.namedIndex = namedIndex;
+    this.newestSnapshotFileIndex = newestSnapshotFileIndex;
     this.disk = disk;
     this.directory = directory;
     this.identity = identity;
-    this.before = new SegmentFileCache(disk);
-    this.replay = new BlockReplayer(new TermAndMembershipIndex(EntryId.ZERO, 0), before);
+    this.fileCache = new SegmentFileCache(disk);
+    this.replay = new BlockReplayer(new TermAndMembershipIndex(EntryId.ZERO, 0), fileCache);
     this.proven = durableBlock;
     this.highestNumber = usedBlock;
   }
@@ -82,18 +82,18 @@ final class RecoveryScan {
   void read(long ballotTerm, long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
-      requireWhole();
-      replay.prove(proven);
+      requireIntact();
+      replay.markDurable(proven);
     } finally {
-      before.close();
+      fileCache.close();
     }
     requireNoTermAbove(ballotTerm);
   }
 
-  private void requireWhole() throws StorageException {
-    if (!damages.isEmpty()) {
+  private void requireIntact() throws StorageException {
+    if (!corruptions.isEmpty()) {
       throw new StorageException(
-          LogCorruption.text(damages)
+          LogCorruption.describeAll(corruptions)
               + "; blocks up to "
               + proven
               + " are proven durable, so this is corruption and not an interrupted write."
@@ -106,21 +106,22 @@ final class RecoveryScan {
   /**
    * Reads all segments and returns the intact prefix. This scan cannot be used to reopen the log.
    */
-  RecoverableLog survey(long snapshotTerm) throws IOException {
+  RecoverableLog findIntactPrefix(long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
-      replay.prove(Long.MAX_VALUE);
+      replay.markDurable(Long.MAX_VALUE);
     } finally {
-      before.close();
+      fileCache.close();
     }
-    return seen.remains(replay, damages, highestTerm);
+    return seen.intactPrefix(replay, corruptions, highestTerm);
   }
 
   private void scan(long snapshotTerm) throws IOException {
     highestTerm = snapshotTerm;
     List<Long> numbers = segmentNumbers();
     if (numbers.isEmpty()) {
-      damages.add(gone(1, "there is no segment file, although bootstrap created one", null));
+      corruptions.add(
+          corruptSegment(1, "there is no segment file, although bootstrap created one", null));
     }
     Iterator<Long> next = numbers.iterator();
     disk.scan(
@@ -129,7 +130,7 @@ final class RecoveryScan {
           long number = next.next();
           readSegment(path, new SegmentScan(path, scanned, seen), number, !next.hasNext());
         });
-    decide();
+    classifyTail();
   }
 
   private List<Long> segmentNumbers() throws IOException {
@@ -157,27 +158,29 @@ final class RecoveryScan {
   private void readSegment(Path path, SegmentScan scan, long number, boolean last)
       throws IOException {
     SegmentHeader header = scan.header();
-    if (header != null && header.number() == number && beginsAnew(number, header)) {
-      beginAnew(header);
+    if (header != null && header.number() == number && restartsAfterSnapshot(number, header)) {
+      restartAt(header);
     } else if (number != tailNumber + 1) {
-      damages.add(gone(tailNumber + 1, "the file is missing, but a later segment exists", header));
+      corruptions.add(
+          corruptSegment(
+              tailNumber + 1, "the file is missing, but a later segment exists", header));
     }
     if (header == null) {
       readWithoutHeader(number, scan, last);
     } else {
       SegmentHeaderValidator check = new SegmentHeaderValidator(path, header);
-      check.requireOwn(number, identity);
-      if (damages.isEmpty()) {
-        check.requireChain(replay);
+      check.requireOwner(number, identity);
+      if (corruptions.isEmpty()) {
+        check.requireContiguous(replay);
       }
       Segment segment = new Segment(path, header);
-      segment.sealedWith(scan.size());
+      segment.setSealedSize(scan.size());
       segments.add(segment);
-      scan.scan(header, lastHeader, block -> found(segment, block));
+      scan.scan(header, lastHeader, block -> onIntactBlock(segment, block));
       lastHeader = scan.lastBlock();
       highestNumber = Math.max(highestNumber, header.firstBlock() - 1);
       if (!last) {
-        closeSealed(segment, scan);
+        verifySealed(segment, scan);
       } else {
         tail = segment;
       }
@@ -187,10 +190,10 @@ final class RecoveryScan {
     highestTerm = Math.max(highestTerm, scan.highestTerm());
     blocks += scan.blocks();
     bytes += scan.size();
-    read.add(path);
+    scannedFiles.add(path);
     tailNumber = number;
     tailScan = scan;
-    tornBytes = last && scan.footer() == null ? scan.bytesBehindEnd() : 0;
+    tornBytes = last && scan.footer() == null ? scan.tornBytes() : 0;
   }
 
   /**
@@ -198,22 +201,23 @@ final class RecoveryScan {
    * corruption before it (durability D-i). This is normal after compaction or snapshot
    * installation.
    */
-  private boolean beginsAnew(long number, SegmentHeader header) {
+  private boolean restartsAfterSnapshot(long number, SegmentHeader header) {
     return header.previous().index() > 0
-        && header.previous().index() <= (read.isEmpty() ? namedIndex : snapshotIndex)
+        && header.previous().index()
+            <= (scannedFiles.isEmpty() ? newestSnapshotFileIndex : snapshotIndex)
         && (number != tailNumber + 1
-            || !damages.isEmpty()
-            || !header.previous().equals(replay.outline().last()));
+            || !corruptions.isEmpty()
+            || !header.previous().equals(replay.termIndex().last()));
   }
 
-  private void beginAnew(SegmentHeader header) {
-    settled.addAll(read);
-    read.clear();
+  private void restartAt(SegmentHeader header) {
+    obsoleteFiles.addAll(scannedFiles);
+    scannedFiles.clear();
     segments.clear();
-    damages.clear();
+    corruptions.clear();
     lastHeader = null;
-    settledBlock = header.firstBlock() - 1;
-    replay = new BlockReplayer(new TermAndMembershipIndex(header.previous(), 0), before);
+    lastObsoleteBlock = header.firstBlock() - 1;
+    replay = new BlockReplayer(new TermAndMembershipIndex(header.previous(), 0), fileCache);
   }
 
   /**
@@ -223,25 +227,26 @@ final class RecoveryScan {
   private void readWithoutHeader(long number, SegmentScan scan, boolean last) throws IOException {
     scan.scanWithoutHeader(replay.appliedNumber());
     if (!last) {
-      damages.add(gone(number, "the segment is sealed, but its header is unreadable", null));
+      corruptions.add(
+          corruptSegment(number, "the segment is sealed, but its header is unreadable", null));
     }
   }
 
-  private LogCorruption gone(long number, String why, @Nullable SegmentHeader next) {
+  private LogCorruption corruptSegment(long number, String why, @Nullable SegmentHeader next) {
     Path path = segment(number);
     long first =
         // lost blocks may have overwritten entries (durability D-g)
         lastHeader == null ? 1 : lastHeader.commit() + 1;
     long last = next == null ? LogCorruption.OPEN_END : next.first() - 1;
-    return new LogCorruption.SpoiltSegment(path, first, last, why);
+    return new LogCorruption.CorruptSegment(path, first, last, why);
   }
 
   static StorageException refused(String what) {
     return new StorageException(what + ". " + StorageException.WAYS_OUT);
   }
 
-  private void found(Segment segment, IntactBlock block) throws StorageException {
-    if (damages.isEmpty()) {
+  private void onIntactBlock(Segment segment, IntactBlock block) throws StorageException {
+    if (corruptions.isEmpty()) {
       replay.add(segment, block);
     }
   }
@@ -249,36 +254,36 @@ final class RecoveryScan {
   /**
    * A sealed segment must be intact up to the last block that its footer names (durability D-a).
    */
-  private void closeSealed(Segment segment, SegmentScan scan) throws StorageException {
+  private void verifySealed(Segment segment, SegmentScan scan) throws StorageException {
     SegmentFooter footer = scan.footer();
     if (footer == null) {
-      damages.addAll(scan.damages());
-      damages.add(
-          gone(
+      corruptions.addAll(scan.corruptions());
+      corruptions.add(
+          corruptSegment(
               segment.header().number(), "the segment is sealed, but no footer is readable", null));
       return;
     }
-    for (LogCorruption damage : scan.damages()) {
+    for (LogCorruption damage : scan.corruptions()) {
       if (damage.firstBlock() <= footer.lastBlock()) { // later blocks are an old torn tail
-        damages.add(damage);
+        corruptions.add(damage);
       }
     }
-    if (damages.isEmpty()) {
-      replay.prove(footer.lastBlock());
+    if (corruptions.isEmpty()) {
+      replay.markDurable(footer.lastBlock());
       replay.dropPending();
-      requireAgreement(segment, footer);
+      checkFooter(segment, footer);
     }
   }
 
-  private void requireAgreement(Segment segment, SegmentFooter footer) throws StorageException {
+  private void checkFooter(Segment segment, SegmentFooter footer) throws StorageException {
     IntactBlock last = replay.applied();
     if (last == null
         || last.number() != footer.lastBlock()
         || last.headersCrc() != footer.headersCrc()
         || last.blocks() != footer.blocks()
         || last.entries() != footer.entries()
-        || !replay.outline().last().equals(footer.last())) {
-      damages.add(
+        || !replay.termIndex().last().equals(footer.last())) {
+      corruptions.add(
           new LogCorruption.MissingBlocks(
               segment.path(),
               footer.offset(),
@@ -293,17 +298,17 @@ final class RecoveryScan {
    * Classifies an invalid tail: corruption if it was proven durable (durability D-a), otherwise a
    * torn write (durability D-b).
    */
-  private void decide() throws IOException {
+  private void classifyTail() throws IOException {
     SegmentScan scan = tailScan;
-    long whole = Math.max(settledBlock, replay.lastNumber());
-    if (scan != null && damages.isEmpty() && whole < proven) {
-      for (LogCorruption damage : scan.damages()) {
+    long lastIntact = Math.max(lastObsoleteBlock, replay.lastNumber());
+    if (scan != null && corruptions.isEmpty() && lastIntact < proven) {
+      for (LogCorruption damage : scan.corruptions()) {
         if (damage.firstBlock() <= proven) {
-          damages.add(damage);
+          corruptions.add(damage);
         }
       }
-      if (damages.isEmpty()) {
-        damages.add(lostTail(whole + 1));
+      if (corruptions.isEmpty()) {
+        corruptions.add(lostTail(lastIntact + 1));
       }
     }
   }
@@ -341,7 +346,7 @@ final class RecoveryScan {
 
   /** Returns whether any entry was found, proven durable or not. */
   boolean hasEntries() {
-    return replay.outline().last().index() > 0 || highestTerm > 0;
+    return replay.termIndex().last().index() > 0 || highestTerm > 0;
   }
 
   /** Returns the segments that make up the log, oldest first. */
@@ -350,8 +355,8 @@ final class RecoveryScan {
   }
 
   /** Returns the files that a snapshot has made obsolete, oldest first. */
-  List<Path> settled() {
-    return settled;
+  List<Path> obsoleteFiles() {
+    return obsoleteFiles;
   }
 
   /** The last file's number. */
@@ -361,7 +366,7 @@ final class RecoveryScan {
 
   /** Returns the last segment if it contains a proven block and must be sealed, or null. */
   @Nullable Segment tailToSeal() {
-    return replay.isIn(tail) ? tail : null;
+    return replay.lastAppliedIsIn(tail) ? tail : null;
   }
 
   /** Returns the offset after the last file's intact blocks, where its footer belongs. */
@@ -395,6 +400,6 @@ final class RecoveryScan {
               + " blocks not known to be durable were copied into a new segment");
     }
     return new RecoveryReport(
-        segments.size(), blocks, replay.outline().last().index(), bytes, tornBytes, findings);
+        segments.size(), blocks, replay.termIndex().last().index(), bytes, tornBytes, findings);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecycledSegmentPool {
   /** About the number of segments that one compaction frees with default settings. */
-  private static final int MOST = 4;
+  private static final int MAX_FILES = 4;
 
   private static final GuardedLogger LOG = GuardedLogger.of(RecycledSegmentPool.class);
 
@@ -38,19 +38,20 @@ final class RecycledSegmentPool {
    * Durably removes a segment from the log, which must happen before the file is reused. May be
    * retried after a failure, unless the fsync failed. Must not be called concurrently.
    */
-  void retire(Segment gone) throws IOException {
+  void retire(Segment segment) throws IOException {
     if (poison.isSet()) {
-      throw new StorageException(gone.path() + " is kept until a restart, because the log failed");
+      throw new StorageException(
+          segment.path() + " is kept until a restart, because the log failed");
     }
     Path spare =
         directory.resolve(
-            NextSegmentPreparer.name(gone.header().number(), NextSegmentPreparer.READY));
-    boolean isWanted = isShort();
-    if (disk.exists(gone.path())) {
+            NextSegmentPreparer.name(segment.header().number(), NextSegmentPreparer.READY));
+    boolean isWanted = hasCapacity();
+    if (disk.exists(segment.path())) {
       if (isWanted) {
-        disk.rename(gone.path(), spare);
+        disk.rename(segment.path(), spare);
       } else {
-        disk.delete(gone.path());
+        disk.delete(segment.path());
       }
     }
     try {
@@ -65,9 +66,9 @@ final class RecycledSegmentPool {
     }
   }
 
-  private boolean isShort() {
+  private boolean hasCapacity() {
     synchronized (files) {
-      return files.size() < MOST;
+      return files.size() < MAX_FILES;
     }
   }
 
@@ -79,7 +80,7 @@ final class RecycledSegmentPool {
   }
 
   /** Deletes the pooled files to free disk space. */
-  void remove() {
+  void deleteAll() {
     try {
       for (Path next = take(); next != null; next = take()) {
         WholeFile.deleteIfThere(disk, next);

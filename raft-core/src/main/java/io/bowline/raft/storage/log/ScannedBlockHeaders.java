@@ -11,7 +11,7 @@ final class ScannedBlockHeaders {
 
   private long highestIndex;
 
-  void note(BlockHeader block) {
+  void add(BlockHeader block) {
     highestIndex = Math.max(highestIndex, block.last().index());
     if (block.kind() == BlockHeader.Kind.OVERWRITE) {
       overwrites.add(block);
@@ -19,26 +19,26 @@ final class ScannedBlockHeaders {
   }
 
   /** Computes the intact prefix. All blocks before the first corruption must have been replayed. */
-  RecoverableLog remains(BlockReplayer replay, List<LogCorruption> damages, long highestTerm) {
-    LogShape shape = replay.outline().shape();
+  RecoverableLog intactPrefix(BlockReplayer replay, List<LogCorruption> damages, long highestTerm) {
+    LogShape shape = replay.termIndex().shape();
     IntactBlock last = replay.applied();
     Segment in = replay.appliedIn();
-    long wholeUpTo = shape.last().index();
+    long intactUpTo = shape.last().index();
     for (LogCorruption damage : damages) {
-      wholeUpTo = Math.min(wholeUpTo, damage.firstIndex() - 1);
+      intactUpTo = Math.min(intactUpTo, damage.firstIndex() - 1);
     }
     for (BlockHeader block : overwrites) { // overwritten entries must not reappear (durability F6)
       if (!damages.isEmpty() && block.number() > replay.appliedNumber()) {
-        wholeUpTo = Math.min(wholeUpTo, block.first() - 1);
+        intactUpTo = Math.min(intactUpTo, block.first() - 1);
       }
     }
     return new RecoverableLog(
         shape,
-        wholeUpTo,
-        damages.isEmpty() ? wholeUpTo : highestIndex,
+        intactUpTo,
+        damages.isEmpty() ? intactUpTo : highestIndex,
         last == null ? 0 : last.block().commit(),
         highestTerm,
-        damages.isEmpty() ? null : LogCorruption.text(damages),
+        damages.isEmpty() ? null : LogCorruption.describeAll(damages),
         in == null ? null : in.path(),
         last == null || in == null ? 0 : in.align(last.block().end()));
   }

@@ -26,7 +26,7 @@ final class SealedSegments {
   /** Retained segments, oldest first. Owned by the log stage. */
   private final ArrayDeque<Segment> kept;
 
-  private final Queue<Segment> leaving = new ConcurrentLinkedQueue<>();
+  private final Queue<Segment> pendingRemoval = new ConcurrentLinkedQueue<>();
   private volatile long addedBytes; // written by the log stage
   private volatile long removedBytes; // written while holding this
   private boolean closed; // guarded by this
@@ -72,25 +72,25 @@ final class SealedSegments {
   void compact(long upTo, Segment open, boolean isProven) {
     while (!kept.isEmpty()) {
       Segment next = kept.size() > 1 ? kept.stream().skip(1).iterator().next() : open;
-      boolean goes = kept.size() > 1 || isProven;
-      if (!goes || next.header().previous().index() > upTo) {
+      boolean successorIsDurable = kept.size() > 1 || isProven;
+      if (!successorIsDurable || next.header().previous().index() > upTo) {
         break;
       }
-      giveUpOldest();
+      dropOldest();
     }
     removeInBackground();
   }
 
-  private void giveUpOldest() {
-    Segment gone = kept.removeFirst();
-    index.forget(gone);
-    leaving.add(gone);
+  private void dropOldest() {
+    Segment segment = kept.removeFirst();
+    index.removeSegment(segment);
+    pendingRemoval.add(segment);
   }
 
   /** Removes all sealed segments before returning. */
   void removeAll() throws IOException {
     while (!kept.isEmpty()) {
-      giveUpOldest();
+      dropOldest();
     }
     while (removeOne()) {
       // Repeat until none is left.
@@ -99,7 +99,7 @@ final class SealedSegments {
 
   /** Submits one task per file, so that other background tasks can run in between. */
   private void removeInBackground() {
-    if (leaving.isEmpty()) {
+    if (pendingRemoval.isEmpty()) {
       return;
     }
     try {
@@ -127,14 +127,14 @@ final class SealedSegments {
    * queued.
    */
   private synchronized boolean removeOne() throws IOException {
-    Segment gone = leaving.peek();
-    if (gone == null || closed) {
+    Segment segment = pendingRemoval.peek();
+    if (segment == null || closed) {
       return false;
     }
-    files.forget(gone.path());
-    spares.retire(gone);
-    leaving.remove();
-    removedBytes += gone.bytes();
+    files.evict(segment.path());
+    spares.retire(segment);
+    pendingRemoval.remove();
+    removedBytes += segment.bytes();
     return true;
   }
 

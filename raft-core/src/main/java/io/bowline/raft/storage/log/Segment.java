@@ -26,7 +26,7 @@ final class Segment {
     return bytes;
   }
 
-  void sealedWith(long fileBytes) {
+  void setSealedSize(long fileBytes) {
     bytes = fileBytes;
   }
 
@@ -39,7 +39,7 @@ final class Segment {
     return align(offset, header.alignment());
   }
 
-  long begin() {
+  long firstBlockOffset() {
     return header.alignment();
   }
 

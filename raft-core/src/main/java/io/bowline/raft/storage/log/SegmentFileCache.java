@@ -18,24 +18,24 @@ import java.util.Map;
  */
 final class SegmentFileCache {
   /** The limit is exceeded only while all cached files are being read. */
-  static final int MOST = 16;
+  static final int MAX_OPEN_FILES = 16;
 
   /** The number of consecutive interrupted reads without progress after which a read fails. */
-  private static final int ATTEMPTS = 100;
+  private static final int MAX_ATTEMPTS = 100;
 
-  private static final int LEAST_PIECE = 4 << 10;
+  private static final int MIN_READ_BYTES = 4 << 10;
 
   private final Disk disk;
-  private final Map<Path, Open> open = new LinkedHashMap<>(2 * MOST, 0.75f, true);
+  private final Map<Path, CachedFile> open = new LinkedHashMap<>(2 * MAX_OPEN_FILES, 0.75f, true);
   private boolean closed;
 
-  private static final class Open {
+  private static final class CachedFile {
     private final Path path;
     private final DiskFile file;
     private int readers;
-    private boolean left;
+    private boolean evicted;
 
-    Open(Path path, DiskFile file) {
+    CachedFile(Path path, DiskFile file) {
       this.path = path;
       this.file = file;
     }
@@ -52,50 +52,50 @@ final class SegmentFileCache {
   void read(Path path, ByteBuffer target, long position) throws IOException {
     int start = target.position();
     int end = target.limit();
-    int piece = end - start;
-    int inVain = 0;
+    int readSize = end - start;
+    int failedAttempts = 0;
     while (target.position() < end) {
       int from = target.position();
-      Open used = take(path);
+      CachedFile used = acquire(path);
       try {
-        target.limit(Math.min(end, from + piece));
+        target.limit(Math.min(end, from + readSize));
         used.file.read(target, position + from - start);
         if (target.hasRemaining()) {
           break; // end of file
         }
-        inVain = 0;
+        failedAttempts = 0;
       } catch (ClosedChannelException e) {
-        inVain = target.position() > from ? 0 : inVain + 1;
-        if (inVain == ATTEMPTS) {
+        failedAttempts = target.position() > from ? 0 : failedAttempts + 1;
+        if (failedAttempts == MAX_ATTEMPTS) {
           throw e;
         }
-        leave(used);
-        piece = Math.max(Math.min(piece, LEAST_PIECE), piece / 2);
+        invalidate(used);
+        readSize = Math.max(Math.min(readSize, MIN_READ_BYTES), readSize / 2);
       } finally {
         target.limit(end);
-        giveBack(used);
+        release(used);
       }
     }
   }
 
-  private synchronized Open take(Path path) throws IOException {
+  private synchronized CachedFile acquire(Path path) throws IOException {
     if (closed) {
       throw new StorageException(path + ": the storage is closed");
     }
-    Open found = open.get(path);
+    CachedFile found = open.get(path);
     if (found == null) {
-      makePlace();
-      found = new Open(path, disk.open(path));
+      evictIdle();
+      found = new CachedFile(path, disk.open(path));
       open.put(path, found);
     }
     found.readers++;
     return found;
   }
 
-  private void makePlace() throws IOException {
-    Iterator<Open> oldest = open.values().iterator();
-    while (open.size() >= MOST && oldest.hasNext()) {
-      Open next = oldest.next();
+  private void evictIdle() throws IOException {
+    Iterator<CachedFile> oldest = open.values().iterator();
+    while (open.size() >= MAX_OPEN_FILES && oldest.hasNext()) {
+      CachedFile next = oldest.next();
       if (next.readers == 0) {
         oldest.remove();
         next.file.close();
@@ -103,25 +103,25 @@ final class SegmentFileCache {
     }
   }
 
-  private synchronized void leave(Open gone) {
-    gone.left = true;
-    open.remove(gone.path, gone);
+  private synchronized void invalidate(CachedFile cached) {
+    cached.evicted = true;
+    open.remove(cached.path, cached);
   }
 
-  private synchronized void giveBack(Open used) throws IOException {
+  private synchronized void release(CachedFile used) throws IOException {
     used.readers--;
-    if (used.readers == 0 && used.left) {
+    if (used.readers == 0 && used.evicted) {
       used.file.close();
     }
   }
 
   /** Evicts a file, and closes it once its current readers have finished. */
-  synchronized void forget(Path path) throws IOException {
-    Open gone = open.remove(path);
-    if (gone != null) {
-      gone.left = true;
-      if (gone.readers == 0) {
-        gone.file.close();
+  synchronized void evict(Path path) throws IOException {
+    CachedFile cached = open.remove(path);
+    if (cached != null) {
+      cached.evicted = true;
+      if (cached.readers == 0) {
+        cached.file.close();
       }
     }
   }
@@ -129,8 +129,8 @@ final class SegmentFileCache {
   /** Closes idle files. A file in use is closed by its last reader. */
   synchronized void close() throws IOException {
     closed = true;
-    for (Open each : open.values()) {
-      each.left = true;
+    for (CachedFile each : open.values()) {
+      each.evicted = true;
       if (each.readers == 0) {
         each.file.close();
       }

@@ -42,8 +42,8 @@ record SegmentHeader(
   private static final int MIN_VERSION = 1;
 
   private static final long MAGIC = 0x31474f4c4c574f42L; // "BOWLLOG1"
-  private static final int[] NUMBERS = {16, 48, 56, 64, 72};
-  private static final int IDS = 80;
+  private static final int[] NUMBER_OFFSETS = {16, 48, 56, 64, 72};
+  private static final int NAMES_OFFSET = 80;
   private static final int CRC = BYTES - 4;
 
   /** Returns the header for the next segment. */
@@ -57,9 +57,9 @@ record SegmentHeader(
     out.putLong(MAGIC).putInt(VERSION).putInt(alignment).putLong(number).putLong(epoch);
     out.putLong(incarnation.high()).putLong(incarnation.low());
     out.putLong(firstBlock).putLong(first).putLong(previous.index()).putLong(previous.term());
-    Fields.putName(out, IDS, cluster.value());
-    Fields.putName(out, IDS + Fields.NAME_BYTES, group.value());
-    Fields.putName(out, IDS + 2 * Fields.NAME_BYTES, node.value());
+    Fields.putName(out, NAMES_OFFSET, cluster.value());
+    Fields.putName(out, NAMES_OFFSET + Fields.NAME_BYTES, group.value());
+    Fields.putName(out, NAMES_OFFSET + 2 * Fields.NAME_BYTES, node.value());
     out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
     return out.position(0);
   }
@@ -74,16 +74,16 @@ record SegmentHeader(
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(new NewerFormatException("format version " + in.getInt(8)));
     }
-    for (int field : NUMBERS) {
+    for (int field : NUMBER_OFFSETS) {
       if (!Fields.isSane(in.getLong(field))) {
         throw new StorageException(
             "segment header value " + in.getLong(field) + " at byte " + field + " is out of range");
       }
     }
     return new SegmentHeader(
-        ClusterId.of(Fields.name(in, IDS)),
-        GroupId.of(Fields.name(in, IDS + Fields.NAME_BYTES)),
-        NodeId.of(Fields.name(in, IDS + 2 * Fields.NAME_BYTES)),
+        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
+        GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
+        NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES)),
         new Incarnation(in.getLong(32), in.getLong(40)),
         in.getLong(16),
         in.getInt(12),

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 /** Checks that a segment header matches its file name, its directory and the preceding segment. */
 record SegmentHeaderValidator(Path path, SegmentHeader header) {
   /** Rejects a segment that was renamed or belongs to another replica. */
-  void requireOwn(long number, Identity identity) throws StorageException {
+  void requireOwner(long number, Identity identity) throws StorageException {
     if (header.number() != number) {
       throw refused(
           path + " holds segment " + header.number() + ": files were exchanged or renamed");
@@ -32,8 +32,8 @@ record SegmentHeaderValidator(Path path, SegmentHeader header) {
   }
 
   /** Requires the segment to start where the preceding log ends. */
-  void requireChain(BlockReplayer before) throws StorageException {
-    TermAndMembershipIndex outline = before.outline();
+  void requireContiguous(BlockReplayer before) throws StorageException {
+    TermAndMembershipIndex outline = before.termIndex();
     if (!header.previous().equals(outline.last())
         || header.first() != outline.last().index() + 1
         || header.firstBlock() <= before.appliedNumber()) {

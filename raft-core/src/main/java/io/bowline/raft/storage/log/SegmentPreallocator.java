@@ -10,9 +10,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * Preallocates a segment by writing zeros ahead of the log (durability F4). An fsync then needs no
  * block allocation, which halves the cost of an append.
  *
- * <p>Thread-safe. Entries are written only below {@link #reached}, and zeros only above it. This
- * class never fsyncs, because the kernel reports a write-back error only once and the log writer
- * must see it (durability D-e).
+ * <p>Thread-safe. Entries are written only below {@link #allocatedEnd}, and zeros only above it.
+ * This class never fsyncs, because the kernel reports a write-back error only once and the log
+ * writer must see it (durability D-e).
  */
 final class SegmentPreallocator {
   /** The initial preallocation step in bytes. Each later step doubles. */
@@ -22,12 +22,12 @@ final class SegmentPreallocator {
    * The maximum step. The next fsync also flushes the zeros, so a larger step would delay an
    * append.
    */
-  private static final long LAST_STEP = 256 << 10;
+  private static final long MAX_STEP = 256 << 10;
 
   /**
    * Free space that a large write must leave, because other writers may use the disk concurrently.
    */
-  private static final long SPARE_ROOM = 16 << 20;
+  private static final long MIN_FREE_BYTES = 16 << 20;
 
   private static final int CHUNK = 64 << 10;
   private static final ByteBuffer ZEROS = DiskFile.memory(CHUNK).asReadOnlyBuffer();
@@ -35,7 +35,7 @@ final class SegmentPreallocator {
   private final DiskFile file;
   private final long unit;
   private final ReentrantLock lock = new ReentrantLock();
-  private volatile long reached;
+  private volatile long allocatedEnd;
   private volatile boolean closed;
   private volatile long step;
 
@@ -43,19 +43,19 @@ final class SegmentPreallocator {
    * The end of space reserved without zeros for the current large write, or 0. Owned by the log
    * writer.
    */
-  private long granted;
+  private long reservedEnd;
 
-  /** Creates a preallocator for a file that is already written up to {@code reached}. */
-  SegmentPreallocator(DiskFile file, long reached, long step) {
+  /** Creates a preallocator for a file that is already written up to {@code allocatedEnd}. */
+  SegmentPreallocator(DiskFile file, long allocatedEnd, long step) {
     this.file = file;
     this.unit = file.writeUnit();
-    this.reached = reached & -unit;
+    this.allocatedEnd = allocatedEnd & -unit;
     this.step = step;
   }
 
   /** Returns the offset below which the log may write. */
-  long reached() {
-    return reached;
+  long allocatedEnd() {
+    return allocatedEnd;
   }
 
   /** Returns the size of the latest preallocation step in bytes. */
@@ -64,14 +64,14 @@ final class SegmentPreallocator {
   }
 
   /** Returns whether less than half a step is preallocated after {@code position}. */
-  boolean isShort(long position) {
-    return reached - position < step / 2;
+  boolean isRunningLow(long position) {
+    return allocatedEnd - position < step / 2;
   }
 
   /** Preallocates one more step, but not beyond {@code limit}. */
-  void takeStep(long limit) throws IOException {
-    long next = Math.min(2 * step, LAST_STEP);
-    reach(Math.min(reached + next, Math.max(limit, reached)));
+  void allocateNextStep(long limit) throws IOException {
+    long next = Math.min(2 * step, MAX_STEP);
+    allocateTo(Math.min(allocatedEnd + next, Math.max(limit, allocatedEnd)));
     step = next;
   }
 
@@ -79,59 +79,63 @@ final class SegmentPreallocator {
    * Reserves space for a large write up to {@code end}. If the file can be extended cheaply, only
    * checks free space; otherwise writes zeros.
    */
-  void reachForLarge(long end) throws IOException {
-    long room = reached < end ? file.roomToGrow() : -1;
-    if (room < 0) {
-      reach(end);
+  void reserveForLargeWrite(long end) throws IOException {
+    long freeBytes = allocatedEnd < end ? file.roomToGrow() : -1;
+    if (freeBytes < 0) {
+      allocateTo(end);
       return;
     }
     lock.lock(); // the background task continues above the reservation
     try {
-      long lacking = wholeUnits(end) - reached;
-      if (lacking > 0 && room < lacking + SPARE_ROOM) {
+      long lacking = alignUp(end) - allocatedEnd;
+      if (lacking > 0 && freeBytes < lacking + MIN_FREE_BYTES) {
         throw StorageException.full(
-            "No space left for " + lacking + " bytes and a reserve: " + room + " bytes are free");
+            "No space left for "
+                + lacking
+                + " bytes and a reserve: "
+                + freeBytes
+                + " bytes are free");
       }
-      granted = Math.max(reached, wholeUnits(end));
-      reached = granted;
+      reservedEnd = Math.max(allocatedEnd, alignUp(end));
+      allocatedEnd = reservedEnd;
     } finally {
       lock.unlock();
     }
   }
 
   /** Releases the reserved space after {@code end}, which the large write left unwritten. */
-  void used(long end) {
-    if (granted == 0) {
+  void releaseUnused(long end) {
+    if (reservedEnd == 0) {
       return;
     }
     lock.lock();
     try {
-      if (reached == granted) {
-        reached = end;
+      if (allocatedEnd == reservedEnd) {
+        allocatedEnd = end;
       }
-      granted = 0;
+      reservedEnd = 0;
     } finally {
       lock.unlock();
     }
   }
 
-  private long wholeUnits(long end) {
+  private long alignUp(long end) {
     return end + unit - 1 & -unit;
   }
 
   /**
    * Writes zeros up to at least the given offset. A failure here affects no entry (durability D-e).
    */
-  void reach(long least) throws IOException {
-    long end = wholeUnits(least);
-    while (reached < end && !closed) {
+  void allocateTo(long minEnd) throws IOException {
+    long end = alignUp(minEnd);
+    while (allocatedEnd < end && !closed) {
       lock.lock(); // per chunk, so another thread waits for one write at most
       try {
-        long from = reached;
+        long from = allocatedEnd;
         if (from < end && !closed) {
           long length = Math.min(CHUNK - from % CHUNK, end - from);
           file.write(ZEROS.slice(0, (int) length), from);
-          reached = from + length;
+          allocatedEnd = from + length;
         }
       } finally {
         lock.unlock();

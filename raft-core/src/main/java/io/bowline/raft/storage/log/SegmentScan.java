@@ -21,10 +21,10 @@ final class SegmentScan {
   private final ScannedBlockHeaders seen;
   private final boolean decodeMemberships;
   private final CRC32C crc = new CRC32C();
-  private final FrameHeaderChecksum run = new FrameHeaderChecksum();
+  private final FrameHeaderChecksum frameChecksum = new FrameHeaderChecksum();
   private final CRC32C headers = new CRC32C();
-  private final List<LogCorruption> damages = new ArrayList<>();
-  private @Nullable BlockHeader before;
+  private final List<LogCorruption> corruptions = new ArrayList<>();
+  private @Nullable BlockHeader lastHeader;
   private @Nullable SegmentFooter footer;
   private long highestNumber;
   private long provenBlock;
@@ -36,7 +36,7 @@ final class SegmentScan {
   /**
    * Whether stale data shows that the file was recycled, so that its unused part need not be zero.
    */
-  private boolean isUsedAgain;
+  private boolean isRecycled;
 
   /** Receives the intact blocks in order. */
   interface Sink {
@@ -70,7 +70,7 @@ final class SegmentScan {
 
   /** Reads all blocks; {@code previous} is the block before the segment's first one. */
   void scan(SegmentHeader header, @Nullable BlockHeader previous, Sink sink) throws IOException {
-    before = previous;
+    lastHeader = previous;
     end = header.alignment();
     long expected = header.firstBlock();
     long offset = end;
@@ -85,15 +85,15 @@ final class SegmentScan {
         offset += header.alignment();
         continue;
       }
-      if (block.number() > expected || (damages.isEmpty() && offset != end)) {
-        damages.add(missing(end, expected, block.number() - 1, block));
+      if (block.number() > expected || (corruptions.isEmpty() && offset != end)) {
+        corruptions.add(missing(end, expected, block.number() - 1, block));
       }
-      boolean whole = readFrames(block, sink);
-      before = block;
+      boolean intact = readFrames(block, sink);
+      lastHeader = block;
       expected = block.number() + 1;
-      if (whole) {
+      if (intact) {
         offset = Segment.align(block.end(), header.alignment());
-        end = damages.isEmpty() ? offset : end;
+        end = corruptions.isEmpty() ? offset : end;
       } else {
         offset += header.alignment(); // the length is unreliable, so probe every offset
       }
@@ -116,7 +116,7 @@ final class SegmentScan {
     for (long offset = 0; offset < window.size(); offset += SegmentHeader.BYTES) {
       BlockHeader block = window.load(offset, BlockHeader.HEADER_BYTES) ? decode(offset) : null;
       if (block != null && block.number() > numbersAbove) {
-        note(block);
+        recordHeader(block);
       }
     }
   }
@@ -125,9 +125,10 @@ final class SegmentScan {
     if (!window.load(offset, SegmentFooter.BYTES)) {
       return null;
     }
-    SegmentFooter found = SegmentFooter.decode(window.view(), window.at(offset), offset, crc);
+    SegmentFooter found =
+        SegmentFooter.decode(window.view(), window.positionOf(offset), offset, crc);
     if (found == null || found.epoch() != header.epoch() || found.segment() != header.number()) {
-      isUsedAgain |= found != null;
+      isRecycled |= found != null;
       return null;
     }
     provenBlock = Math.max(provenBlock, found.lastBlock());
@@ -141,16 +142,16 @@ final class SegmentScan {
     }
     BlockHeader block = decode(offset);
     if (block == null || block.epoch() != epoch) {
-      isUsedAgain |= block != null;
+      isRecycled |= block != null;
       return null;
     }
-    note(block);
+    recordHeader(block);
     return block;
   }
 
   private @Nullable BlockHeader decode(long offset) throws StorageException {
     try {
-      return BlockHeader.decode(window.view(), window.at(offset), offset, crc);
+      return BlockHeader.decode(window.view(), window.positionOf(offset), offset, crc);
     } catch (StorageException e) {
       throw new StorageException(path + ": " + e.getMessage(), e);
     }
@@ -159,8 +160,8 @@ final class SegmentScan {
   /**
    * Records a valid header. It proves earlier blocks durable even if its own frames are corrupt.
    */
-  private void note(BlockHeader block) {
-    seen.note(block);
+  private void recordHeader(BlockHeader block) {
+    seen.add(block);
     highestNumber = Math.max(highestNumber, block.number());
     provenBlock = Math.max(provenBlock, block.durableBlock());
     highestTerm = Math.max(highestTerm, block.last().term());
@@ -172,15 +173,15 @@ final class SegmentScan {
         offset,
         from,
         to,
-        FaultyIndexRanges.first(before, from, to, next),
+        FaultyIndexRanges.first(lastHeader, from, to, next),
         FaultyIndexRanges.last(next));
   }
 
   /** Verifies a block's frames, and delivers the block if no corruption has been found so far. */
   private boolean readFrames(BlockHeader block, Sink sink) throws IOException {
     if (!window.load(block.offset(), (long) BlockHeader.HEADER_BYTES + block.byteLength())) {
-      damages.add(
-          new LogCorruption.SpoiltEntries(
+      corruptions.add(
+          new LogCorruption.CorruptEntries(
               path,
               block.number(),
               block.first(),
@@ -188,22 +189,23 @@ final class SegmentScan {
               "the file ends at byte " + window.size() + ", in the middle of the block"));
       return false;
     }
-    FrameVerifier frames = new FrameVerifier(path, block, run, crc, decodeMemberships);
+    FrameVerifier frames = new FrameVerifier(path, block, frameChecksum, crc, decodeMemberships);
     long framesAt = block.offset() + BlockHeader.HEADER_BYTES;
-    frames.read(window.bytes(), window.at(framesAt), framesAt);
-    damages.addAll(frames.spoilt());
-    if (damages.isEmpty()) {
-      Fields.update(headers, window.view(), window.at(block.offset()), BlockHeader.HEADER_BYTES);
+    frames.verify(window.bytes(), window.positionOf(framesAt), framesAt);
+    corruptions.addAll(frames.corruptions());
+    if (corruptions.isEmpty()) {
+      Fields.update(
+          headers, window.view(), window.positionOf(block.offset()), BlockHeader.HEADER_BYTES);
       blocks++;
       entries += block.count();
       sink.accept(frames.block((int) headers.getValue(), blocks, entries));
     }
-    return frames.spoilt().isEmpty();
+    return frames.corruptions().isEmpty();
   }
 
   /** Returns the invalid regions in file order, including any torn tail (durability D-b). */
-  List<LogCorruption> damages() {
-    return damages;
+  List<LogCorruption> corruptions() {
+    return corruptions;
   }
 
   @Nullable SegmentFooter footer() {
@@ -212,7 +214,7 @@ final class SegmentScan {
 
   /** The newest valid block header. */
   @Nullable BlockHeader lastBlock() {
-    return before;
+    return lastHeader;
   }
 
   /** Returns the highest block number seen (durability F3). */
@@ -245,9 +247,9 @@ final class SegmentScan {
   /**
    * Returns the size of the torn data after {@link #end}, excluding zeros and stale recycled data.
    */
-  long bytesBehindEnd() throws IOException {
-    if (isUsedAgain) {
-      return before == null ? 0 : Math.max(0, before.end() - end);
+  long tornBytes() throws IOException {
+    if (isRecycled) {
+      return lastHeader == null ? 0 : Math.max(0, lastHeader.end() - end);
     }
     return window.endOfContent(end) - end;
   }

@@ -36,20 +36,20 @@ public final class SegmentedLog {
   private final Executor background;
   private final RandomGenerator random;
   private final Poison poison;
-  private final TermAndMembershipIndex outline;
+  private final TermAndMembershipIndex termIndex;
   private final SparseLogIndex index;
   private final SegmentFileCache files;
   private final RecycledSegmentPool spares;
   private final SealedSegments sealed;
 
   private final EntryReader reader;
-  private final AppendValidator rules;
+  private final AppendValidator validator;
   private final BlockWriter writer;
-  private final NextSegmentPreparer next;
-  private final FreeSpaceState room = new FreeSpaceState();
-  private final CommitSizeAverage groups = new CommitSizeAverage();
+  private final NextSegmentPreparer nextSegment;
+  private final FreeSpaceState freeSpace = new FreeSpaceState();
+  private final CommitSizeAverage commitSizes = new CommitSizeAverage();
   private final AtomicBoolean preparing = new AtomicBoolean();
-  private @Nullable Held held;
+  private @Nullable BlockedWrite blockedWrite;
   private boolean closing;
 
   private volatile long openBytes;
@@ -60,7 +60,7 @@ public final class SegmentedLog {
   }
 
   /** A write that is waiting for disk space. */
-  private record Held(Runnable again, Completion done) {}
+  private record BlockedWrite(Runnable retry, Completion done) {}
 
   SegmentedLog(
       RecoveredLog log,
@@ -76,15 +76,15 @@ public final class SegmentedLog {
     this.background = background;
     this.random = random;
     this.poison = poison;
-    this.outline = log.outline();
+    this.termIndex = log.termIndex();
     this.index = log.index();
     this.files = new SegmentFileCache(disk);
     this.spares = new RecycledSegmentPool(disk, directory, poison);
     this.sealed = new SealedSegments(log.sealed(), spares, background, index, files);
     this.reader = new EntryReader(log.index(), files);
-    this.rules = new AppendValidator(outline, reader);
+    this.validator = new AppendValidator(termIndex, reader);
     this.writer = log.writer();
-    this.next =
+    this.nextSegment =
         new NextSegmentPreparer(disk, directory, spares, writer.segment().header().number());
     openBytes = writer.position();
   }
@@ -95,14 +95,14 @@ public final class SegmentedLog {
   }
 
   private void seal(Segment full) {
-    full.sealedWith(writer.position());
+    full.setSealedSize(writer.position());
     sealed.add(full);
     openBytes = 0;
   }
 
   /** Sets the listener for the start and end of a disk space shortage. */
-  public void onRoom(RoomListener listener) {
-    room.listen(listener);
+  public void setFreeSpaceListener(RoomListener listener) {
+    freeSpace.setListener(listener);
   }
 
   /** Writes and fsyncs the batches as one group commit. */
@@ -111,15 +111,15 @@ public final class SegmentedLog {
       return;
     }
     try {
-      rules.require(batches);
+      validator.validate(batches);
     } catch (StorageException e) {
       done.completed(poison.by(e)); // the preceding entry is unreadable
       return;
     }
-    writer.noteCommit(commitIndex);
-    long bytes = writer.room(batches);
-    groups.add(bytes);
-    begin(bytes, () -> writer.write(batches), done);
+    writer.advanceCommitHint(commitIndex);
+    long bytes = writer.requiredBytes(batches);
+    commitSizes.add(bytes);
+    startWrite(bytes, () -> writer.write(batches), done);
   }
 
   /**
@@ -133,45 +133,46 @@ public final class SegmentedLog {
       done.completed(null);
       return;
     }
-    begin(writer.room(List.of(EntryBatch.EMPTY)), writer::writeSync, done);
+    startWrite(writer.requiredBytes(List.of(EntryBatch.EMPTY)), writer::writeSync, done);
   }
 
-  private void begin(long bytes, Write write, Completion done) {
+  private void startWrite(long bytes, Write write, Completion done) {
     if (poison.refuses(done)) {
       return; // the log may have failed while this write waited for space
     }
     try {
       long end = writer.position() + bytes + SegmentFooter.BYTES;
       if (end > segmentBytes && !writer.isEmpty()) {
-        writer.zeros().reach(writer.position() + SegmentFooter.BYTES);
-        next.prepare(nextNumber(), firstZeros());
+        writer.preallocator().allocateTo(writer.position() + SegmentFooter.BYTES);
+        nextSegment.prepare(nextNumber(), initialPreallocation());
         seal(
             failure -> {
               if (failure == null) {
-                begin(bytes, write, done);
+                startWrite(bytes, write, done);
               } else {
                 done.completed(failure);
               }
             });
         return;
       }
-      makeRoom(end); // includes the footer, so that sealing cannot run out of space
+      allocateSpace(end); // includes the footer, so that sealing cannot run out of space
     } catch (IOException e) {
       if (!StorageException.isRetryable(e)) {
         done.completed(poison.by(e));
         return;
       }
-      room.lacks(e); // nothing was written, so the write can be retried (durability D-e)
-      held = new Held(() -> begin(bytes, write, done), done);
+      freeSpace.reportShortage(
+          e); // nothing was written, so the write can be retried (durability D-e)
+      blockedWrite = new BlockedWrite(() -> startWrite(bytes, write, done), done);
       if (closing) {
-        waitNoLonger();
+        stopWaitingForSpace();
       }
       return;
     }
-    perform(write, done);
+    writeAndFsync(write, done);
   }
 
-  private void perform(Write write, Completion done) {
+  private void writeAndFsync(Write write, Completion done) {
     try {
       write.run();
       openBytes = writer.position();
@@ -184,7 +185,7 @@ public final class SegmentedLog {
         .force(
             failure -> {
               if (failure == null) {
-                writer.durable();
+                writer.markDurable();
                 prepareAhead();
                 done.completed(null);
               } else {
@@ -223,17 +224,18 @@ public final class SegmentedLog {
   private void startNext() throws IOException {
     SegmentHeader full = writer.segment().header();
     long number = full.number() + 1;
-    NextSegmentPreparer.Ready ready = next.prepare(number, SegmentPreallocator.FIRST_STEP);
+    NextSegmentPreparer.PreparedSegment ready =
+        nextSegment.prepare(number, SegmentPreallocator.FIRST_STEP);
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     WholeFile.publish(disk, ready.path(), path);
-    next.used(number);
-    writer.zeros().close();
+    nextSegment.markUsed(number);
+    writer.preallocator().close();
     seal(writer.segment());
     DiskFile before = writer.file();
-    EntryId last = outline.last();
+    EntryId last = termIndex.last();
     SegmentHeader header =
         full.successor(random.nextLong(), writer.lastBlock() + 1, last.index() + 1, last);
-    writer.startSegment(new Segment(path, header), ready.file(), ready.zeros());
+    writer.startSegment(new Segment(path, header), ready.file(), ready.preallocator());
     before.close();
   }
 
@@ -245,71 +247,74 @@ public final class SegmentedLog {
   }
 
   /** Returns the index just before the first retained entry. */
-  public long beginsBehind() {
+  public long baseIndex() {
     Segment oldest = sealed.oldest();
     SegmentHeader first = (oldest == null ? writer.segment() : oldest).header();
-    return Math.max(outline.before().index(), first.previous().index());
+    return Math.max(termIndex.before().index(), first.previous().index());
   }
 
   /** Returns whether the log contains this index with this term, or has been compacted past it. */
-  public boolean holds(EntryId entry) {
-    return outline.last().index() >= entry.index()
-        && (entry.index() < outline.before().index()
-            || outline.termAt(entry.index()) == entry.term());
+  public boolean contains(EntryId entry) {
+    return termIndex.last().index() >= entry.index()
+        && (entry.index() < termIndex.before().index()
+            || termIndex.termAt(entry.index()) == entry.term());
   }
 
   /**
    * Discards all entries and restarts the log after a snapshot's last entry (durability D-i). The
    * new segment is durable before the old ones are removed, so any crash leaves a valid log.
    */
-  public void beginBehind(EntryId last, long time) throws IOException {
+  public void resetAfter(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();
     long number = before.number() + 1;
-    NextSegmentPreparer.Ready ready = next.prepare(number, SegmentPreallocator.FIRST_STEP);
-    writer.zeros().close();
+    NextSegmentPreparer.PreparedSegment ready =
+        nextSegment.prepare(number, SegmentPreallocator.FIRST_STEP);
+    writer.preallocator().close();
     writer.file().close();
     seal(writer.segment());
     Path begun = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     SegmentHeader header =
         before.successor(random.nextLong(), writer.lastBlock() + 1, last.index() + 1, last);
-    writer.startSegment(new Segment(begun, header), ready.file(), ready.zeros());
-    outline.beginBehind(last, time);
-    index.beginBehind(last.index());
+    writer.startSegment(new Segment(begun, header), ready.file(), ready.preallocator());
+    termIndex.resetAfter(last, time);
+    index.resetAfter(last.index());
     writer.writeHeader();
     ready.file().force();
     WholeFile.publish(disk, ready.path(), begun);
-    next.used(number);
+    nextSegment.markUsed(number);
     sealed.removeAll();
   }
 
   public LogShape shape() {
-    return outline.shape();
+    return termIndex.shape();
   }
 
-  private void makeRoom(long end) throws IOException {
-    if (groups.areLarge()) {
-      writer.zeros().reachForLarge(end);
+  private void allocateSpace(long end) throws IOException {
+    if (commitSizes.isLarge()) {
+      writer.preallocator().reserveForLargeWrite(end);
     } else {
-      writer.zeros().reach(end);
+      writer.preallocator().allocateTo(end);
     }
   }
 
   /** Returns how many bytes of the next segment to preallocate initially. */
-  private long firstZeros() {
-    return groups.areLarge()
+  private long initialPreallocation() {
+    return commitSizes.isLarge()
         ? SegmentPreallocator.FIRST_STEP
-        : Math.min(writer.zeros().step(), segmentBytes);
+        : Math.min(writer.preallocator().step(), segmentBytes);
   }
 
   /** Schedules background preallocation if space is running low. */
   private void prepareAhead() {
-    SegmentPreallocator zeros = writer.zeros();
+    SegmentPreallocator zeros = writer.preallocator();
     boolean zerosWanted =
-        !groups.areLarge() && zeros.reached() < segmentBytes && zeros.isShort(writer.position());
-    boolean nextWanted = writer.position() > segmentBytes / 2 && !next.isReady();
+        !commitSizes.isLarge()
+            && zeros.allocatedEnd() < segmentBytes
+            && zeros.isRunningLow(writer.position());
+    boolean nextWanted = writer.position() > segmentBytes / 2 && !nextSegment.isReady();
     if ((zerosWanted || nextWanted) && preparing.compareAndSet(false, true)) {
       long number = nextNumber();
-      long zerosOfNext = firstZeros();
+      long zerosOfNext = initialPreallocation();
       try {
         background.execute(
             () -> {
@@ -325,21 +330,22 @@ public final class SegmentedLog {
     }
   }
 
-  private void prepare(@Nullable SegmentPreallocator zeros, long nextNumber, long firstZeros) {
+  private void prepare(
+      @Nullable SegmentPreallocator zeros, long nextNumber, long initialPreallocation) {
     try {
       if (zeros != null) {
-        zeros.takeStep(segmentBytes);
+        zeros.allocateNextStep(segmentBytes);
       }
       if (nextNumber > 0) {
-        next.prepareAhead(nextNumber, firstZeros);
+        nextSegment.prepareAhead(nextNumber, initialPreallocation);
       }
-      room.found();
+      freeSpace.clearShortage();
     } catch (IOException e) {
       if (StorageException.isRetryable(e)) {
-        room.lacks(e);
+        freeSpace.reportShortage(e);
       } else {
         poison.by(e);
-        room.found(); // stop waiting for space; the next write reports the failure
+        freeSpace.clearShortage(); // stop waiting for space; the next write reports the failure
       }
     }
   }
@@ -348,16 +354,16 @@ public final class SegmentedLog {
    * Retries a write that lacked space. The shortage ends only when a full preallocation step
    * succeeds.
    */
-  public void seekRoom() {
-    Held waiting = held;
+  public void retryAllocation() {
+    BlockedWrite waiting = blockedWrite;
     if (waiting != null) {
-      held = null;
-      waiting.again().run();
+      blockedWrite = null;
+      waiting.retry().run();
     }
-    if (held == null && room.lacking() && !poison.isSet()) {
-      spares.remove();
+    if (blockedWrite == null && freeSpace.hasShortage() && !poison.isSet()) {
+      spares.deleteAll();
       boolean nextWanted = writer.position() > segmentBytes / 2;
-      prepare(writer.zeros(), nextWanted ? nextNumber() : 0, firstZeros());
+      prepare(writer.preallocator(), nextWanted ? nextNumber() : 0, initialPreallocation());
     }
   }
 
@@ -385,11 +391,11 @@ public final class SegmentedLog {
   }
 
   /** Makes pending and future writes fail instead of waiting for disk space. */
-  public void waitNoLonger() {
+  public void stopWaitingForSpace() {
     closing = true;
-    Held waiting = held;
+    BlockedWrite waiting = blockedWrite;
     if (waiting != null) {
-      held = null;
+      blockedWrite = null;
       waiting
           .done()
           .completed(
@@ -400,13 +406,13 @@ public final class SegmentedLog {
 
   @SuppressWarnings("try") // the resources are only closed
   public void close() throws IOException {
-    waitNoLonger();
+    stopWaitingForSpace();
     sealed.close();
-    writer.zeros().close();
+    writer.preallocator().close();
     try (DiskFile written = writer.file();
         Closeable read = files::close) {
-      next.close();
-      spares.remove();
+      nextSegment.close();
+      spares.deleteAll();
     }
   }
 }

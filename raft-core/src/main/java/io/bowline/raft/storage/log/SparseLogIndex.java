@@ -26,7 +26,7 @@ final class SparseLogIndex {
    * @param left bytes of frames before the next block header; 0 if the range starts with a header
    * @param last the last valid index; later entries in the range have been overwritten
    */
-  record Part(Segment segment, long offset, long end, int left, long last) {
+  record FileRange(Segment segment, long offset, long end, int left, long last) {
     int length() {
       return Math.toIntExact(end - offset);
     }
@@ -72,7 +72,7 @@ final class SparseLogIndex {
   }
 
   /** Removes the anchors of the given segment, which must be the oldest. */
-  synchronized void forget(Segment gone) {
+  synchronized void removeSegment(Segment gone) {
     int from = 0;
     while (from < size && segment[from] == gone) {
       from++;
@@ -86,7 +86,7 @@ final class SparseLogIndex {
   }
 
   /** Clears the index, for a log that restarts after {@code index}. */
-  synchronized void beginBehind(long index) {
+  synchronized void resetAfter(long index) {
     size = 0;
     lastIndex = index;
   }
@@ -115,10 +115,10 @@ final class SparseLogIndex {
   /** Estimates the bytes from {@code index} on, assuming equally sized entries within an anchor. */
   synchronized long bytesFrom(long index) {
     long bytes = 0;
-    long behind = lastIndex + 1;
-    for (int i = size - 1; i >= 0 && behind > index; behind = first[i--]) {
+    long nextFirst = lastIndex + 1;
+    for (int i = size - 1; i >= 0 && nextFirst > index; nextFirst = first[i--]) {
       long all = end[i] - offset[i];
-      bytes += index <= first[i] ? all : all * (behind - index) / (behind - first[i]);
+      bytes += index <= first[i] ? all : all * (nextFirst - index) / (nextFirst - first[i]);
     }
     return bytes;
   }
@@ -126,9 +126,9 @@ final class SparseLogIndex {
   /**
    * Returns the file ranges that hold about {@code bytes} of entries, starting at {@code index}.
    */
-  synchronized Part[] find(long index, long bytes) {
+  synchronized FileRange[] find(long index, long bytes) {
     if (size == 0 || index < first[0] || index > lastIndex) {
-      return new Part[0];
+      return new FileRange[0];
     }
     int from = Arrays.binarySearch(first, 0, size, index);
     from = from < 0 ? -from - 2 : from;
@@ -138,10 +138,10 @@ final class SparseLogIndex {
       found += end[to] - offset[to];
       to++;
     }
-    Part[] parts = new Part[to - from];
+    FileRange[] parts = new FileRange[to - from];
     for (int i = from; i < to; i++) {
       long last = i + 1 < size ? first[i + 1] - 1 : lastIndex;
-      parts[i - from] = new Part(segment[i], offset[i], end[i], left[i], last);
+      parts[i - from] = new FileRange(segment[i], offset[i], end[i], left[i], last);
     }
     return parts;
   }

@@ -78,7 +78,7 @@ final class TermAndMembershipIndex {
    *
    * @param time the entry's replicated time, or 0 if unknown
    */
-  void beginBehind(EntryId entry, long time) {
+  void resetAfter(EntryId entry, long time) {
     terms = new TermRuns(entry);
     timeBefore = time;
     lastTime = time;

@@ -12,37 +12,41 @@ import org.jspecify.annotations.Nullable;
  */
 final class ActiveSegment implements Closeable {
   /** From this block size on, extending the file is cheaper than preallocating zeros. */
-  private static final int LARGE = 64 << 10;
+  private static final int LARGE_BLOCK_BYTES = 64 << 10;
 
-  private static final int MOST_AHEAD = 1 << 20;
+  private static final int MAX_PREALLOCATION_BYTES = 1 << 20;
 
   /** A file and its header. */
-  record Begun(SegmentHeader header, DiskFile file) {}
+  record OpenSegment(SegmentHeader header, DiskFile file) {}
 
   private final SegmentFiles segments;
   private final long segmentBytes;
   private final RandomGenerator random;
   private final BlockBuilder staging = new BlockBuilder();
-  private Begun open;
+  private OpenSegment open;
 
   /**
    * The next segment during an unfinished roll. The manifest may already list it, so the current
    * segment must not be written.
    */
-  private @Nullable Begun next;
+  private @Nullable OpenSegment next;
 
   private long position;
-  private volatile long filled;
+  private volatile long allocatedEnd;
   private volatile long end;
   private long lastBlock;
 
   ActiveSegment(
-      SegmentFiles segments, Begun open, long position, long segmentBytes, RandomGenerator random) {
+      SegmentFiles segments,
+      OpenSegment open,
+      long position,
+      long segmentBytes,
+      RandomGenerator random) {
     this.segments = segments;
     this.open = open;
     this.position = position;
-    this.filled = position;
-    this.end = SegmentFiles.place(open.header().number(), position);
+    this.allocatedEnd = position;
+    this.end = SegmentFiles.logPosition(open.header().number(), position);
     this.lastBlock = open.header().copiedBlock();
     this.segmentBytes = segmentBytes;
     this.random = random;
@@ -63,35 +67,36 @@ final class ActiveSegment implements Closeable {
 
   /** Returns the total size of all segments. Callable from any thread. */
   long bytes() {
-    return segments.sealedBytes() + filled;
+    return segments.sealedBytes() + allocatedEnd;
   }
 
   boolean isFull(int length) {
     return next != null
-        || (position + BlockHeader.span(length) > segmentBytes && position > BlockHeader.PAGE);
+        || (position + BlockHeader.paddedSize(length) > segmentBytes
+            && position > BlockHeader.PAGE);
   }
 
   /**
    * Starts the next segment. All blocks must be durable. May be repeated after a retryable error.
    */
   void roll() throws IOException {
-    Begun made = next;
+    OpenSegment made = next;
     if (made == null) {
       SegmentHeader before = open.header();
       SegmentHeader header =
           new SegmentHeader(
               before.directory(), before.number() + 1, random.nextLong(), lastBlock + 1, lastBlock);
-      made = new Begun(header, segments.create(header));
+      made = new OpenSegment(header, segments.create(header));
       next = made;
       made.file().force();
     }
-    segments.begins(made.header().number(), lastBlock);
-    segments.sealed(open.header().number(), filled);
+    segments.publishNewest(made.header().number(), lastBlock);
+    segments.markSealed(open.header().number(), allocatedEnd);
     DiskFile full = open.file();
     open = made;
     next = null;
     position = BlockHeader.PAGE;
-    filled = BlockHeader.PAGE;
+    allocatedEnd = BlockHeader.PAGE;
     full.close();
   }
 
@@ -100,19 +105,21 @@ final class ActiveSegment implements Closeable {
    * leaves the log intact (durability D-e).
    */
   BlockBuilder reserve(int length) throws IOException {
-    long needed = position + BlockHeader.span(length) + (length == 0 ? 0 : BlockHeader.PAGE);
-    if (needed > filled && (length < LARGE || file().roomToGrow() < segmentBytes + length)) {
+    long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);
+    if (needed > allocatedEnd
+        && (length < LARGE_BLOCK_BYTES || file().roomToGrow() < segmentBytes + length)) {
       long goal =
           Math.max(
               needed,
-              Math.min(segmentBytes, filled + Math.min(filled, MOST_AHEAD)) & -BlockHeader.PAGE);
-      for (long at = filled; at < goal; at += SegmentFiles.MOST_ZEROS) {
-        int step = (int) Math.min(SegmentFiles.MOST_ZEROS, goal - at);
+              Math.min(segmentBytes, allocatedEnd + Math.min(allocatedEnd, MAX_PREALLOCATION_BYTES))
+                  & -BlockHeader.PAGE);
+      for (long at = allocatedEnd; at < goal; at += SegmentFiles.MAX_ZERO_BYTES) {
+        int step = (int) Math.min(SegmentFiles.MAX_ZERO_BYTES, goal - at);
         file().write(SegmentFiles.zeros(step), at);
-        filled = at + step;
+        allocatedEnd = at + step;
       }
     }
-    staging.begin(length, SegmentFiles.place(open.header().number(), position));
+    staging.begin(length, SegmentFiles.logPosition(open.header().number(), position));
     return staging;
   }
 
@@ -120,8 +127,8 @@ final class ActiveSegment implements Closeable {
   BlockHeader write(long durableBlock) throws IOException {
     BlockHeader block = staging.writeTo(file(), open.header().epoch(), ++lastBlock, durableBlock);
     position = block.end();
-    end = SegmentFiles.place(open.header().number(), position);
-    filled = Math.max(filled, position);
+    end = SegmentFiles.logPosition(open.header().number(), position);
+    allocatedEnd = Math.max(allocatedEnd, position);
     return block;
   }
 

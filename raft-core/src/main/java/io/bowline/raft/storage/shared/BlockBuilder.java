@@ -10,21 +10,22 @@ import java.util.zip.CRC32C;
 
 /** Assembles records into one block of the shared log. Not thread-safe. */
 final class BlockBuilder {
-  private static final int MOST_KEPT = 16 << 20;
+  private static final int MAX_REUSED_BUFFER_BYTES = 16 << 20;
 
-  private ByteBuffer kept = DiskFile.memory(BlockHeader.PAGE);
-  private ByteBuffer bytes = kept;
-  private long place;
+  private ByteBuffer reusedBuffer = DiskFile.memory(BlockHeader.PAGE);
+  private ByteBuffer bytes = reusedBuffer;
+  private long logPosition;
 
   /** Starts a block for up to {@code length} bytes of records at the given log position. */
-  void begin(int length, long ofBlock) {
-    int span = BlockHeader.span(length);
-    if (span > kept.capacity() && span <= MOST_KEPT) {
-      kept = DiskFile.memory(Math.min(MOST_KEPT, Integer.highestOneBit(span) * 2));
+  void begin(int length, long blockPosition) {
+    int span = BlockHeader.paddedSize(length);
+    if (span > reusedBuffer.capacity() && span <= MAX_REUSED_BUFFER_BYTES) {
+      reusedBuffer =
+          DiskFile.memory(Math.min(MAX_REUSED_BUFFER_BYTES, Integer.highestOneBit(span) * 2));
     }
-    bytes = span <= kept.capacity() ? kept : Fields.buffer(span);
+    bytes = span <= reusedBuffer.capacity() ? reusedBuffer : Fields.buffer(span);
     bytes.clear().position(BlockHeader.HEADER_BYTES);
-    place = ofBlock;
+    logPosition = blockPosition;
   }
 
   /** Adds a record and returns the log position of its content. */
@@ -42,7 +43,7 @@ final class BlockBuilder {
 
   private long header(RecordKind kind, Incarnation owner, int length) {
     bytes.putInt(kind.code()).putInt(length).putLong(owner.high()).putLong(owner.low());
-    return place + bytes.position();
+    return logPosition + bytes.position();
   }
 
   /** Adds the header and padding, and writes the block. */
@@ -51,12 +52,12 @@ final class BlockBuilder {
     int length = bytes.position() - BlockHeader.HEADER_BYTES;
     int checksum = Fields.checksum(bytes, BlockHeader.HEADER_BYTES, length, new CRC32C());
     BlockHeader block =
-        new BlockHeader(SegmentFiles.offset(place), number, durableBlock, length, checksum);
+        new BlockHeader(SegmentFiles.offset(logPosition), number, durableBlock, length, checksum);
     block.encode(bytes, epoch);
-    ByteBuffer whole =
-        bytes.put(SegmentFiles.zeros(BlockHeader.span(length) - bytes.position())).flip();
-    bytes = kept;
-    file.write(whole, block.offset());
+    ByteBuffer padded =
+        bytes.put(SegmentFiles.zeros(BlockHeader.paddedSize(length) - bytes.position())).flip();
+    bytes = reusedBuffer;
+    file.write(padded, block.offset());
     return block;
   }
 }

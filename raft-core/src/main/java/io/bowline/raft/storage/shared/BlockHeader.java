@@ -24,15 +24,15 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
    * Returns the size on disk, with header and padding, of a block with {@code length} bytes of
    * records.
    */
-  static int span(int length) {
+  static int paddedSize(int length) {
     return HEADER_BYTES + length + PAGE - 1 & -PAGE;
   }
 
   long end() {
-    return offset + span(length);
+    return offset + paddedSize(length);
   }
 
-  BlockHeader at(long elsewhere) {
+  BlockHeader withOffset(long elsewhere) {
     return new BlockHeader(elsewhere, number, durableBlock, length, checksum);
   }
 
@@ -46,14 +46,14 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
   /** Reads a header; returns null if it is corrupt or was written for another epoch or offset. */
   static @Nullable BlockHeader read(DiskFile file, long epoch, long offset) throws IOException {
     ByteBuffer in = Fields.buffer(HEADER_BYTES);
-    boolean isOne =
+    boolean isValid =
         file.read(in, offset) == HEADER_BYTES
             && in.getInt(0) == MAGIC
             && in.getInt(CRC) == Fields.checksum(in, 0, CRC, new CRC32C())
             && in.getLong(8) == epoch
             && in.getLong(16) == offset
             && in.getInt(4) >= 0;
-    return isOne
+    return isValid
         ? new BlockHeader(offset, in.getLong(24), in.getLong(32), in.getInt(4), in.getInt(40))
         : null;
   }
@@ -64,9 +64,9 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
       return null;
     }
     ByteBuffer in = Fields.buffer(length);
-    boolean isWhole =
+    boolean isIntact =
         file.read(in, offset + HEADER_BYTES) == length
             && Fields.checksum(in, 0, length, new CRC32C()) == checksum;
-    return isWhole ? in.clear() : null;
+    return isIntact ? in.clear() : null;
   }
 }

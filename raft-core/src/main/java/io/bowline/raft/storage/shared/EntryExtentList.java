@@ -2,10 +2,10 @@ package io.bowline.raft.storage.shared;
 
 /** A compact list of a group's extents in index order, using 24 bytes each. Not thread-safe. */
 final class EntryExtentList {
-  private static final int LONGS = 3;
+  private static final int LONGS_PER_EXTENT = 3;
 
   /** Three longs per extent: first index, log position, and entry count packed with byte length. */
-  private long[] numbers = new long[4 * LONGS];
+  private long[] numbers = new long[4 * LONGS_PER_EXTENT];
 
   private int head;
   private int size;
@@ -21,7 +21,7 @@ final class EntryExtentList {
   }
 
   EntryExtent get(int i) {
-    int at = (head + i) * LONGS;
+    int at = (head + i) * LONGS_PER_EXTENT;
     long count = numbers[at + 2] >>> 32;
     return new EntryExtent(
         numbers[at], numbers[at] + count - 1, numbers[at + 1], (int) numbers[at + 2]);
@@ -33,15 +33,15 @@ final class EntryExtentList {
   }
 
   private void put(int i, EntryExtent extent) {
-    int at = (head + i) * LONGS;
+    int at = (head + i) * LONGS_PER_EXTENT;
     numbers[at] = extent.first();
-    numbers[at + 1] = extent.place();
+    numbers[at + 1] = extent.logPosition();
     numbers[at + 2] = (extent.last() - extent.first() + 1) << 32 | extent.length();
   }
 
   /** Appends an extent. */
   void add(EntryExtent extent) {
-    if ((head + size) * LONGS == numbers.length) {
+    if ((head + size) * LONGS_PER_EXTENT == numbers.length) {
       resize();
     }
     put(size++, extent);
@@ -49,8 +49,8 @@ final class EntryExtentList {
   }
 
   private void resize() {
-    long[] next = new long[(size + size / 2 + 4) * LONGS];
-    System.arraycopy(numbers, head * LONGS, next, 0, size * LONGS);
+    long[] next = new long[(size + size / 2 + 4) * LONGS_PER_EXTENT];
+    System.arraycopy(numbers, head * LONGS_PER_EXTENT, next, 0, size * LONGS_PER_EXTENT);
     numbers = next;
     head = 0;
   }
@@ -61,7 +61,7 @@ final class EntryExtentList {
       bytes -= RecordKind.HEADER_BYTES + get(--size).length();
     }
     if (size > 0 && get(size - 1).last() >= index) {
-      set(size - 1, get(size - 1).within(0, index - 1));
+      set(size - 1, get(size - 1).clampTo(0, index - 1));
     }
   }
 

@@ -22,7 +22,8 @@ final class ExtentReader implements Closeable {
   EntryBatch read(EntryExtent extent) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(extent.length());
     int got =
-        open(SegmentFiles.segment(extent.place())).read(bytes, SegmentFiles.offset(extent.place()));
+        open(SegmentFiles.segment(extent.logPosition()))
+            .read(bytes, SegmentFiles.offset(extent.logPosition()));
     try {
       return EntryBatch.decode(bytes.array(), 0, got).range(extent.first(), extent.last());
     } catch (CorruptFrameException | IndexOutOfBoundsException e) {
@@ -33,7 +34,7 @@ final class ExtentReader implements Closeable {
               + " to "
               + extent.last()
               + " at byte "
-              + SegmentFiles.offset(extent.place())
+              + SegmentFiles.offset(extent.logPosition())
               + " are corrupt ("
               + e.getMessage()
               + "). "

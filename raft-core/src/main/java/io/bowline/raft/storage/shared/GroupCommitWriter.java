@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupCommitWriter {
   /** Limits how much data of other groups shares a write's block. A single write may be larger. */
-  private static final int BLOCK_BYTES = 4 << 20;
+  private static final int MAX_BLOCK_BYTES = 4 << 20;
 
   /** Receives events that affect all groups. Must not block. */
   interface Listener {
-    void room(@Nullable IOException lack);
+    void onFreeSpaceChanged(@Nullable IOException spaceShortage);
 
     void failed(IOException cause);
 
@@ -46,19 +46,19 @@ final class GroupCommitWriter {
   /** Held across a blocking fsync, because only one of two concurrent fsyncs would see an error. */
   private final ReentrantLock lock = new ReentrantLock(true);
 
-  private final AtomicBoolean flushes = new AtomicBoolean();
+  private final AtomicBoolean flushScheduled = new AtomicBoolean();
   private final Queue<PendingWrite> waiting = new ConcurrentLinkedQueue<>();
-  private final Queue<PendingWrite> ended = new ConcurrentLinkedQueue<>();
-  private final Set<Incarnation> impatient = ConcurrentHashMap.newKeySet();
-  private volatile boolean wantsProof;
+  private final Queue<PendingWrite> completed = new ConcurrentLinkedQueue<>();
+  private final Set<Incarnation> closingReplicas = ConcurrentHashMap.newKeySet();
+  private volatile boolean needsProofBlock;
   private volatile long provenBlock;
-  private volatile @Nullable IOException lack;
+  private volatile @Nullable IOException spaceShortage;
   private volatile @Nullable IOException failure;
 
   // Guarded by the lock.
   private final List<PendingWrite> written = new ArrayList<>();
   private long durableBlock;
-  private boolean forces;
+  private boolean fsyncInFlight;
 
   GroupCommitWriter(ActiveSegment segment, Executor executor, Listener listener) {
     this.segment = segment;
@@ -72,8 +72,8 @@ final class GroupCommitWriter {
     return provenBlock >= block;
   }
 
-  @Nullable IOException lack() {
-    return lack;
+  @Nullable IOException spaceShortage() {
+    return spaceShortage;
   }
 
   /** Returns the error that stopped all writes, or null. */
@@ -84,18 +84,18 @@ final class GroupCommitWriter {
   // ---- Asynchronous writes
 
   /** Queues a write without blocking. */
-  void writeLater(PendingWrite write) {
+  void writeAsync(PendingWrite write) {
     waiting.add(write);
-    seekRoom();
+    scheduleFlush();
   }
 
   /** Schedules a flush even if no write is pending, to detect the end of a space shortage. */
-  void seekRoom() {
-    if (flushes.compareAndSet(false, true)) {
+  void scheduleFlush() {
+    if (flushScheduled.compareAndSet(false, true)) {
       try {
         executor.execute(flush);
       } catch (RuntimeException | Error refused) { // the next write schedules it again
-        flushes.set(false);
+        flushScheduled.set(false);
         throw refused;
       }
     }
@@ -105,31 +105,32 @@ final class GroupCommitWriter {
     boolean completesLater = false;
     lock.lock();
     try {
-      BlockHeader block = waiting.isEmpty() && !wantsProof && lack == null ? null : writeBlock();
-      forces = block != null;
+      BlockHeader block =
+          waiting.isEmpty() && !needsProofBlock && spaceShortage == null ? null : writeBlock();
+      fsyncInFlight = block != null;
       if (block != null) {
-        segment.file().force(error -> forced(block, error));
+        segment.file().force(error -> onFsyncDone(block, error));
       }
-      completesLater = forces;
+      completesLater = fsyncInFlight;
     } catch (RuntimeException | Error e) {
-      threw(e);
+      onUnexpectedException(e);
     } finally {
       lock.unlock();
       if (!completesLater) {
-        goOn();
+        finishFlush();
       }
     }
   }
 
-  private void forced(BlockHeader block, @Nullable IOException error) {
+  private void onFsyncDone(BlockHeader block, @Nullable IOException error) {
     boolean isWithinFlush = lock.isHeldByCurrentThread();
     locked(
         () -> {
-          forces = false;
-          settle(block, error);
+          fsyncInFlight = false;
+          applyFsyncResult(block, error);
         });
     if (!isWithinFlush) {
-      goOn();
+      finishFlush();
     }
   }
 
@@ -137,50 +138,50 @@ final class GroupCommitWriter {
    * Runs completions before scheduling the next flush, so that writes which they trigger join the
    * next block on the same thread.
    */
-  private void goOn() {
+  private void finishFlush() {
     try {
-      tell();
+      runCompletions();
       listener.written();
     } finally {
-      flushes.set(false);
-      if (lack == null && (wantsProof || !waiting.isEmpty())) {
-        seekRoom();
+      flushScheduled.set(false);
+      if (spaceShortage == null && (needsProofBlock || !waiting.isEmpty())) {
+        scheduleFlush();
       }
     }
   }
 
-  private void tell() {
-    DeferredWakeups.run(this::tellEach);
+  private void runCompletions() {
+    DeferredWakeups.run(this::drainCompletions);
   }
 
-  private void tellEach() {
-    for (PendingWrite write = ended.poll(); write != null; write = ended.poll()) {
+  private void drainCompletions() {
+    for (PendingWrite write = completed.poll(); write != null; write = completed.poll()) {
       write.done.completed(write.failure);
     }
   }
 
   /** Makes this replica's writes fail instead of waiting for disk space. */
-  void giveUp(Incarnation owner) {
-    impatient.add(owner);
-    if (lack != null) {
-      locked(this::endImpatient);
-      tell();
+  void stopWaitingForSpace(Incarnation owner) {
+    closingReplicas.add(owner);
+    if (spaceShortage != null) {
+      locked(this::failClosingWrites);
+      runCompletions();
     }
   }
 
-  void forget(Incarnation owner) {
-    impatient.remove(owner);
+  void onReplicaClosed(Incarnation owner) {
+    closingReplicas.remove(owner);
   }
 
-  private void endImpatient() {
-    endIf(
-        write -> write.owner != null && impatient.contains(write.owner),
+  private void failClosingWrites() {
+    completeIf(
+        write -> write.owner != null && closingReplicas.contains(write.owner),
         new StorageException("the storage was closed while waiting for disk space"));
   }
 
   /** Returns whether this replica may have unfinished writes. */
   boolean isWriting(Incarnation owner) {
-    return waiting.stream().anyMatch(write -> owner.equals(write.owner)) || wantsProof;
+    return waiting.stream().anyMatch(write -> owner.equals(write.owner)) || needsProofBlock;
   }
 
   /**
@@ -203,30 +204,30 @@ final class GroupCommitWriter {
   /**
    * Performs this write and earlier queued ones on the calling thread. Fails if the disk is full.
    */
-  void await(PendingWrite write) throws StorageException {
+  void writeBlocking(PendingWrite write) throws StorageException {
     waiting.add(write);
     locked(
         () -> {
-          while (!write.hasEnded) {
+          while (!write.isDone) {
             BlockHeader block = writeBlock();
             if (block != null) {
-              forceNow(block);
+              fsyncBlocking(block);
             } else {
-              endIf(other -> other.equals(write), lack);
+              completeIf(other -> other.equals(write), spaceShortage);
             }
           }
         });
-    ended.remove(write);
-    if (!ended.isEmpty() || wantsProof) {
-      seekRoom();
+    completed.remove(write);
+    if (!completed.isEmpty() || needsProofBlock) {
+      scheduleFlush();
     }
     if (write.failure != null) {
       throw StorageException.of("cannot write to the shared log", write.failure);
     }
   }
 
-  private void forceNow(BlockHeader block) {
-    Completion forced = error -> settle(block, error);
+  private void fsyncBlocking(BlockHeader block) {
+    Completion forced = error -> applyFsyncResult(block, error);
     forced.after(segment.file()::force);
   }
 
@@ -235,7 +236,7 @@ final class GroupCommitWriter {
    */
   void poison(IOException cause) {
     locked(() -> fail(cause));
-    tell();
+    runCompletions();
   }
 
   /** Stops all writes. Returns the number of the last durable block, or 0 after a failure. */
@@ -244,11 +245,11 @@ final class GroupCommitWriter {
     try {
       long durable = failure == null ? durableBlock : 0;
       failure = new StorageException("the directory is closed");
-      endIf(any -> true, failure);
+      completeIf(any -> true, failure);
       return durable;
     } finally {
       lock.unlock();
-      tell();
+      runCompletions();
     }
   }
 
@@ -259,7 +260,7 @@ final class GroupCommitWriter {
     try {
       work.run();
     } catch (RuntimeException | Error e) {
-      threw(e);
+      onUnexpectedException(e);
     } finally {
       lock.unlock();
     }
@@ -269,10 +270,10 @@ final class GroupCommitWriter {
    * Fails the log after an unexpected exception. A block may be half written, and the groups must
    * halt rather than wait forever.
    */
-  private void threw(Throwable cause) {
+  private void onUnexpectedException(Throwable cause) {
     fail(new IOException("unexpected exception in the shared log: " + cause, cause));
     if (cause instanceof Error error) { // an Error must also reach the thread's handler
-      tell();
+      runCompletions();
       throw error;
     }
   }
@@ -285,11 +286,11 @@ final class GroupCommitWriter {
     int count = 0;
     int length = 0;
     for (PendingWrite next : waiting) {
-      if (count > 0 && length + next.mostBytes > BLOCK_BYTES) {
+      if (count > 0 && length + next.maxBytes > MAX_BLOCK_BYTES) {
         break;
       }
       count++;
-      length += next.mostBytes;
+      length += next.maxBytes;
     }
     BlockBuilder staging = reserve(length);
     if (staging == null) {
@@ -312,22 +313,22 @@ final class GroupCommitWriter {
   private @Nullable BlockBuilder reserve(int length) {
     try {
       if (failure == null && segment.isFull(length) && durableBlock < segment.lastBlock()) {
-        forceNow(new BlockHeader(0, segment.lastBlock(), 0, 0, 0));
+        fsyncBlocking(new BlockHeader(0, segment.lastBlock(), 0, 0, 0));
       }
       if (failure != null) {
-        endIf(any -> true, failure);
+        completeIf(any -> true, failure);
         return null;
       }
       if (segment.isFull(length)) {
         segment.roll();
       }
       BlockBuilder staging = segment.reserve(length);
-      room(null);
+      onFreeSpaceChanged(null);
       return staging;
     } catch (IOException e) {
       if (StorageException.isRetryable(e)) {
-        room(e);
-        endImpatient();
+        onFreeSpaceChanged(e);
+        failClosingWrites();
       } else {
         fail(e);
       }
@@ -335,15 +336,15 @@ final class GroupCommitWriter {
     }
   }
 
-  private void room(@Nullable IOException now) {
-    boolean isNews = (now == null) != (lack == null);
-    lack = now;
-    if (isNews) {
-      listener.room(now);
+  private void onFreeSpaceChanged(@Nullable IOException now) {
+    boolean changed = (now == null) != (spaceShortage == null);
+    spaceShortage = now;
+    if (changed) {
+      listener.onFreeSpaceChanged(now);
     }
   }
 
-  private void settle(BlockHeader block, @Nullable IOException error) {
+  private void applyFsyncResult(BlockHeader block, @Nullable IOException error) {
     if (error != null) {
       fail(error);
     }
@@ -353,29 +354,31 @@ final class GroupCommitWriter {
     durableBlock = Math.max(durableBlock, block.number());
     provenBlock = Math.max(provenBlock, block.durableBlock());
     written.removeIf(
-        write -> write.block <= (write.isStrict ? provenBlock : durableBlock) && end(write, null));
-    wantsProof = !written.isEmpty();
+        write ->
+            write.block <= (write.requiresProof ? provenBlock : durableBlock)
+                && complete(write, null));
+    needsProofBlock = !written.isEmpty();
   }
 
   private void fail(IOException cause) {
     boolean isFirst = failure == null;
     failure = isFirst ? cause : failure;
-    lack = null;
-    endIf(any -> true, failure);
+    spaceShortage = null;
+    completeIf(any -> true, failure);
     if (isFirst) {
       listener.failed(cause);
     }
   }
 
-  private void endIf(Predicate<PendingWrite> meant, @Nullable IOException why) {
-    written.removeIf(write -> meant.test(write) && end(write, why));
-    waiting.removeIf(write -> meant.test(write) && end(write, why));
-    wantsProof = !written.isEmpty();
+  private void completeIf(Predicate<PendingWrite> filter, @Nullable IOException why) {
+    written.removeIf(write -> filter.test(write) && complete(write, why));
+    waiting.removeIf(write -> filter.test(write) && complete(write, why));
+    needsProofBlock = !written.isEmpty();
   }
 
-  private boolean end(PendingWrite write, @Nullable IOException why) {
-    write.hasEnded = true;
+  private boolean complete(PendingWrite write, @Nullable IOException why) {
+    write.isDone = true;
     write.failure = why;
-    return ended.add(write);
+    return completed.add(write);
   }
 }

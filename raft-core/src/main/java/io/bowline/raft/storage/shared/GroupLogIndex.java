@@ -26,7 +26,7 @@ final class GroupLogIndex {
   private final List<MembershipAt> memberships;
   private TermRuns terms;
   private long lastTime;
-  private long counted;
+  private long accountedBytes;
 
   GroupLogIndex(Incarnation owner, LogShape shape, EntryExtentList extents, AtomicLong liveBytes) {
     this.owner = owner;
@@ -36,12 +36,12 @@ final class GroupLogIndex {
     this.terms = new TermRuns(shape.before());
     this.lastTime = shape.lastTime();
     shape.runs().forEach(run -> terms.append(run.term(), run.last()));
-    count();
+    updateLiveBytes();
   }
 
-  private void count() {
-    liveBytes.addAndGet(extents.bytes() - counted);
-    counted = extents.bytes();
+  private void updateLiveBytes() {
+    liveBytes.addAndGet(extents.bytes() - accountedBytes);
+    accountedBytes = extents.bytes();
   }
 
   synchronized LogShape shape() {
@@ -49,22 +49,22 @@ final class GroupLogIndex {
   }
 
   synchronized long bytes() {
-    return counted;
+    return accountedBytes;
   }
 
   /** Estimates the bytes from {@code index} on, using the average entry size. */
   synchronized long bytesFrom(long index) {
     long entries = extents.size() == 0 ? 0 : terms.lastIndex() - extents.get(0).first() + 1;
     long wanted = Math.max(0, Math.min(entries, terms.lastIndex() - index + 1));
-    return wanted == 0 ? 0 : counted / entries * wanted;
+    return wanted == 0 ? 0 : accountedBytes / entries * wanted;
   }
 
-  synchronized boolean holds(EntryId entry) {
+  synchronized boolean contains(EntryId entry) {
     return terms.holds(entry);
   }
 
   /** Rejects an index gap or a decreasing term, which recovery could not read back. */
-  synchronized void requireFit(List<EntryBatch> batches) {
+  synchronized void validate(List<EntryBatch> batches) {
     EntryId last = terms.last();
     for (EntryBatch batch : batches) {
       long first = batch.firstIndex();
@@ -91,21 +91,21 @@ final class GroupLogIndex {
    * Returns extents for about {@code maxBytes} from {@code index} on; empty only if that entry is
    * absent.
    */
-  synchronized List<EntryExtent> from(long index, long maxBytes) {
+  synchronized List<EntryExtent> extentsFrom(long index, long maxBytes) {
     List<EntryExtent> found = new ArrayList<>();
     long bytes = 0;
     int i = index <= terms.before().index() ? -1 : extents.find(index);
     for (; i >= 0 && i < extents.size() && (found.isEmpty() || bytes < maxBytes); i++) {
-      found.add(extents.get(i).within(index, Long.MAX_VALUE));
+      found.add(extents.get(i).clampTo(index, Long.MAX_VALUE));
       bytes += extents.get(i).length();
     }
     return found;
   }
 
-  synchronized List<EntryExtent> in(long segment) {
+  synchronized List<EntryExtent> extentsInSegment(long segment) {
     return IntStream.range(0, extents.size())
         .mapToObj(extents::get)
-        .filter(extent -> SegmentFiles.segment(extent.place()) == segment)
+        .filter(extent -> SegmentFiles.segment(extent.logPosition()) == segment)
         .toList();
   }
 
@@ -122,7 +122,7 @@ final class GroupLogIndex {
     batch.termRuns().forEach(run -> terms.append(run.term(), run.last()));
     memberships.addAll(batch.memberships());
     lastTime = batch.lastTime();
-    count();
+    updateLiveBytes();
   }
 
   /**
@@ -131,10 +131,10 @@ final class GroupLogIndex {
    */
   synchronized void move(BlockBuilder block, EntryExtent read, EntryBatch entries) {
     int i = extents.find(read.first());
-    if (i >= 0 && extents.get(i).place() == read.place()) {
-      EntryBatch living = entries.range(read.first(), extents.get(i).last());
-      extents.set(i, EntryExtent.of(living, block.add(RecordKind.MOVED, owner, living)));
-      count();
+    if (i >= 0 && extents.get(i).logPosition() == read.logPosition()) {
+      EntryBatch live = entries.range(read.first(), extents.get(i).last());
+      extents.set(i, EntryExtent.of(live, block.add(RecordKind.MOVED, owner, live)));
+      updateLiveBytes();
     }
   }
 
@@ -142,7 +142,7 @@ final class GroupLogIndex {
     terms.forgetTo(index);
     extents.dropTo(index);
     memberships.removeIf(entry -> entry.id().index() <= index);
-    count();
+    updateLiveBytes();
   }
 
   synchronized void reset(EntryId before, long time) {
@@ -150,6 +150,6 @@ final class GroupLogIndex {
     memberships.clear();
     terms = new TermRuns(before);
     lastTime = time;
-    count();
+    updateLiveBytes();
   }
 }

@@ -29,30 +29,30 @@ final class GroupLogReplayer {
   private long last;
   private long lastTime;
 
-  void appended(EntryBatch entries, long place) {
+  void appended(EntryBatch entries, long logPosition) {
     long first = entries.firstIndex();
     if (first <= last) {
       truncate(first);
     }
-    appended.add(EntryExtent.of(entries, place));
-    note(entries);
+    appended.add(EntryExtent.of(entries, logPosition));
+    trackTermsAndMemberships(entries);
   }
 
   private void truncate(long first) {
     appended.truncate(first);
     moved.tailMap(first).clear();
-    moved.replaceAll((index, extent) -> extent.within(0, first - 1));
+    moved.replaceAll((index, extent) -> extent.clampTo(0, first - 1));
     terms.tailMap(first).clear();
     memberships.tailMap(first).clear();
     last = 0;
   }
 
-  void moved(EntryBatch entries, long place) {
-    moved.put(entries.firstIndex(), EntryExtent.of(entries, place));
-    note(entries);
+  void moved(EntryBatch entries, long logPosition) {
+    moved.put(entries.firstIndex(), EntryExtent.of(entries, logPosition));
+    trackTermsAndMemberships(entries);
   }
 
-  private void note(EntryBatch entries) {
+  private void trackTermsAndMemberships(EntryBatch entries) {
     for (TermRun run : entries.termRuns()) {
       Map.Entry<Long, Long> before = terms.floorEntry(run.first());
       if (run.first() != last + 1 || before == null || before.getValue() != run.term()) {
@@ -71,9 +71,9 @@ final class GroupLogReplayer {
    *
    * @throws IllegalArgumentException if entries are missing
    */
-  GroupLogIndex log(Incarnation owner, MetadataCodec.Begin begin, AtomicLong liveBytes) {
+  GroupLogIndex buildIndex(Incarnation owner, MetadataCodec.LogStart begin, AtomicLong liveBytes) {
     long before = begin.before().index();
-    EntryExtentList whole = merged(before + 1);
+    EntryExtentList extents = merged(before + 1);
     TermRuns runs = new TermRuns(begin.before());
     for (long next = before + 1; next <= last; next = runs.lastIndex() + 1) {
       Long until = terms.higherKey(next);
@@ -87,12 +87,12 @@ final class GroupLogReplayer {
             runs.all(),
             List.copyOf(memberships.tailMap(before + 1).values()),
             last > before ? lastTime : begin.time());
-    return new GroupLogIndex(owner, shape, whole, liveBytes);
+    return new GroupLogIndex(owner, shape, extents, liveBytes);
   }
 
   /** Merges appended and moved extents. An entry that appears in both is identical in both. */
   private EntryExtentList merged(long first) {
-    EntryExtentList whole = new EntryExtentList();
+    EntryExtentList extents = new EntryExtentList();
     Deque<EntryExtent> copies = new ArrayDeque<>(moved.values());
     long next = first;
     for (int i = 0; i < appended.size() || !copies.isEmpty(); ) {
@@ -104,10 +104,10 @@ final class GroupLogReplayer {
         throw new IllegalArgumentException(
             "entries " + next + " to " + (extent.first() - 1) + " are missing");
       } else if (extent.last() >= next) {
-        whole.add(extent.within(next, Long.MAX_VALUE));
+        extents.add(extent.clampTo(next, Long.MAX_VALUE));
         next = extent.last() + 1;
       }
     }
-    return whole;
+    return extents;
   }
 }

@@ -33,13 +33,14 @@ final class LatestMetadataRecords {
     return all.keySet().stream().filter(key -> key.kind() == kind).map(Key::owner).toList();
   }
 
-  synchronized void found(Incarnation owner, RecordKind kind, byte[] content, long place) {
-    Value before = all.put(new Key(owner, kind), new Value(content, SegmentFiles.segment(place)));
+  synchronized void register(Incarnation owner, RecordKind kind, byte[] content, long logPosition) {
+    Value before =
+        all.put(new Key(owner, kind), new Value(content, SegmentFiles.segment(logPosition)));
     liveBytes.addAndGet(RecordKind.HEADER_BYTES + content.length - bytes(before));
   }
 
   void put(BlockBuilder block, Incarnation owner, RecordKind kind, byte[] content) {
-    found(owner, kind, content, block.add(kind, owner, content));
+    register(owner, kind, content, block.add(kind, owner, content));
   }
 
   synchronized void remove(Incarnation owner) {

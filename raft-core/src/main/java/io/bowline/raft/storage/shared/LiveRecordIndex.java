@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** Indexes the live records of a shared log: entries, metadata and peer boot IDs. Thread-safe. */
 final class LiveRecordIndex {
   final AtomicLong liveBytes = new AtomicLong();
-  final LatestMetadataRecords values = new LatestMetadataRecords(liveBytes);
+  final LatestMetadataRecords metadata = new LatestMetadataRecords(liveBytes);
 
   private final TreeMap<GroupId, GroupLogIndex> groups = new TreeMap<>();
 
   /** The latest durable boot ID of each peer directory, keyed by {@link #directoryOf}. */
-  private final Map<Incarnation, StartPair> starts = new LinkedHashMap<>();
+  private final Map<Incarnation, StartPair> peerBootIds = new LinkedHashMap<>();
 
   /**
    * Returns the high half of an incarnation. Replicas in a host directory share this half and their
@@ -45,16 +45,18 @@ final class LiveRecordIndex {
 
   synchronized void remove(GroupId id, GroupLogIndex log) {
     groups.remove(id);
-    values.remove(log.owner);
+    metadata.remove(log.owner);
     log.reset(EntryId.ZERO, 0);
   }
 
-  synchronized @Nullable StartPair start(Incarnation of) {
-    return starts.get(directoryOf(of));
+  synchronized @Nullable StartPair peerBootId(Incarnation of) {
+    return peerBootIds.get(directoryOf(of));
   }
 
-  synchronized void started(Incarnation of, StartPair start) {
-    starts.merge(
-        directoryOf(of), start, (known, told) -> told.counter() > known.counter() ? told : known);
+  synchronized void updatePeerBootId(Incarnation of, StartPair start) {
+    peerBootIds.merge(
+        directoryOf(of),
+        start,
+        (known, reported) -> reported.counter() > known.counter() ? reported : known);
   }
 }

@@ -31,7 +31,7 @@ final class MetadataCodec {
   /**
    * The entry before the first one in a group's log. Its time is used only while the log is empty.
    */
-  record Begin(EntryId before, long time) {}
+  record LogStart(EntryId before, long time) {}
 
   private MetadataCodec() {}
 
@@ -52,7 +52,7 @@ final class MetadataCodec {
     return bytes;
   }
 
-  static Identity identity(byte[] content, SharedLogManifest head, Incarnation incarnation) {
+  static Identity identity(byte[] content, SharedLogManifest manifest, Incarnation incarnation) {
     ByteBuffer in = wrap(content);
     Founding.State state = STATES.get(in.get());
     Identity.Past past = new Identity.Past(in.get() == 1, List.of());
@@ -63,14 +63,14 @@ final class MetadataCodec {
         new Founding(state, record.hasRemaining() ? Membership.decode(record) : null);
     String fence = text(part(in));
     return new Identity(
-        head.cluster(),
+        manifest.cluster(),
         group,
-        head.node(),
+        manifest.node(),
         incarnation,
         List.of(),
         list,
         founding,
-        head.starts(),
+        manifest.starts(),
         past,
         fence.isEmpty() ? null : fence);
   }
@@ -100,32 +100,33 @@ final class MetadataCodec {
     return new Ballot(term, new Peer(NodeId.of(text(in)), voted));
   }
 
-  static byte[] encode(Begin begin) {
-    return longs(begin.before().index(), begin.before().term(), begin.time());
+  static byte[] encode(LogStart logStart) {
+    return longs(logStart.before().index(), logStart.before().term(), logStart.time());
   }
 
-  static Begin begin(byte @Nullable [] content) {
+  static LogStart logStart(byte @Nullable [] content) {
     ByteBuffer in = wrap(content == null ? new byte[24] : content);
-    return new Begin(new EntryId(in.getLong(), in.getLong()), in.getLong());
+    return new LogStart(new EntryId(in.getLong(), in.getLong()), in.getLong());
   }
 
-  static byte[] encode(List<Incarnation> met) {
-    return longs(met.stream().flatMapToLong(one -> LongStream.of(one.high(), one.low())).toArray());
+  static byte[] encode(List<Incarnation> knownPeers) {
+    return longs(
+        knownPeers.stream().flatMapToLong(one -> LongStream.of(one.high(), one.low())).toArray());
   }
 
-  static List<Incarnation> met(byte @Nullable [] content) {
-    List<Incarnation> met = new ArrayList<>();
+  static List<Incarnation> knownPeers(byte @Nullable [] content) {
+    List<Incarnation> knownPeers = new ArrayList<>();
     for (ByteBuffer in = wrap(content == null ? new byte[0] : content); in.hasRemaining(); ) {
-      met.add(new Incarnation(in.getLong(), in.getLong()));
+      knownPeers.add(new Incarnation(in.getLong(), in.getLong()));
     }
-    return met;
+    return knownPeers;
   }
 
-  static byte[] encode(StartPair start) {
-    return longs(start.counter(), start.nonce());
+  static byte[] encode(StartPair bootId) {
+    return longs(bootId.counter(), bootId.nonce());
   }
 
-  static StartPair start(byte[] content) {
+  static StartPair bootId(byte[] content) {
     ByteBuffer in = wrap(content);
     return new StartPair(in.getLong(), in.getLong());
   }

@@ -18,23 +18,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerBootRecords {
   private final LiveRecordIndex contents;
-  private final GroupCommitWriter commit;
+  private final GroupCommitWriter writer;
   private final Incarnation owner;
-  private List<Incarnation> met;
+  private List<Incarnation> knownPeers;
 
-  PeerBootRecords(LiveRecordIndex contents, GroupCommitWriter commit, Incarnation owner) {
+  PeerBootRecords(LiveRecordIndex contents, GroupCommitWriter writer, Incarnation owner) {
     this.contents = contents;
-    this.commit = commit;
+    this.writer = writer;
     this.owner = owner;
-    this.met = MetadataCodec.met(contents.values.get(owner, RecordKind.MET));
+    this.knownPeers = MetadataCodec.knownPeers(contents.metadata.get(owner, RecordKind.MET));
   }
 
   synchronized Map<Incarnation, StartPair> all() {
     Map<Incarnation, StartPair> all = new LinkedHashMap<>();
-    for (Incarnation other : met) {
-      StartPair start = contents.start(other);
-      if (start != null) {
-        all.put(other, start);
+    for (Incarnation other : knownPeers) {
+      StartPair bootId = contents.peerBootId(other);
+      if (bootId != null) {
+        all.put(other, bootId);
       }
     }
     return all;
@@ -42,13 +42,13 @@ final class PeerBootRecords {
 
   /** Implements {@link RaftStorage#remember}. */
   synchronized @Nullable Incarnation remember(
-      Incarnation of, StartPair start, Predicate<Incarnation> isMember) throws StorageException {
-    StartPair known = contents.start(of);
-    boolean isNew = !met.contains(of);
-    if (!isNew && known != null && known.counter() >= start.counter()) {
+      Incarnation of, StartPair bootId, Predicate<Incarnation> isMember) throws StorageException {
+    StartPair known = contents.peerBootId(of);
+    boolean isNew = !knownPeers.contains(of);
+    if (!isNew && known != null && known.counter() >= bootId.counter()) {
       return null;
     }
-    List<Incarnation> next = new ArrayList<>(met);
+    List<Incarnation> next = new ArrayList<>(knownPeers);
     Incarnation forgotten = null;
     if (isNew && next.size() >= RaftStorage.MOST_REMEMBERED) {
       forgotten = next.stream().filter(isMember.negate()).findFirst().orElseThrow();
@@ -59,27 +59,27 @@ final class PeerBootRecords {
     byte[] list = MetadataCodec.encode(next);
     Consumer<BlockBuilder> records =
         block -> {
-          put(block, LiveRecordIndex.directoryOf(of), start);
+          put(block, LiveRecordIndex.directoryOf(of), bootId);
           if (isNew) {
-            contents.values.put(block, owner, RecordKind.MET, list);
+            contents.metadata.put(block, owner, RecordKind.MET, list);
           }
         };
-    commit.await(
+    writer.writeBlocking(
         new PendingWrite(
             owner,
             2 * RecordKind.HEADER_BYTES + 2 * Long.BYTES + list.length,
             records,
             true,
             any -> {}));
-    contents.started(of, start);
-    met = next;
+    contents.updatePeerBootId(of, bootId);
+    knownPeers = next;
     return forgotten;
   }
 
-  private void put(BlockBuilder block, Incarnation directory, StartPair start) {
-    byte[] written = contents.values.get(directory, RecordKind.PEER);
-    if (written == null || MetadataCodec.start(written).counter() < start.counter()) {
-      contents.values.put(block, directory, RecordKind.PEER, MetadataCodec.encode(start));
+  private void put(BlockBuilder block, Incarnation directory, StartPair bootId) {
+    byte[] written = contents.metadata.get(directory, RecordKind.PEER);
+    if (written == null || MetadataCodec.bootId(written).counter() < bootId.counter()) {
+      contents.metadata.put(block, directory, RecordKind.PEER, MetadataCodec.encode(bootId));
     }
   }
 }

@@ -11,7 +11,7 @@ final class PendingWrite {
   /** The writing replica, or null for a write on behalf of the entire host directory. */
   final @Nullable Incarnation owner;
 
-  final int mostBytes;
+  final int maxBytes;
 
   /**
    * Adds the records to the block and updates the in-memory indexes, which thus change in log
@@ -22,25 +22,25 @@ final class PendingWrite {
   /**
    * Whether the write completes only after a later block records it as durable (host-directory O2).
    */
-  final boolean isStrict;
+  final boolean requiresProof;
 
   final Completion done;
 
   // Guarded by the lock of GroupCommitWriter.
   long block;
-  boolean hasEnded;
+  boolean isDone;
   @Nullable IOException failure;
 
   PendingWrite(
       @Nullable Incarnation owner,
-      int mostBytes,
+      int maxBytes,
       Consumer<BlockBuilder> records,
-      boolean isStrict,
+      boolean requiresProof,
       Completion done) {
     this.owner = owner;
-    this.mostBytes = mostBytes;
+    this.maxBytes = maxBytes;
     this.records = records;
-    this.isStrict = isStrict;
+    this.requiresProof = requiresProof;
     this.done = done;
   }
 

@@ -26,16 +26,17 @@ import java.util.random.RandomGenerator;
  * <p>Guarded by {@link SharedLog#fenceLock}.
  */
 final class ReplicaIdentities {
-  private final SharedLogManifest head;
-  private final LatestMetadataRecords values;
+  private final SharedLogManifest manifest;
+  private final LatestMetadataRecords metadata;
   private final RandomGenerator random;
   private long prefix;
 
-  ReplicaIdentities(SharedLogManifest head, LatestMetadataRecords values, RandomGenerator random) {
-    this.head = head;
-    this.values = values;
+  ReplicaIdentities(
+      SharedLogManifest manifest, LatestMetadataRecords metadata, RandomGenerator random) {
+    this.manifest = manifest;
+    this.metadata = metadata;
     this.random = random;
-    this.prefix = head.starts().counter() == 1 ? head.id() : recoverPrefix();
+    this.prefix = manifest.starts().counter() == 1 ? manifest.id() : recoverPrefix();
   }
 
   private long recoverPrefix() {
@@ -49,15 +50,15 @@ final class ReplicaIdentities {
   }
 
   private long drawPrefix() {
-    return head.id() ^ (random.nextLong() >>> Integer.SIZE);
+    return manifest.id() ^ (random.nextLong() >>> Integer.SIZE);
   }
 
   private List<Identity> stored() {
     List<Identity> identities = new ArrayList<>();
-    for (Incarnation owner : values.owners(RecordKind.IDENTITY)) {
-      byte[] content = values.get(owner, RecordKind.IDENTITY);
+    for (Incarnation owner : metadata.owners(RecordKind.IDENTITY)) {
+      byte[] content = metadata.get(owner, RecordKind.IDENTITY);
       if (content != null) {
-        identities.add(MetadataCodec.identity(content, head, owner));
+        identities.add(MetadataCodec.identity(content, manifest, owner));
       }
     }
     return identities;
@@ -71,11 +72,11 @@ final class ReplicaIdentities {
   /** Returns whether {@code name} is an incarnation, in hexadecimal, of this directory. */
   boolean wasIssuedHere(String name) {
     return name.matches("[0-9a-f]{32}")
-        && HexFormat.fromHexDigitsToLong(name, 0, 8) == head.id() >>> Integer.SIZE;
+        && HexFormat.fromHexDigitsToLong(name, 0, 8) == manifest.id() >>> Integer.SIZE;
   }
 
   /** Durably fences all replicas with the given prefix. They share one block, so it is atomic. */
-  void fence(long copiedPrefix, String reason, GroupCommitWriter commit) throws StorageException {
+  void fence(long copiedPrefix, String reason, GroupCommitWriter writer) throws StorageException {
     if (prefix == copiedPrefix) {
       prefix = drawPrefix();
     }
@@ -93,12 +94,12 @@ final class ReplicaIdentities {
             fenced.forEach(
                 (owner, content) -> {
                   // A record for a replica that was destroyed meanwhile would revive it.
-                  if (values.get(owner, RecordKind.IDENTITY) != null) {
-                    values.put(block, owner, RecordKind.IDENTITY, content);
+                  if (metadata.get(owner, RecordKind.IDENTITY) != null) {
+                    metadata.put(block, owner, RecordKind.IDENTITY, content);
                   }
                 });
     int bytes =
         fenced.values().stream().mapToInt(one -> RecordKind.HEADER_BYTES + one.length).sum();
-    commit.await(new PendingWrite(null, bytes, records, true, any -> {}));
+    writer.writeBlocking(new PendingWrite(null, bytes, records, true, any -> {}));
   }
 }

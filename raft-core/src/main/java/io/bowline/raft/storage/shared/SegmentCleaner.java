@@ -21,87 +21,90 @@ import java.util.function.Consumer;
  */
 final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);
-  private static final int PORTION_BYTES = 2 << 20;
+  private static final int BATCH_BYTES = 2 << 20;
 
-  private record Living(GroupLogIndex log, EntryExtent extent) {}
+  private record LiveExtent(GroupLogIndex log, EntryExtent extent) {}
 
   private final SegmentFiles segments;
-  private final ActiveSegment open;
+  private final ActiveSegment active;
   private final LiveRecordIndex contents;
-  private final GroupCommitWriter commit;
+  private final GroupCommitWriter writer;
   private final Executor background;
   private final long segmentBytes;
-  private final AtomicBoolean runs = new AtomicBoolean();
+  private final AtomicBoolean running = new AtomicBoolean();
 
   SegmentCleaner(
       SegmentFiles segments,
-      ActiveSegment open,
+      ActiveSegment active,
       LiveRecordIndex contents,
-      GroupCommitWriter commit,
+      GroupCommitWriter writer,
       Executor background,
       long segmentBytes) {
     this.segments = segments;
-    this.open = open;
+    this.active = active;
     this.contents = contents;
-    this.commit = commit;
+    this.writer = writer;
     this.background = background;
     this.segmentBytes = segmentBytes;
   }
 
   /** Starts cleaning if needed and not already running. Callable from any thread. */
-  void look() {
-    if (open.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
-        && segments.head().firstSegment() < segments.head().newestSegment()
-        && commit.failure() == null
-        && runs.compareAndSet(false, true)) {
-      step(this::begin);
+  void cleanIfNeeded() {
+    if (active.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
+        && segments.manifest().firstSegment() < segments.manifest().newestSegment()
+        && writer.failure() == null
+        && running.compareAndSet(false, true)) {
+      runInBackground(this::cleanOldest);
     }
   }
 
-  private void begin() throws IOException {
-    long oldest = segments.head().firstSegment();
-    commit.writeLater(contents.values.copyOf(oldest));
-    Deque<Living> living = new ArrayDeque<>();
+  private void cleanOldest() throws IOException {
+    long oldest = segments.manifest().firstSegment();
+    writer.writeAsync(contents.metadata.copyOf(oldest));
+    Deque<LiveExtent> live = new ArrayDeque<>();
     contents
         .groups()
         .values()
-        .forEach(log -> log.in(oldest).forEach(extent -> living.add(new Living(log, extent))));
-    copy(living);
+        .forEach(
+            log ->
+                log.extentsInSegment(oldest)
+                    .forEach(extent -> live.add(new LiveExtent(log, extent))));
+    copy(live);
   }
 
-  private void copy(Deque<Living> living) throws IOException {
+  private void copy(Deque<LiveExtent> live) throws IOException {
     List<Consumer<BlockBuilder>> moves = new ArrayList<>();
     int bytes = 0;
     try (ExtentReader reading = new ExtentReader(segments)) {
-      while (bytes < PORTION_BYTES && !living.isEmpty()) {
-        Living next = living.remove();
+      while (bytes < BATCH_BYTES && !live.isEmpty()) {
+        LiveExtent next = live.remove();
         EntryBatch entries = reading.read(next.extent());
         moves.add(block -> next.log().move(block, next.extent(), entries));
         bytes += RecordKind.HEADER_BYTES + next.extent().length();
       }
     }
-    boolean isLast = living.isEmpty();
+    boolean isLast = live.isEmpty();
     Completion done =
         failure -> {
           if (failure == null) {
-            step(isLast ? this::drop : () -> copy(living));
+            runInBackground(isLast ? this::drop : () -> copy(live));
           }
         };
-    commit.writeLater(
+    writer.writeAsync(
         new PendingWrite(
             null, bytes, block -> moves.forEach(move -> move.accept(block)), isLast, done));
   }
 
   private void drop() throws IOException {
     segments.dropOldest();
-    runs.set(false);
-    look();
+    running.set(false);
+    cleanIfNeeded();
   }
 
-  private void step(Completion.Action action) {
+  private void runInBackground(Completion.Action action) {
     Completion ended =
         failure -> {
-          if (failure != null && commit.failure() == null) {
+          if (failure != null && writer.failure() == null) {
             failed(failure);
           }
         };
@@ -115,9 +118,9 @@ final class SegmentCleaner {
           "cannot clean an old shared log segment; will retry",
           "directory",
           segments.directory);
-      runs.set(false);
+      running.set(false);
     } else {
-      commit.poison(failure);
+      writer.poison(failure);
     }
   }
 }

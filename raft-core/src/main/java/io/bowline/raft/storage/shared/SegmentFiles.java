@@ -16,8 +16,8 @@ import java.util.TreeMap;
  */
 final class SegmentFiles {
   static final String LOG = "log";
-  static final int MOST_ZEROS = 256 << 10;
-  private static final ByteBuffer ZEROS = DiskFile.memory(MOST_ZEROS);
+  static final int MAX_ZERO_BYTES = 256 << 10;
+  private static final ByteBuffer ZEROS = DiskFile.memory(MAX_ZERO_BYTES);
 
   final Disk disk;
   final Path directory;
@@ -26,25 +26,25 @@ final class SegmentFiles {
   private final TreeMap<Long, Long> sizes = new TreeMap<>();
 
   private volatile long sealedBytes;
-  private volatile SharedLogManifest head;
+  private volatile SharedLogManifest manifest;
   private boolean closed;
 
-  SegmentFiles(Disk disk, Path directory, SharedLogManifest head) {
+  SegmentFiles(Disk disk, Path directory, SharedLogManifest manifest) {
     this.disk = disk;
     this.directory = directory;
-    this.head = head;
+    this.manifest = manifest;
   }
 
-  static long place(long segment, long offset) {
+  static long logPosition(long segment, long offset) {
     return segment << 32 | offset;
   }
 
-  static long segment(long place) {
-    return place >>> 32;
+  static long segment(long logPosition) {
+    return logPosition >>> 32;
   }
 
-  static long offset(long place) {
-    return place & 0xffff_ffffL;
+  static long offset(long logPosition) {
+    return logPosition & 0xffff_ffffL;
   }
 
   static ByteBuffer zeros(int bytes) {
@@ -55,7 +55,7 @@ final class SegmentFiles {
     return String.format(Locale.ROOT, "%020d.log", segment);
   }
 
-  static StorageException damage(Path file, String what) {
+  static StorageException corruption(Path file, String what) {
     return new StorageException(
         file
             + ": "
@@ -68,15 +68,15 @@ final class SegmentFiles {
     return directory.resolve(LOG).resolve(name(segment));
   }
 
-  SharedLogManifest head() {
-    return head;
+  SharedLogManifest manifest() {
+    return manifest;
   }
 
   long sealedBytes() {
     return sealedBytes;
   }
 
-  synchronized void sealed(long segment, long bytes) {
+  synchronized void markSealed(long segment, long bytes) {
     sizes.put(segment, bytes);
     sealedBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
   }
@@ -95,9 +95,9 @@ final class SegmentFiles {
   }
 
   /** Records an fsynced segment in the manifest as the end of the log (host-directory O3). */
-  synchronized void begins(long segment, long durableBlock) throws IOException {
+  synchronized void publishNewest(long segment, long durableBlock) throws IOException {
     disk.syncDirectory(directory.resolve(LOG));
-    publish(head.withNewest(segment, durableBlock));
+    publish(manifest.withNewest(segment, durableBlock));
   }
 
   private void publish(SharedLogManifest next) throws IOException {
@@ -105,7 +105,7 @@ final class SegmentFiles {
       throw new StorageException(directory + " is closed");
     }
     next.publish(disk, directory);
-    head = next;
+    manifest = next;
   }
 
   /**
@@ -113,8 +113,8 @@ final class SegmentFiles {
    * (host-directory O4).
    */
   synchronized void dropOldest() throws IOException {
-    long oldest = head.firstSegment();
-    publish(head.withFirst(oldest + 1));
+    long oldest = manifest.firstSegment();
+    publish(manifest.withFirst(oldest + 1));
     Long bytes = sizes.remove(oldest);
     sealedBytes -= bytes == null ? 0 : bytes;
     disk.delete(path(oldest));

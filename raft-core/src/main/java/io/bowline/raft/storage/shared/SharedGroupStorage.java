@@ -30,64 +30,64 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedGroupStorage implements RaftStorage {
   private final SharedLog directory;
-  private final GroupCommitWriter commit;
-  private final LatestMetadataRecords values;
+  private final GroupCommitWriter writer;
+  private final LatestMetadataRecords metadata;
   private final GroupLogIndex log;
   private final Incarnation owner;
-  private final PeerBootRecords remembered;
+  private final PeerBootRecords peerBootIds;
   private final SnapshotFiles snapshots;
-  private final Ballot found;
+  private final Ballot recoveredBallot;
   private final LogShape shape;
 
   /** Set when this replica is fenced or closed. Other groups are unaffected. */
   private final Poison poison = new Poison();
 
   private volatile Identity identity;
-  private volatile RoomListener room = lack -> {};
-  private volatile Consumer<IOException> failure = cause -> {};
+  private volatile RoomListener freeSpaceListener = shortage -> {};
+  private volatile Consumer<IOException> failureListener = cause -> {};
   private volatile long durableTerm;
   private volatile long lastBlock;
-  private long begins;
+  private long baseIndex;
   private boolean closed;
 
   SharedGroupStorage(SharedLog directory, Identity identity, GroupLogIndex log) throws IOException {
     this.directory = directory;
-    this.commit = directory.commit;
-    this.values = directory.contents.values;
+    this.writer = directory.commitWriter;
+    this.metadata = directory.contents.metadata;
     this.log = log;
     this.owner = log.owner;
     this.identity = identity;
-    this.remembered = new PeerBootRecords(directory.contents, commit, owner);
+    this.peerBootIds = new PeerBootRecords(directory.contents, writer, owner);
     this.snapshots = directory.snapshots(owner);
-    this.found = MetadataCodec.ballot(values.get(owner, RecordKind.BALLOT));
-    this.durableTerm = found.term();
-    settle();
+    this.recoveredBallot = MetadataCodec.ballot(metadata.get(owner, RecordKind.BALLOT));
+    this.durableTerm = recoveredBallot.term();
+    reconcile();
     this.shape = log.shape();
-    this.begins = shape.before().index();
+    this.baseIndex = shape.before().index();
   }
 
   /**
    * Reconciles the log with the newest snapshot, and waits for writes still pending from an earlier
    * instance of this group.
    */
-  private void settle() throws IOException {
+  private void reconcile() throws IOException {
     SnapshotMeta newest = snapshots.newest();
     // A term is durable before any snapshot of that term (durability O2).
-    if (newest != null && newest.last().term() > found.term()) {
+    if (newest != null && newest.last().term() > recoveredBallot.term()) {
       throw new StorageException(
-          directory.place(identity.group())
+          directory.storageProvider(identity.group())
               + " has a snapshot of term "
               + newest.last().term()
               + ", but its stored term is "
-              + found.term()
+              + recoveredBallot.term()
               + ": the log is older than the snapshots and may lack a vote. "
               + StorageException.COPIES);
     }
     snapshots.settle();
-    if (newest != null && !log.holds(newest.last())) { // durability D-i
-      commit.await(reset(newest, any -> {}));
-    } else if (commit.isWriting(owner)) {
-      commit.await(new PendingWrite(owner, 0, block -> {}, true, any -> {}));
+    if (newest != null && !log.contains(newest.last())) { // durability D-i
+      writer.writeBlocking(reset(newest, any -> {}));
+    } else if (writer.isWriting(owner)) {
+      writer.writeBlocking(new PendingWrite(owner, 0, block -> {}, true, any -> {}));
     }
   }
 
@@ -102,7 +102,8 @@ final class SharedGroupStorage implements RaftStorage {
     directory.fenceLock.readLock().lock();
     try {
       Identity moved = identity.movedTo(next);
-      commit.await(value(RecordKind.IDENTITY, MetadataCodec.encode(moved), any -> {}));
+      writer.writeBlocking(
+          metadataWrite(RecordKind.IDENTITY, MetadataCodec.encode(moved), any -> {}));
       identity = moved;
     } finally {
       directory.fenceLock.readLock().unlock();
@@ -139,35 +140,35 @@ final class SharedGroupStorage implements RaftStorage {
    * Builds a metadata write. It completes only after a later block records it as durable, so that
    * recovery never drops a corrupt vote as a torn tail.
    */
-  private PendingWrite value(RecordKind kind, byte[] content, Completion done) {
+  private PendingWrite metadataWrite(RecordKind kind, byte[] content, Completion done) {
     return new PendingWrite(
         owner,
         RecordKind.HEADER_BYTES + content.length,
-        block -> values.put(block, owner, kind, content),
+        block -> metadata.put(block, owner, kind, content),
         true,
         done);
   }
 
   @Override
   public Map<Incarnation, StartPair> remembered() {
-    return remembered.all();
+    return peerBootIds.all();
   }
 
   @Override
   public @Nullable StartPair sharedBootId(Incarnation peer) {
-    return directory.contents.start(peer);
+    return directory.contents.peerBootId(peer);
   }
 
   @Override
   public synchronized @Nullable Incarnation remember(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     requireOpen();
-    return remembered.remember(of, pair, isMember);
+    return peerBootIds.remember(of, pair, isMember);
   }
 
   @Override
   public Ballot ballot() {
-    return found;
+    return recoveredBallot;
   }
 
   @Override
@@ -177,7 +178,7 @@ final class SharedGroupStorage implements RaftStorage {
 
   @Override
   public RecoveryReport report() {
-    return directory.start.report(shape.last().index() - shape.before().index(), log.bytes());
+    return directory.recovery.report(shape.last().index() - shape.before().index(), log.bytes());
   }
 
   @Override
@@ -189,7 +190,7 @@ final class SharedGroupStorage implements RaftStorage {
   public void saveBallot(Ballot ballot, Completion done) {
     identity.requireFounded();
     write(
-        value(
+        metadataWrite(
             RecordKind.BALLOT,
             MetadataCodec.encode(ballot),
             error -> {
@@ -206,7 +207,7 @@ final class SharedGroupStorage implements RaftStorage {
     long bytes = 0;
     for (EntryBatch batch : batches) {
       bytes += RecordKind.HEADER_BYTES + batch.byteLength();
-      if (batch.last().term() > durableTerm && commit.failure() == null) { // durability O2
+      if (batch.last().term() > durableTerm && writer.failure() == null) { // durability O2
         throw new IllegalArgumentException(
             "cannot append "
                 + batch
@@ -214,8 +215,8 @@ final class SharedGroupStorage implements RaftStorage {
                 + durableTerm);
       }
     }
-    if (commit.failure() == null) {
-      log.requireFit(batches);
+    if (writer.failure() == null) {
+      log.validate(batches);
     }
     write(
         new PendingWrite(
@@ -231,12 +232,12 @@ final class SharedGroupStorage implements RaftStorage {
         from = to;
       }
     }
-    lastBlock = commit.blockBeingBuilt();
+    lastBlock = writer.blockBeingBuilt();
   }
 
   @Override
   public void idle(Completion done) {
-    if (commit.isProven(lastBlock) && commit.failure() == null && !poison.isSet()) {
+    if (writer.isProven(lastBlock) && writer.failure() == null && !poison.isSet()) {
       done.completed(null);
     } else {
       write(PendingWrite.proofOf(lastBlock, owner, done));
@@ -245,23 +246,24 @@ final class SharedGroupStorage implements RaftStorage {
 
   private void write(PendingWrite write) {
     if (!poison.refuses(write.done)) {
-      commit.writeLater(write);
+      writer.writeAsync(write);
     }
   }
 
   @Override
   public void beginBehind(SnapshotMeta snapshot, Completion done) {
-    begins = snapshot.last().index();
+    baseIndex = snapshot.last().index();
     write(reset(snapshot, done));
   }
 
   private PendingWrite reset(SnapshotMeta snapshot, Completion done) {
     byte[] begin =
-        MetadataCodec.encode(new MetadataCodec.Begin(snapshot.last(), snapshot.replicatedTime()));
+        MetadataCodec.encode(
+            new MetadataCodec.LogStart(snapshot.last(), snapshot.replicatedTime()));
     Consumer<BlockBuilder> records =
         block -> {
           block.add(RecordKind.RESET, owner, new byte[0]);
-          values.put(block, owner, RecordKind.BEGIN, begin);
+          metadata.put(block, owner, RecordKind.BEGIN, begin);
           log.reset(snapshot.last(), snapshot.replicatedTime());
         };
     return new PendingWrite(owner, 2 * RecordKind.HEADER_BYTES + begin.length, records, true, done);
@@ -271,15 +273,15 @@ final class SharedGroupStorage implements RaftStorage {
   @Override
   public void compact(long upTo) {
     EntryId before = log.compactable(upTo);
-    if (before != null && before.index() > begins && !poison.isSet()) {
-      begins = before.index();
-      byte[] begin = MetadataCodec.encode(new MetadataCodec.Begin(before, 0));
+    if (before != null && before.index() > baseIndex && !poison.isSet()) {
+      baseIndex = before.index();
+      byte[] begin = MetadataCodec.encode(new MetadataCodec.LogStart(before, 0));
       Consumer<BlockBuilder> record =
           block -> {
-            values.put(block, owner, RecordKind.BEGIN, begin);
+            metadata.put(block, owner, RecordKind.BEGIN, begin);
             log.compacted(before.index());
           };
-      commit.writeLater(
+      writer.writeAsync(
           new PendingWrite(
               owner, RecordKind.HEADER_BYTES + begin.length, record, false, any -> {}));
     }
@@ -287,17 +289,17 @@ final class SharedGroupStorage implements RaftStorage {
 
   @Override
   public long beginsBehind() {
-    return begins;
+    return baseIndex;
   }
 
   @Override
   public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
-    List<EntryExtent> extents = log.from(firstIndex, maxBytes);
+    List<EntryExtent> extents = log.extentsFrom(firstIndex, maxBytes);
     while (true) {
       try {
         return read(extents, maxBytes);
       } catch (IOException e) {
-        List<EntryExtent> now = log.from(firstIndex, maxBytes);
+        List<EntryExtent> now = log.extentsFrom(firstIndex, maxBytes);
         if (now.equals(extents)) { // otherwise the cleaner moved them, so retry
           throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
         }
@@ -310,7 +312,7 @@ final class SharedGroupStorage implements RaftStorage {
     List<EntryBatch> parts = new ArrayList<>();
     try (ExtentReader reading = new ExtentReader(directory.segments)) {
       for (EntryExtent extent : extents) {
-        commit.awaitWritten(extent.place());
+        writer.awaitWritten(extent.logPosition());
         parts.add(reading.read(extent));
       }
     }
@@ -320,34 +322,34 @@ final class SharedGroupStorage implements RaftStorage {
 
   @Override
   public void onRoom(RoomListener listener) {
-    room = listener;
-    IOException lack = commit.lack();
-    if (lack != null) {
-      listener.room(lack);
+    freeSpaceListener = listener;
+    IOException shortage = writer.spaceShortage();
+    if (shortage != null) {
+      listener.room(shortage);
     }
   }
 
-  void room(@Nullable IOException lack) {
-    room.room(lack);
+  void onFreeSpaceChanged(@Nullable IOException shortage) {
+    freeSpaceListener.room(shortage);
   }
 
   @Override
   public void onFailure(Consumer<IOException> listener) {
-    failure = listener;
+    failureListener = listener;
   }
 
   void failed(IOException cause) {
-    failure.accept(cause);
+    failureListener.accept(cause);
   }
 
   @Override
   public void seekRoom() {
-    commit.seekRoom();
+    writer.scheduleFlush();
   }
 
   @Override
   public void waitNoLonger() {
-    commit.giveUp(owner);
+    writer.stopWaitingForSpace(owner);
   }
 
   @Override
@@ -380,7 +382,7 @@ final class SharedGroupStorage implements RaftStorage {
       closed = true;
       poison.by(new StorageException("the storage is closed"));
       snapshots.close();
-      commit.forget(owner);
+      writer.onReplicaClosed(owner);
       directory.release(identity.group());
     }
   }

@@ -48,12 +48,13 @@ public final class SharedLog implements AutoCloseable {
    * @param writer writes and fsyncs blocks, and runs completions
    * @param background runs the segment cleaner
    */
-  public record World(Disk disk, Executor writer, Executor background, RandomGenerator random) {}
+  public record Dependencies(
+      Disk disk, Executor writer, Executor background, RandomGenerator random) {}
 
   final SegmentFiles segments;
   final LiveRecordIndex contents;
-  final GroupCommitWriter commit;
-  final SharedLogRecovery start;
+  final GroupCommitWriter commitWriter;
+  final SharedLogRecovery recovery;
 
   final ReplicaIdentities identities;
 
@@ -63,34 +64,36 @@ public final class SharedLog implements AutoCloseable {
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
-  private final ActiveSegment open;
+  private final ActiveSegment active;
   private final SegmentCleaner cleaner;
   private final Closeable lock;
   private final long segmentBytes;
 
   /** The groups that are open, or are being opened or destroyed; guarded by itself. */
-  private final Map<GroupId, Optional<SharedGroupStorage>> taken = new TreeMap<>();
+  private final Map<GroupId, Optional<SharedGroupStorage>> groupsInUse = new TreeMap<>();
 
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  private SharedLog(SegmentFiles segments, Closeable lock, World world, long segmentBytes)
+  private SharedLog(
+      SegmentFiles segments, Closeable lock, Dependencies dependencies, long segmentBytes)
       throws IOException {
     this.segments = segments;
     this.lock = lock;
     this.segmentBytes = segmentBytes;
     RandomGenerator random =
         () -> {
-          synchronized (world) {
-            return world.random().nextLong();
+          synchronized (dependencies) {
+            return dependencies.random().nextLong();
           }
         };
-    this.start = new SharedLogRecovery(segments);
-    this.contents = start.read();
-    this.identities = new ReplicaIdentities(segments.head(), contents.values, random);
-    this.open = start.reopen(segmentBytes, random);
-    this.commit = new GroupCommitWriter(open, world.writer(), new Heard());
+    this.recovery = new SharedLogRecovery(segments);
+    this.contents = recovery.read();
+    this.identities = new ReplicaIdentities(segments.manifest(), contents.metadata, random);
+    this.active = recovery.reopen(segmentBytes, random);
+    this.commitWriter = new GroupCommitWriter(active, dependencies.writer(), new WriterListener());
     this.cleaner =
-        new SegmentCleaner(segments, open, contents, commit, world.background(), segmentBytes);
+        new SegmentCleaner(
+            segments, active, contents, commitWriter, dependencies.background(), segmentBytes);
   }
 
   /**
@@ -100,25 +103,29 @@ public final class SharedLog implements AutoCloseable {
    *     cluster
    */
   public static SharedLog open(
-      Path directory, ClusterId cluster, NodeId node, StorageOptions options, World world)
+      Path directory,
+      ClusterId cluster,
+      NodeId node,
+      StorageOptions options,
+      Dependencies dependencies)
       throws StorageException {
-    Disk disk = new ErrorClassifyingDisk(world.disk());
+    Disk disk = new ErrorClassifyingDisk(dependencies.disk());
     try {
       // Refuse a wrong directory before writing to it. The check is repeated under the lock.
-      readHead(disk, directory, cluster, node);
+      readManifest(disk, directory, cluster, node);
       disk.createDirectories(directory.resolve(SegmentFiles.LOG));
       Closeable lock = lock(disk, directory, "node " + node);
       SharedLog log = null;
       try {
-        SharedLogManifest found = readHead(disk, directory, cluster, node);
-        long nonce = world.random().nextLong();
-        SharedLogManifest head =
+        SharedLogManifest found = readManifest(disk, directory, cluster, node);
+        long nonce = dependencies.random().nextLong();
+        SharedLogManifest manifest =
             found != null
-                ? found.started(nonce)
+                ? found.withNextBootId(nonce)
                 : new SharedLogManifest(
                     cluster,
                     node,
-                    world.random().nextLong(),
+                    dependencies.random().nextLong(),
                     Identity.Starts.first(nonce),
                     1,
                     0,
@@ -126,8 +133,11 @@ public final class SharedLog implements AutoCloseable {
         List<String> snapshotOwners = disk.list(directory.resolve(SNAPSHOTS));
         log =
             new SharedLog(
-                new SegmentFiles(disk, directory, head), lock, world, options.segmentBytes());
-        log.removeSnapshotsOfTheDestroyed(snapshotOwners);
+                new SegmentFiles(disk, directory, manifest),
+                lock,
+                dependencies,
+                options.segmentBytes());
+        log.removeOrphanedSnapshots(snapshotOwners);
         return log;
       } finally {
         if (log == null) {
@@ -164,11 +174,11 @@ public final class SharedLog implements AutoCloseable {
   }
 
   /** Reads and checks the identity file; returns null if the directory is new. */
-  private static @Nullable SharedLogManifest readHead(
+  private static @Nullable SharedLogManifest readManifest(
       Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
     if (!exists(disk, directory)) {
       if (!disk.list(directory.resolve(SNAPSHOTS)).isEmpty()) {
-        throw SegmentFiles.damage(
+        throw SegmentFiles.corruption(
             directory.resolve(SharedLogManifest.NAME),
             "the file is missing, but the directory holds snapshots");
       }
@@ -185,7 +195,7 @@ public final class SharedLog implements AutoCloseable {
     fenceLock.writeLock().lock();
     try {
       try {
-        identities.fence(copy.high(), reason, commit);
+        identities.fence(copy.high(), reason, commitWriter);
       } finally {
         // Running replicas must stop even if the fence could not be written.
         opened().forEach(storage -> storage.onFenced(copy, reason));
@@ -201,7 +211,7 @@ public final class SharedLog implements AutoCloseable {
   }
 
   /** Returns the storage provider for a group, which need not exist yet. */
-  public StorageProvider place(GroupId group) {
+  public StorageProvider storageProvider(GroupId group) {
     return new SharedStorageProvider(this, group);
   }
 
@@ -212,7 +222,7 @@ public final class SharedLog implements AutoCloseable {
 
   /** Returns the total size of all segments. */
   public long bytes() {
-    return open.bytes();
+    return active.bytes();
   }
 
   /** Returns the size of the records that have not been compacted or superseded. */
@@ -226,7 +236,7 @@ public final class SharedLog implements AutoCloseable {
    * @throws StorageException if the group is open or the deletion could not be made durable
    */
   public void destroy(GroupId group) throws StorageException {
-    take(group);
+    acquire(group);
     try {
       GroupLogIndex log = contents.group(group);
       if (log != null) {
@@ -235,20 +245,21 @@ public final class SharedLog implements AutoCloseable {
               block.add(RecordKind.DESTROYED, log.owner, new byte[0]);
               contents.remove(group, log);
             };
-        commit.await(new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
+        commitWriter.writeBlocking(
+            new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
         removeSnapshots(log.owner.toString());
-        cleaner.look();
+        cleaner.cleanIfNeeded();
       }
     } finally {
       release(group);
     }
   }
 
-  private void removeSnapshotsOfTheDestroyed(List<String> snapshotOwners) {
-    Set<String> living = new TreeSet<>();
-    contents.groups().values().forEach(log -> living.add(log.owner.toString()));
+  private void removeOrphanedSnapshots(List<String> snapshotOwners) {
+    Set<String> live = new TreeSet<>();
+    contents.groups().values().forEach(log -> live.add(log.owner.toString()));
     for (String name : snapshotOwners) {
-      if (identities.wasIssuedHere(name) && !living.contains(name)) {
+      if (identities.wasIssuedHere(name) && !live.contains(name)) {
         removeSnapshots(name);
       }
     }
@@ -277,9 +288,9 @@ public final class SharedLog implements AutoCloseable {
         2 * segmentBytes);
   }
 
-  void take(GroupId group) throws StorageException {
-    synchronized (taken) {
-      if (taken.putIfAbsent(group, Optional.empty()) != null) {
+  void acquire(GroupId group) throws StorageException {
+    synchronized (groupsInUse) {
+      if (groupsInUse.putIfAbsent(group, Optional.empty()) != null) {
         throw new StorageException(
             "group '" + group + "' of " + segments.directory + " is in use: close it first");
       }
@@ -287,20 +298,20 @@ public final class SharedLog implements AutoCloseable {
   }
 
   void opened(GroupId group, SharedGroupStorage storage) {
-    synchronized (taken) {
-      taken.put(group, Optional.of(storage));
+    synchronized (groupsInUse) {
+      groupsInUse.put(group, Optional.of(storage));
     }
   }
 
   void release(GroupId group) {
-    synchronized (taken) {
-      taken.remove(group);
+    synchronized (groupsInUse) {
+      groupsInUse.remove(group);
     }
   }
 
   private List<SharedGroupStorage> opened() {
-    synchronized (taken) {
-      return taken.values().stream().flatMap(Optional::stream).toList();
+    synchronized (groupsInUse) {
+      return groupsInUse.values().stream().flatMap(Optional::stream).toList();
     }
   }
 
@@ -311,12 +322,12 @@ public final class SharedLog implements AutoCloseable {
     if (closed.getAndSet(true)) {
       return;
     }
-    long durable = commit.close();
+    long durable = commitWriter.close();
     try (lock;
-        open;
+        active;
         Closeable files = segments::close) {
-      if (durable > segments.head().durableBlock()) {
-        segments.begins(segments.head().newestSegment(), durable);
+      if (durable > segments.manifest().durableBlock()) {
+        segments.publishNewest(segments.manifest().newestSegment(), durable);
       }
     } catch (IOException e) { // no acknowledged data depends on a clean close
       LOG.warn(
@@ -327,10 +338,10 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private final class Heard implements GroupCommitWriter.Listener {
+  private final class WriterListener implements GroupCommitWriter.Listener {
     @Override
-    public void room(@Nullable IOException lack) {
-      opened().forEach(storage -> storage.room(lack));
+    public void onFreeSpaceChanged(@Nullable IOException shortage) {
+      opened().forEach(storage -> storage.onFreeSpaceChanged(shortage));
     }
 
     @Override
@@ -340,7 +351,7 @@ public final class SharedLog implements AutoCloseable {
 
     @Override
     public void written() {
-      cleaner.look();
+      cleaner.cleanIfNeeded();
     }
   }
 }

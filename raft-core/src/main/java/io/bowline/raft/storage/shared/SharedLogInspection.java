@@ -14,16 +14,17 @@ public final class SharedLogInspection {
 
   /** Returns the stored groups, sorted by ID. The directory must not be in use. */
   public static List<StoredGroup> of(Disk disk, Path directory) throws IOException {
-    SharedLogManifest head = SharedLogManifest.read(disk, directory);
+    SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
     LiveRecordIndex contents =
-        new SharedLogRecovery(new SegmentFiles(disk, directory, head)).read();
+        new SharedLogRecovery(new SegmentFiles(disk, directory, manifest)).read();
     List<StoredGroup> groups = new ArrayList<>();
     for (GroupLogIndex log : contents.groups().values()) {
-      byte[] identity = Objects.requireNonNull(contents.values.get(log.owner, RecordKind.IDENTITY));
+      byte[] identity =
+          Objects.requireNonNull(contents.metadata.get(log.owner, RecordKind.IDENTITY));
       groups.add(
           new StoredGroup(
-              MetadataCodec.identity(identity, head, log.owner),
-              MetadataCodec.ballot(contents.values.get(log.owner, RecordKind.BALLOT)),
+              MetadataCodec.identity(identity, manifest, log.owner),
+              MetadataCodec.ballot(contents.metadata.get(log.owner, RecordKind.BALLOT)),
               log.shape(),
               log.bytes()));
     }
@@ -32,6 +33,6 @@ public final class SharedLogInspection {
 
   /** Returns whether the identity file has the magic number of a host directory. */
   public static boolean isHostDirectory(Disk disk, Path directory) throws IOException {
-    return SharedLogManifest.isIn(disk, directory);
+    return SharedLogManifest.existsIn(disk, directory);
   }
 }

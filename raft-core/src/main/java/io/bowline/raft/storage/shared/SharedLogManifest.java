@@ -32,16 +32,16 @@ record SharedLogManifest(
     long newestSegment,
     long durableBlock) {
   static final String NAME = "identity";
-  private static final String NEXT = "identity.tmp";
+  private static final String TEMP_NAME = "identity.tmp";
   private static final long MAGIC = 0x3154534f48574f42L; // "BOWHOST1"
   private static final int VERSION = 1;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */
   private static final int MIN_VERSION = 1;
 
-  private static final int MOST_BYTES = 1 << 20;
-  private static final int NAMES = 56;
-  private static final int NONCES = NAMES + 2 * Fields.NAME_BYTES;
+  private static final int MAX_BYTES = 1 << 20;
+  private static final int NAMES_OFFSET = 56;
+  private static final int NONCES_OFFSET = NAMES_OFFSET + 2 * Fields.NAME_BYTES;
 
   SharedLogManifest withFirst(long segment) {
     return new SharedLogManifest(cluster, node, id, starts, segment, newestSegment, durableBlock);
@@ -51,32 +51,32 @@ record SharedLogManifest(
     return new SharedLogManifest(cluster, node, id, starts, firstSegment, segment, block);
   }
 
-  SharedLogManifest started(long nonce) {
+  SharedLogManifest withNextBootId(long nonce) {
     return new SharedLogManifest(
         cluster, node, id, starts.next(nonce), firstSegment, newestSegment, durableBlock);
   }
 
   /** Atomically replaces the stored manifest (durability F7). */
   void publish(Disk disk, Path directory) throws IOException {
-    byte[] bytes = new byte[NONCES + Long.BYTES * starts.nonces().size() + 4];
+    byte[] bytes = new byte[NONCES_OFFSET + Long.BYTES * starts.nonces().size() + 4];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(MAGIC).putInt(VERSION).putInt(starts.nonces().size()).putLong(id);
     out.putLong(starts.counter())
         .putLong(firstSegment)
         .putLong(newestSegment)
         .putLong(durableBlock);
-    Fields.putName(out, NAMES, cluster.value());
-    Fields.putName(out, NAMES + Fields.NAME_BYTES, node.value());
-    out.position(NONCES);
+    Fields.putName(out, NAMES_OFFSET, cluster.value());
+    Fields.putName(out, NAMES_OFFSET + Fields.NAME_BYTES, node.value());
+    out.position(NONCES_OFFSET);
     starts.nonces().forEach(out::putLong);
     out.putInt(Fields.checksum(out, 0, out.position(), new CRC32C()));
-    WholeFile.write(disk, directory.resolve(NEXT), bytes);
-    WholeFile.publish(disk, directory.resolve(NEXT), directory.resolve(NAME));
+    WholeFile.write(disk, directory.resolve(TEMP_NAME), bytes);
+    WholeFile.publish(disk, directory.resolve(TEMP_NAME), directory.resolve(NAME));
   }
 
   /** Returns whether the directory has a manifest, judging only by the magic number. */
-  static boolean isIn(Disk disk, Path directory) throws IOException {
-    byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MOST_BYTES);
+  static boolean existsIn(Disk disk, Path directory) throws IOException {
+    byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MAX_BYTES);
     return bytes.length >= Long.BYTES
         && ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong() == MAGIC;
   }
@@ -84,15 +84,15 @@ record SharedLogManifest(
   static SharedLogManifest read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     ByteBuffer in =
-        ByteBuffer.wrap(WholeFile.read(disk, file, MOST_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.wrap(WholeFile.read(disk, file, MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
     int end = in.limit() - 4;
-    if (end < NONCES || in.getLong(0) != MAGIC) {
-      throw SegmentFiles.damage(
+    if (end < NONCES_OFFSET || in.getLong(0) != MAGIC) {
+      throw SegmentFiles.corruption(
           file,
           "not the identity file of a host directory; open a single-group directory"
               + " with GroupBuilder.directory");
     } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
-      throw SegmentFiles.damage(file, "checksum mismatch");
+      throw SegmentFiles.corruption(file, "checksum mismatch");
     } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(
           new NewerFormatException(file + ": format version " + in.getInt(8)));
@@ -100,13 +100,13 @@ record SharedLogManifest(
     try {
       return decode(in, end);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-      throw SegmentFiles.damage(file, String.valueOf(e.getMessage()));
+      throw SegmentFiles.corruption(file, String.valueOf(e.getMessage()));
     }
   }
 
   private static SharedLogManifest decode(ByteBuffer in, int end) {
     List<Long> nonces = new ArrayList<>();
-    for (int at = NONCES; at < end; at += Long.BYTES) {
+    for (int at = NONCES_OFFSET; at < end; at += Long.BYTES) {
       nonces.add(in.getLong(at));
     }
     long first = in.getLong(32);
@@ -120,8 +120,8 @@ record SharedLogManifest(
           "invalid manifest fields (segments " + first + " to " + newest + ")");
     }
     return new SharedLogManifest(
-        ClusterId.of(Fields.name(in, NAMES)),
-        NodeId.of(Fields.name(in, NAMES + Fields.NAME_BYTES)),
+        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
+        NodeId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
         in.getLong(16),
         new Identity.Starts(in.getLong(24), nonces),
         first,

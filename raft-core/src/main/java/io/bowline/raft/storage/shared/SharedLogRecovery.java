@@ -20,13 +20,13 @@ import java.util.random.RandomGenerator;
  */
 final class SharedLogRecovery {
   private final SegmentFiles segments;
-  private final SharedLogManifest head;
+  private final SharedLogManifest manifest;
   private final SharedLogReplayer replay = new SharedLogReplayer();
 
   /** The highest block that a header or the manifest records as durable. */
   private long proven;
 
-  private long last;
+  private long lastIntact;
   private long blocks;
   private long tornBytes;
 
@@ -36,26 +36,26 @@ final class SharedLogRecovery {
   /** Expects a manifest with the new boot ID. Its newest segment is 0 in a new directory. */
   SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
-    this.head = segments.head();
+    this.manifest = segments.manifest();
   }
 
   /** Verifies and indexes the log without writing. */
   LiveRecordIndex read() throws IOException {
     requireNothingNewer();
     try {
-      if (head.newestSegment() > 0) {
-        survey(header(head.newestSegment()));
+      if (manifest.newestSegment() > 0) {
+        scanTail(header(manifest.newestSegment()));
       }
-      for (long number = head.firstSegment(); number <= head.newestSegment(); number++) {
+      for (long number = manifest.firstSegment(); number <= manifest.newestSegment(); number++) {
         replay(
             header(number),
-            number == head.newestSegment() ? last : header(number + 1).firstBlock() - 1);
+            number == manifest.newestSegment() ? lastIntact : header(number + 1).firstBlock() - 1);
       }
-      return replay.contents(head);
+      return replay.contents(manifest);
     } catch (NewerFormatException e) {
       throw new StorageException(e);
     } catch (CorruptFrameException | RuntimeException e) {
-      throw SegmentFiles.damage(
+      throw SegmentFiles.corruption(
           segments.directory,
           "the checksums are valid, but the records are inconsistent: " + e.getMessage());
     }
@@ -66,18 +66,19 @@ final class SharedLogRecovery {
    * newest one.
    */
   private void requireNothingNewer() throws IOException {
-    String next = SegmentFiles.name(head.newestSegment() + 1);
+    String next = SegmentFiles.name(manifest.newestSegment() + 1);
     for (String name : segments.disk.list(segments.directory.resolve(SegmentFiles.LOG))) {
-      if (name.endsWith(".log") && (name.compareTo(next) > 0 || (name.equals(next) && wasUsed()))) {
-        throw SegmentFiles.damage(
+      if (name.endsWith(".log")
+          && (name.compareTo(next) > 0 || (name.equals(next) && nextSegmentWasUsed()))) {
+        throw SegmentFiles.corruption(
             segments.directory.resolve(SharedLogManifest.NAME),
             "the file is missing or older than the log: it does not list " + name);
       }
     }
   }
 
-  private boolean wasUsed() throws IOException {
-    try (DiskFile file = segments.disk.open(segments.path(head.newestSegment() + 1))) {
+  private boolean nextSegmentWasUsed() throws IOException {
+    try (DiskFile file = segments.disk.open(segments.path(manifest.newestSegment() + 1))) {
       SegmentHeader header = SegmentHeader.read(file);
       for (long at = BlockHeader.PAGE; header != null && at < file.size(); at += BlockHeader.PAGE) {
         BlockHeader block = BlockHeader.read(file, header.epoch(), at);
@@ -85,28 +86,28 @@ final class SharedLogRecovery {
           return true;
         }
       }
-      return header == null && head.newestSegment() == 0 && file.size() > BlockHeader.PAGE;
+      return header == null && manifest.newestSegment() == 0 && file.size() > BlockHeader.PAGE;
     }
   }
 
   private SegmentHeader header(long number) throws IOException {
     Path path = segments.path(number);
     if (!segments.disk.exists(path)) {
-      throw SegmentFiles.damage(
+      throw SegmentFiles.corruption(
           path,
           "it is missing, but the log should have segments "
-              + head.firstSegment()
+              + manifest.firstSegment()
               + " to "
-              + head.newestSegment());
+              + manifest.newestSegment());
     }
     try (DiskFile file = segments.disk.open(path)) {
       SegmentHeader header = SegmentHeader.read(file);
       if (header == null) {
-        throw SegmentFiles.damage(path, "its header is not intact");
-      } else if (header.directory() != head.id()) {
-        throw SegmentFiles.damage(path, "the segment is part of another directory");
+        throw SegmentFiles.corruption(path, "its header is not intact");
+      } else if (header.directory() != manifest.id()) {
+        throw SegmentFiles.corruption(path, "the segment is part of another directory");
       } else if (header.number() != number) {
-        throw SegmentFiles.damage(
+        throw SegmentFiles.corruption(
             path, "it is " + SegmentFiles.name(header.number()) + " under another name");
       }
       return header;
@@ -117,9 +118,9 @@ final class SharedLogRecovery {
    * Scans the newest segment. An invalid block is corruption if any header records it as durable,
    * and a torn tail otherwise.
    */
-  private void survey(SegmentHeader header) throws IOException {
-    last = header.firstBlock() - 1;
-    proven = Math.max(last, head.durableBlock());
+  private void scanTail(SegmentHeader header) throws IOException {
+    lastIntact = header.firstBlock() - 1;
+    proven = Math.max(lastIntact, manifest.durableBlock());
     long end = BlockHeader.PAGE;
     try (DiskFile file = segments.disk.open(segments.path(header.number()))) {
       for (long at = end, size = file.size();
@@ -128,8 +129,8 @@ final class SharedLogRecovery {
         BlockHeader block = BlockHeader.read(file, header.epoch(), at);
         if (block != null) {
           proven = Math.max(proven, block.durableBlock());
-          if (at == end && block.number() == last + 1 && block.records(file) != null) {
-            last++;
+          if (at == end && block.number() == lastIntact + 1 && block.records(file) != null) {
+            lastIntact++;
             end = block.end();
           } else {
             tornBytes = block.end() - end;
@@ -137,13 +138,13 @@ final class SharedLogRecovery {
         }
       }
     }
-    if (last < proven) {
-      throw damaged(header, end, last + 1, proven);
+    if (lastIntact < proven) {
+      throw damaged(header, end, lastIntact + 1, proven);
     }
   }
 
   private StorageException damaged(SegmentHeader header, long offset, long block, long upTo) {
-    return SegmentFiles.damage(
+    return SegmentFiles.corruption(
         segments.path(header.number()),
         "block "
             + block
@@ -163,25 +164,27 @@ final class SharedLogRecovery {
         if (block == null || records == null) {
           throw damaged(header, at, number, upTo);
         }
-        replay.block(
+        replay.replayBlock(
             records,
-            number <= proven ? SegmentFiles.place(header.number(), at) : placeOfCopy(block));
+            number <= proven
+                ? SegmentFiles.logPosition(header.number(), at)
+                : reserveCopyPosition(block));
         blocks++;
         at = block.end();
       }
-      segments.sealed(header.number(), file.size());
+      segments.markSealed(header.number(), file.size());
     }
   }
 
-  private long placeOfCopy(BlockHeader block) {
+  private long reserveCopyPosition(BlockHeader block) {
     unproven.add(block);
-    return SegmentFiles.place(
-        head.newestSegment() + 1, BlockHeader.PAGE + block.offset() - unproven.get(0).offset());
+    return SegmentFiles.logPosition(
+        manifest.newestSegment() + 1, BlockHeader.PAGE + block.offset() - unproven.get(0).offset());
   }
 
   RecoveryReport report(long entries, long bytes) {
     return new RecoveryReport(
-        (int) (head.newestSegment() - head.firstSegment() + 1),
+        (int) (manifest.newestSegment() - manifest.firstSegment() + 1),
         blocks,
         entries,
         bytes,
@@ -195,15 +198,16 @@ final class SharedLogRecovery {
    */
   ActiveSegment reopen(long segmentBytes, RandomGenerator random) throws IOException {
     SegmentHeader header =
-        new SegmentHeader(head.id(), head.newestSegment() + 1, random.nextLong(), proven + 1, last);
+        new SegmentHeader(
+            manifest.id(), manifest.newestSegment() + 1, random.nextLong(), proven + 1, lastIntact);
     DiskFile file = segments.create(header);
     try {
       long end = copy(header, file);
       file.force();
-      segments.begins(header.number(), last);
+      segments.publishNewest(header.number(), lastIntact);
       removeLeftOver();
       return new ActiveSegment(
-          segments, new ActiveSegment.Begun(header, file), end, segmentBytes, random);
+          segments, new ActiveSegment.OpenSegment(header, file), end, segmentBytes, random);
     } catch (IOException e) {
       file.close();
       throw e;
@@ -213,16 +217,17 @@ final class SharedLogRecovery {
   private long copy(SegmentHeader header, DiskFile to) throws IOException {
     long end = BlockHeader.PAGE;
     for (BlockHeader block : unproven) {
-      ByteBuffer bytes = Fields.buffer(BlockHeader.span(block.length()));
-      try (DiskFile from = segments.disk.open(segments.path(head.newestSegment()))) {
+      ByteBuffer bytes = Fields.buffer(BlockHeader.paddedSize(block.length()));
+      try (DiskFile from = segments.disk.open(segments.path(manifest.newestSegment()))) {
         ByteBuffer records = block.records(from);
         if (records == null) {
           throw new StorageException(
-              segments.path(head.newestSegment()) + " has changed while it was read: start again");
+              segments.path(manifest.newestSegment())
+                  + " has changed while it was read: start again");
         }
         bytes.put(BlockHeader.HEADER_BYTES, records, 0, block.length());
       }
-      block.at(end).encode(bytes, header.epoch());
+      block.withOffset(end).encode(bytes, header.epoch());
       to.write(bytes, end);
       end += bytes.capacity();
     }
@@ -234,7 +239,7 @@ final class SharedLogRecovery {
     Path log = segments.directory.resolve(SegmentFiles.LOG);
     for (String name : segments.disk.list(log)) {
       if (name.matches("[0-9]{20}\\.log")
-          && name.compareTo(SegmentFiles.name(head.firstSegment())) < 0) {
+          && name.compareTo(SegmentFiles.name(manifest.firstSegment())) < 0) {
         segments.disk.delete(log.resolve(name));
       }
     }

@@ -21,46 +21,48 @@ final class SharedLogReplayer {
   /**
    * Replays a block's records. The position is where the block is, or where recovery will copy it.
    */
-  void block(ByteBuffer records, long place) throws CorruptFrameException {
+  void replayBlock(ByteBuffer records, long logPosition) throws CorruptFrameException {
     while (records.hasRemaining()) {
       RecordKind kind = RecordKind.of(records.getInt());
       int length = records.getInt();
       Incarnation owner = new Incarnation(records.getLong(), records.getLong());
       int from = records.position();
       records.position(from + length);
-      record(
+      replayRecord(
           kind,
           owner,
           Payload.of(records.array(), records.arrayOffset() + from, length),
-          place + BlockHeader.HEADER_BYTES + from);
+          logPosition + BlockHeader.HEADER_BYTES + from);
     }
   }
 
-  private void record(RecordKind kind, Incarnation owner, Payload content, long place)
+  private void replayRecord(RecordKind kind, Incarnation owner, Payload content, long logPosition)
       throws CorruptFrameException {
     switch (kind) {
       case APPEND ->
           content.writeTo(
               (bytes, from, length) ->
-                  of(owner).appended(EntryBatch.decode(bytes, from, from + length), place));
+                  replayerFor(owner)
+                      .appended(EntryBatch.decode(bytes, from, from + length), logPosition));
       case MOVED ->
           content.writeTo(
               (bytes, from, length) ->
-                  of(owner).moved(EntryBatch.decode(bytes, from, from + length), place));
+                  replayerFor(owner)
+                      .moved(EntryBatch.decode(bytes, from, from + length), logPosition));
       case RESET -> groups.remove(owner);
       case DESTROYED -> {
         groups.remove(owner);
-        contents.values.remove(owner);
+        contents.metadata.remove(owner);
       }
       case IDENTITY, BALLOT, BEGIN, MET, PEER ->
           content.writeTo(
               (bytes, from, length) ->
-                  contents.values.found(
-                      owner, kind, Arrays.copyOfRange(bytes, from, from + length), place));
+                  contents.metadata.register(
+                      owner, kind, Arrays.copyOfRange(bytes, from, from + length), logPosition));
     }
   }
 
-  private GroupLogReplayer of(Incarnation owner) {
+  private GroupLogReplayer replayerFor(Incarnation owner) {
     return groups.computeIfAbsent(owner, any -> new GroupLogReplayer());
   }
 
@@ -69,36 +71,37 @@ final class SharedLogReplayer {
    *
    * @throws IllegalArgumentException if the records are inconsistent
    */
-  LiveRecordIndex contents(SharedLogManifest head) {
-    LatestMetadataRecords values = contents.values;
-    Set<Incarnation> met = new LinkedHashSet<>();
+  LiveRecordIndex contents(SharedLogManifest manifest) {
+    LatestMetadataRecords values = contents.metadata;
+    Set<Incarnation> knownPeers = new LinkedHashSet<>();
     for (Incarnation owner : values.owners(RecordKind.IDENTITY)) {
       GroupId id =
           MetadataCodec.identity(
-                  Objects.requireNonNull(values.get(owner, RecordKind.IDENTITY)), head, owner)
+                  Objects.requireNonNull(values.get(owner, RecordKind.IDENTITY)), manifest, owner)
               .group();
       try {
         contents.add(
             id,
-            of(owner)
-                .log(
+            replayerFor(owner)
+                .buildIndex(
                     owner,
-                    MetadataCodec.begin(values.get(owner, RecordKind.BEGIN)),
+                    MetadataCodec.logStart(values.get(owner, RecordKind.BEGIN)),
                     contents.liveBytes));
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException("group '" + id + "': " + e.getMessage(), e);
       }
       groups.remove(owner);
-      MetadataCodec.met(values.get(owner, RecordKind.MET))
-          .forEach(other -> met.add(LiveRecordIndex.directoryOf(other)));
+      MetadataCodec.knownPeers(values.get(owner, RecordKind.MET))
+          .forEach(other -> knownPeers.add(LiveRecordIndex.directoryOf(other)));
     }
     if (!groups.isEmpty()) {
       throw new IllegalArgumentException("no identity record for incarnations " + groups.keySet());
     }
     for (Incarnation other : values.owners(RecordKind.PEER)) {
-      if (met.contains(other)) {
-        contents.started(
-            other, MetadataCodec.start(Objects.requireNonNull(values.get(other, RecordKind.PEER))));
+      if (knownPeers.contains(other)) {
+        contents.updatePeerBootId(
+            other,
+            MetadataCodec.bootId(Objects.requireNonNull(values.get(other, RecordKind.PEER))));
       } else {
         values.remove(other);
       }

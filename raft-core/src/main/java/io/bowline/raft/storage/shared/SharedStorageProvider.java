@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
 /** Creates or opens one group's storage in a host directory. */
 record SharedStorageProvider(SharedLog directory, GroupId group) implements StorageProvider {
   /** Creates or looks up the group's log index. */
-  private interface Opening {
+  private interface IndexSupplier {
     GroupLogIndex open() throws StorageException;
   }
 
@@ -29,10 +29,10 @@ record SharedStorageProvider(SharedLog directory, GroupId group) implements Stor
 
   @Override
   public Identity owner() throws StorageException {
-    return identity(found());
+    return identity(requireExisting());
   }
 
-  private GroupLogIndex found() throws StorageException {
+  private GroupLogIndex requireExisting() throws StorageException {
     GroupLogIndex log = directory.contents.group(group);
     if (log == null) {
       throw new StorageException(this + " does not exist: use bootstrap or join to create it");
@@ -41,63 +41,64 @@ record SharedStorageProvider(SharedLog directory, GroupId group) implements Stor
   }
 
   private Identity identity(GroupLogIndex log) throws StorageException {
-    byte[] content = directory.contents.values.get(log.owner, RecordKind.IDENTITY);
+    byte[] content = directory.contents.metadata.get(log.owner, RecordKind.IDENTITY);
     if (content == null) {
       throw new StorageException(this + " was destroyed");
     }
-    return MetadataCodec.identity(content, directory.segments.head(), log.owner);
+    return MetadataCodec.identity(content, directory.segments.manifest(), log.owner);
   }
 
   @Override
   public RaftStorage bootstrap(
       ClusterId cluster, GroupId id, NodeId node, Membership list, RandomGenerator random)
       throws StorageException {
-    return open(cluster, id, node, () -> make(list, Founding.FRESH));
+    return open(cluster, id, node, () -> create(list, Founding.FRESH));
   }
 
   @Override
   public RaftStorage join(
       ClusterId cluster, GroupId id, NodeId node, Membership self, RandomGenerator random)
       throws StorageException {
-    return open(cluster, id, node, () -> make(self, Founding.JOINING));
+    return open(cluster, id, node, () -> create(self, Founding.JOINING));
   }
 
   @Override
   public RaftStorage resume(ClusterId cluster, GroupId id, NodeId node, RandomGenerator random)
       throws StorageException {
-    return open(cluster, id, node, this::found);
+    return open(cluster, id, node, this::requireExisting);
   }
 
-  private GroupLogIndex make(Membership list, Founding begins) throws StorageException {
+  private GroupLogIndex create(Membership list, Founding initialState) throws StorageException {
     if (exists()) {
       throw new StorageException(this + " already exists: resume it, or destroy it first");
     }
-    SharedLogManifest head = directory.segments.head();
+    SharedLogManifest manifest = directory.segments.manifest();
     LiveRecordIndex contents = directory.contents;
     Incarnation owner = directory.identities.newIncarnation();
     byte[] identity =
         MetadataCodec.encode(
-            Identity.begun(head.cluster(), group, head.node(), owner, list, begins, 0));
+            Identity.begun(
+                manifest.cluster(), group, manifest.node(), owner, list, initialState, 0));
     GroupLogIndex log =
         new GroupLogIndex(owner, LogShape.EMPTY, new EntryExtentList(), contents.liveBytes);
     Consumer<BlockBuilder> record =
         block -> {
-          contents.values.put(block, owner, RecordKind.IDENTITY, identity);
+          contents.metadata.put(block, owner, RecordKind.IDENTITY, identity);
           contents.add(group, log);
         };
-    directory.commit.await(
+    directory.commitWriter.writeBlocking(
         new PendingWrite(
             owner, RecordKind.HEADER_BYTES + identity.length, record, true, any -> {}));
     return log;
   }
 
-  private RaftStorage open(ClusterId cluster, GroupId id, NodeId node, Opening opening)
+  private RaftStorage open(ClusterId cluster, GroupId id, NodeId node, IndexSupplier opening)
       throws StorageException {
-    SharedLogManifest head = directory.segments.head();
-    Identity.requireSame(toString(), "cluster", head.cluster().value(), cluster.value());
+    SharedLogManifest manifest = directory.segments.manifest();
+    Identity.requireSame(toString(), "cluster", manifest.cluster().value(), cluster.value());
     Identity.requireSame(toString(), "group", group.value(), id.value());
-    Identity.requireSame(toString(), "node", head.node().value(), node.value());
-    directory.take(group);
+    Identity.requireSame(toString(), "node", manifest.node().value(), node.value());
+    directory.acquire(group);
     directory.fenceLock.readLock().lock();
     try {
       GroupLogIndex log = opening.open();

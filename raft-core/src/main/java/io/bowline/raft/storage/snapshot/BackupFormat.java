@@ -44,21 +44,22 @@ public final class BackupFormat {
    * Writes a snapshot as a backup, verifying each chunk first. Returns the number of bytes written.
    */
   public static long write(SnapshotReader snapshot, Sink sink) throws IOException {
-    CRC32C all = new CRC32C();
+    CRC32C crc = new CRC32C();
     byte[] first = new byte[HEADER_BYTES];
-    ByteBuffer header = little(first).putLong(MAGIC).putInt(VERSION).putLong(snapshot.bytes());
+    ByteBuffer header =
+        littleEndian(first).putLong(MAGIC).putInt(VERSION).putLong(snapshot.bytes());
     header.putInt(Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C()));
-    all.update(first);
+    crc.update(first);
     sink.write(first);
     for (long offset = 0; offset < snapshot.bytes(); ) {
       ByteBuffer chunk = snapshot.chunk(offset).view();
       byte[] bytes = new byte[chunk.remaining()];
       chunk.get(bytes);
-      all.update(bytes);
+      crc.update(bytes);
       sink.write(bytes);
       offset += bytes.length;
     }
-    sink.write(little(new byte[Integer.BYTES]).putInt((int) all.getValue()).array());
+    sink.write(littleEndian(new byte[Integer.BYTES]).putInt((int) crc.getValue()).array());
     return HEADER_BYTES + snapshot.bytes() + Integer.BYTES;
   }
 
@@ -67,11 +68,11 @@ public final class BackupFormat {
    * twice the backup's size on disk.
    *
    * @param directory the snapshot directory; the caller must clean it up after a failure
-   * @param anew maps the backup's metadata to that of the new snapshot
+   * @param newMetadata maps the backup's metadata to that of the new snapshot
    * @throws IOException if the backup is corrupt or has a newer format
    */
   public static SnapshotMeta adopt(
-      InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> anew)
+      InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> newMetadata)
       throws IOException {
     disk.createDirectories(directory);
     Path temp = directory.resolve(TEMP);
@@ -79,7 +80,7 @@ public final class BackupFormat {
     try (DiskFile copy = disk.create(temp)) {
       unpack(backup, copy);
       SnapshotReader reader = new SnapshotReader("the backup", copy, SnapshotPace.FREE, () -> {});
-      meta = anew.apply(reader.meta());
+      meta = newMetadata.apply(reader.meta());
       try (SnapshotWriter writer =
           new SnapshotFiles(disk, directory, 0).create(meta, SnapshotPace.FREE)) {
         try (OutputStream state = writer.state(reader.compression())) {
@@ -95,17 +96,18 @@ public final class BackupFormat {
   }
 
   private static void unpack(InputStream backup, DiskFile to) throws IOException {
-    CRC32C all = new CRC32C();
-    byte[] header = next(backup, HEADER_BYTES);
-    all.update(header);
-    long length = length(little(header));
+    CRC32C crc = new CRC32C();
+    byte[] header = readExactly(backup, HEADER_BYTES);
+    crc.update(header);
+    long length = length(littleEndian(header));
     for (long at = 0; at < length; ) {
-      byte[] part = next(backup, (int) Math.min(SnapshotChunkHeader.MOST_BYTES, length - at));
-      all.update(part);
+      byte[] part =
+          readExactly(backup, (int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, length - at));
+      crc.update(part);
       to.write(ByteBuffer.wrap(part), at);
       at += part.length;
     }
-    if (little(next(backup, Integer.BYTES)).getInt() != (int) all.getValue()
+    if (littleEndian(readExactly(backup, Integer.BYTES)).getInt() != (int) crc.getValue()
         || backup.read() >= 0) {
       throw new StorageException("the backup fails its checksum: restore another copy of it");
     }
@@ -126,7 +128,7 @@ public final class BackupFormat {
     return header.getLong(Long.BYTES + Integer.BYTES);
   }
 
-  private static byte[] next(InputStream backup, int count) throws IOException {
+  private static byte[] readExactly(InputStream backup, int count) throws IOException {
     byte[] bytes = backup.readNBytes(count);
     if (bytes.length < count) {
       throw new StorageException(
@@ -135,7 +137,7 @@ public final class BackupFormat {
     return bytes;
   }
 
-  private static ByteBuffer little(byte[] bytes) {
+  private static ByteBuffer littleEndian(byte[] bytes) {
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 }

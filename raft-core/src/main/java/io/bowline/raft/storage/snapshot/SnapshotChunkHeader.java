@@ -51,9 +51,9 @@ record SnapshotChunkHeader(
   static final int HEADER_BYTES = 64;
 
   /** The maximum chunk size, including the header. */
-  static final int MOST_BYTES = 256 << 10;
+  static final int MAX_CHUNK_BYTES = 256 << 10;
 
-  static final int MOST_PAYLOAD = MOST_BYTES - HEADER_BYTES;
+  static final int MAX_PAYLOAD_BYTES = MAX_CHUNK_BYTES - HEADER_BYTES;
   private static final long MAGIC = 0x3150414e53574f42L; // "BOWSNAP1"
   private static final int VERSION = 1;
 
@@ -95,12 +95,12 @@ record SnapshotChunkHeader(
     }
     Kind kind = Kind.of(in.getInt(12));
     int compression = in.getInt(48);
-    int most = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
+    int maxCode = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
     if (in.getInt(8) < MIN_VERSION
         || in.getInt(8) > VERSION
         || kind == null
         || compression < 0
-        || compression > most) {
+        || compression > maxCode) {
       throw new StorageException(
           new NewerFormatException(
               "the chunk at byte "
@@ -114,7 +114,7 @@ record SnapshotChunkHeader(
                   + ","));
     }
     int length = in.getInt(40);
-    if (in.getLong(32) != position || length < 0 || length > MOST_PAYLOAD) {
+    if (in.getLong(32) != position || length < 0 || length > MAX_PAYLOAD_BYTES) {
       throw new IOException(
           "the chunk at byte " + position + " was written for byte " + in.getLong(32));
     }

@@ -41,14 +41,14 @@ public final class SnapshotFiles {
   /**
    * The log is retained back to the older snapshot, which is the fallback if the newest is corrupt.
    */
-  private static final int KEPT = 2;
+  private static final int RETAINED_SNAPSHOTS = 2;
 
   private static final String TEMP = "new.tmp";
 
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
-  private final SnapshotReceiver intake;
+  private final SnapshotReceiver receiver;
 
   /** The snapshot file names, oldest first. */
   private final List<String> names = new ArrayList<>();
@@ -70,7 +70,7 @@ public final class SnapshotFiles {
     this.disk = disk;
     this.directory = directory;
     this.reserveBytes = reserveBytes;
-    this.intake = new SnapshotReceiver(this, disk, directory);
+    this.receiver = new SnapshotReceiver(this, disk, directory);
     for (String name : disk.list(directory)) {
       if (idOf(name) != null) {
         names.add(name);
@@ -98,7 +98,7 @@ public final class SnapshotFiles {
    * @return the number of bytes stored, which is the offset of the next expected chunk
    */
   public long store(Message.SnapshotChunk chunk, SnapshotPace pace) throws StorageException {
-    return intake.store(chunk, pace);
+    return receiver.store(chunk, pace);
   }
 
   /**
@@ -107,7 +107,7 @@ public final class SnapshotFiles {
    * @return its metadata, or null if that failed and some or all of it must be sent again
    */
   public @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
-    return intake.complete(id, pace);
+    return receiver.complete(id, pace);
   }
 
   /**
@@ -116,7 +116,7 @@ public final class SnapshotFiles {
    */
   public synchronized long neededFrom() {
     List<EntryId> kept = kept();
-    long needed = kept.size() < KEPT ? 0 : kept.get(KEPT - 1).index();
+    long needed = kept.size() < RETAINED_SNAPSHOTS ? 0 : kept.get(RETAINED_SNAPSHOTS - 1).index();
     for (String name : readers.keySet()) {
       EntryId read = idOf(name);
       needed = read == null ? needed : Math.min(needed, read.index());
@@ -173,7 +173,7 @@ public final class SnapshotFiles {
    *
    * @throws StorageException if it would not
    */
-  void requireRoom(long bytes) throws IOException {
+  void requireFreeSpace(long bytes) throws IOException {
     long usable = disk.usableBytes(directory);
     if (usable - reserveBytes < bytes) {
       throw StorageException.full(
@@ -206,7 +206,7 @@ public final class SnapshotFiles {
     try {
       disk.createDirectories(directory);
       WholeFile.deleteIfThere(disk, directory.resolve(TEMP));
-      requireRoom(newestBytes());
+      requireFreeSpace(newestBytes());
       DiskFile file = disk.create(directory.resolve(TEMP));
       try {
         SnapshotWriter writer = new SnapshotWriter(this, meta, file, pace);
@@ -243,7 +243,7 @@ public final class SnapshotFiles {
 
   /** Publishes the file that the {@link SnapshotWriter} has fsynced. */
   void publish(SnapshotPace pace) throws IOException {
-    intake.outdated(publish(TEMP, pace).last());
+    receiver.discardIfObsolete(publish(TEMP, pace).last());
   }
 
   /** Reads back and verifies an fsynced temporary file, then gives it its final name. */
@@ -287,7 +287,7 @@ public final class SnapshotFiles {
       closed = true;
     }
     try {
-      intake.close();
+      receiver.close();
     } catch (IOException e) {
       warn("cannot close a partially received snapshot", e);
     }
@@ -295,7 +295,7 @@ public final class SnapshotFiles {
 
   /** Releases the buffer and file handle of an idle transfer. The received data stays on disk. */
   public void rest() {
-    intake.rest();
+    receiver.suspend();
   }
 
   synchronized void requireOpen() throws StorageException {
@@ -316,7 +316,7 @@ public final class SnapshotFiles {
     try {
       return reader(name, pace);
     } catch (IOException e) {
-      released(name);
+      releaseReader(name);
       throw StorageException.of("the snapshot at " + last + " cannot be read", e);
     }
   }
@@ -345,7 +345,7 @@ public final class SnapshotFiles {
     DiskFile file = disk.open(directory.resolve(name));
     boolean opened = false;
     try {
-      Runnable whenClosed = idOf(name) == null ? () -> {} : () -> released(name);
+      Runnable whenClosed = idOf(name) == null ? () -> {} : () -> releaseReader(name);
       SnapshotReader reader =
           new SnapshotReader(directory.resolve(name).toString(), file, pace, whenClosed);
       opened = true;
@@ -357,7 +357,7 @@ public final class SnapshotFiles {
     }
   }
 
-  private synchronized void released(String name) {
+  private synchronized void releaseReader(String name) {
     readers.merge(name, -1, Integer::sum);
     readers.values().removeIf(count -> count == 0);
     prune();
@@ -374,11 +374,12 @@ public final class SnapshotFiles {
     if (closed) {
       return;
     }
-    int whole = 0;
+    int intactCount = 0;
     for (int i = names.size() - 1; i >= 0; i--) {
       String name = names.get(i);
-      boolean goes = damaged.contains(name) ? whole > 0 : ++whole > KEPT;
-      if (goes && !readers.containsKey(name)) {
+      boolean obsolete =
+          damaged.contains(name) ? intactCount > 0 : ++intactCount > RETAINED_SNAPSHOTS;
+      if (obsolete && !readers.containsKey(name)) {
         try {
           disk.delete(directory.resolve(name));
           names.remove(i);

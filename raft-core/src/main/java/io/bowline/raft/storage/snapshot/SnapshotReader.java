@@ -33,7 +33,7 @@ public final class SnapshotReader implements Closeable {
   private final SnapshotMeta meta;
 
   /** The header of the chunk in the buffer. */
-  private SnapshotChunkHeader at;
+  private SnapshotChunkHeader current;
 
   private long sessionBytes;
   private long stateBytes;
@@ -47,13 +47,13 @@ public final class SnapshotReader implements Closeable {
     this.fileBytes = file.size();
     this.pace = pace;
     this.whenClosed = whenClosed;
-    this.chunk = Fields.buffer((int) Math.min(SnapshotChunkHeader.MOST_BYTES, fileBytes));
-    this.at = chunkAt(0);
-    if (at.kind() != Kind.META) {
-      throw damaged(new IOException("it begins with a chunk of kind " + at.kind()));
+    this.chunk = Fields.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, fileBytes));
+    this.current = chunkAt(0);
+    if (current.kind() != Kind.META) {
+      throw damaged(new IOException("it begins with a chunk of kind " + current.kind()));
     }
     try {
-      this.meta = SnapshotMetadataCodec.decode(at.id(), chunk);
+      this.meta = SnapshotMetadataCodec.decode(current.id(), chunk);
     } catch (IOException e) {
       throw damaged(e);
     }
@@ -71,7 +71,7 @@ public final class SnapshotReader implements Closeable {
 
   /** Returns the file offset up to which the snapshot has been read. */
   public long position() {
-    return at.end();
+    return current.end();
   }
 
   /** Returns the corruption error that a read has thrown, or null if none was found so far. */
@@ -86,7 +86,7 @@ public final class SnapshotReader implements Closeable {
 
   /** Returns the state's {@link SnapshotCompression#code}. Skips any unread session data. */
   public int compression() throws IOException {
-    return new Section(Kind.STATE).reach() ? at.compression() : 0;
+    return new Section(Kind.STATE).advanceToData() ? current.compression() : 0;
   }
 
   /**
@@ -107,7 +107,8 @@ public final class SnapshotReader implements Closeable {
     if (offset == fileBytes) {
       return Payload.EMPTY;
     }
-    byte[] bytes = new byte[(int) Math.min(SnapshotChunkHeader.MOST_BYTES, fileBytes - offset)];
+    byte[] bytes =
+        new byte[(int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, fileBytes - offset)];
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     SnapshotChunkHeader read = SnapshotChunkHeader.decode(in, file.read(in, offset), offset, crc);
     if (!read.id().equals(meta.id())) {
@@ -119,38 +120,38 @@ public final class SnapshotReader implements Closeable {
 
   /** Reads and verifies all remaining chunks. */
   void verify() throws IOException {
-    while (at.kind() != Kind.END) {
+    while (current.kind() != Kind.END) {
       advance();
     }
   }
 
   private void advance() throws IOException {
-    SnapshotChunkHeader before = at;
-    at = chunkAt(before.end());
+    SnapshotChunkHeader before = current;
+    current = chunkAt(before.end());
     boolean follows =
-        at.id().equals(before.id())
-            && at.kind().compareTo(before.kind()) >= 0
-            && (at.kind() != before.kind() || at.compression() == before.compression());
+        current.id().equals(before.id())
+            && current.kind().compareTo(before.kind()) >= 0
+            && (current.kind() != before.kind() || current.compression() == before.compression());
     if (!follows) {
       throw damaged(
           new IOException(
               "the chunk at byte "
-                  + at.position()
+                  + current.position()
                   + " is out of order or belongs to another snapshot"));
     }
-    if (at.kind() == Kind.SESSIONS) {
-      sessionBytes += at.payloadBytes();
-    } else if (at.kind() == Kind.STATE) {
-      stateBytes += at.payloadBytes();
+    if (current.kind() == Kind.SESSIONS) {
+      sessionBytes += current.payloadBytes();
+    } else if (current.kind() == Kind.STATE) {
+      stateBytes += current.payloadBytes();
     } else {
-      requireEnd();
+      verifyFooter();
     }
   }
 
-  private void requireEnd() throws IOException {
+  private void verifyFooter() throws IOException {
     SnapshotMetadataCodec.Totals totals = SnapshotMetadataCodec.Totals.decode(chunk);
     SnapshotMetadataCodec.Totals seen = new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes);
-    if (!totals.equals(seen) || at.end() != fileBytes) {
+    if (!totals.equals(seen) || current.end() != fileBytes) {
       throw damaged(
           new IOException("the file contains " + seen + ", but its footer records " + totals));
     }
@@ -196,19 +197,20 @@ public final class SnapshotReader implements Closeable {
     }
 
     /** Advances to this section's next unread byte; returns false at the end of the section. */
-    private boolean reach() throws IOException {
-      while (at.kind().compareTo(kind) < 0 || (at.kind() == kind && !chunk.hasRemaining())) {
+    private boolean advanceToData() throws IOException {
+      while (current.kind().compareTo(kind) < 0
+          || (current.kind() == kind && !chunk.hasRemaining())) {
         if (closed) {
           throw new IOException(name + " is closed");
         }
         advance();
       }
-      return at.kind() == kind;
+      return current.kind() == kind;
     }
 
     @Override
     public int read() throws IOException {
-      return reach() ? chunk.get() & 0xff : -1;
+      return advanceToData() ? chunk.get() & 0xff : -1;
     }
 
     @Override
@@ -217,7 +219,7 @@ public final class SnapshotReader implements Closeable {
       if (length == 0) {
         return 0;
       }
-      if (!reach()) {
+      if (!advanceToData()) {
         return -1;
       }
       int part = Math.min(length, chunk.remaining());
@@ -227,7 +229,7 @@ public final class SnapshotReader implements Closeable {
 
     @Override
     public int available() {
-      return at.kind() == kind ? chunk.remaining() : 0;
+      return current.kind() == kind ? chunk.remaining() : 0;
     }
   }
 }

@@ -23,14 +23,14 @@ final class SnapshotReceiver {
   static final String TEMP = "received.tmp";
 
   /** A transfer in progress and its open file. */
-  private static final class Arriving {
+  private static final class Transfer {
     final SnapshotId id;
     final EntryId last;
     final DiskFile file;
-    final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MOST_BYTES);
+    final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MAX_CHUNK_BYTES);
     long offset;
 
-    Arriving(Message.SnapshotChunk first, DiskFile file) {
+    Transfer(Message.SnapshotChunk first, DiskFile file) {
       this.id = first.id();
       this.last = first.last();
       this.file = file;
@@ -54,7 +54,7 @@ final class SnapshotReceiver {
   private final Disk disk;
   private final Path directory;
   private final Path path;
-  private @Nullable Arriving arriving;
+  private @Nullable Transfer transfer;
   private @Nullable SnapshotMeta complete;
   private boolean publishing;
 
@@ -74,12 +74,14 @@ final class SnapshotReceiver {
       return sent.size();
     }
     try {
-      Arriving into = arriving;
+      Transfer into = transfer;
       if (into == null || !into.id.equals(sent.id())) {
         into = begin(sent, pace);
       }
       int length = sent.bytes().length();
-      if (sent.offset() == into.offset && length > 0 && length <= SnapshotChunkHeader.MOST_BYTES) {
+      if (sent.offset() == into.offset
+          && length > 0
+          && length <= SnapshotChunkHeader.MAX_CHUNK_BYTES) {
         into.chunk.clear().put(sent.bytes().view());
         if (into.end(length) == into.offset + length) {
           into.file.write(into.chunk.slice(0, length), into.offset);
@@ -98,24 +100,24 @@ final class SnapshotReceiver {
   }
 
   /** Resumes from the intact prefix of an existing partial file, or starts a new file. */
-  private Arriving begin(Message.SnapshotChunk sent, SnapshotPace pace) throws IOException {
+  private Transfer begin(Message.SnapshotChunk sent, SnapshotPace pace) throws IOException {
     close();
     complete = null;
     files.requireOpen();
     disk.createDirectories(directory);
-    Arriving begun = disk.exists(path) ? found(sent, pace) : null;
-    files.requireRoom(sent.size() - (begun == null ? 0 : begun.offset));
+    Transfer begun = disk.exists(path) ? resumePartialFile(sent, pace) : null;
+    files.requireFreeSpace(sent.size() - (begun == null ? 0 : begun.offset));
     if (begun == null) {
-      begun = new Arriving(sent, disk.create(path));
-      arriving = begun;
+      begun = new Transfer(sent, disk.create(path));
+      transfer = begun;
     }
     return begun;
   }
 
-  private @Nullable Arriving found(Message.SnapshotChunk sent, SnapshotPace pace)
+  private @Nullable Transfer resumePartialFile(Message.SnapshotChunk sent, SnapshotPace pace)
       throws IOException {
-    Arriving found = new Arriving(sent, disk.open(path));
-    arriving = found;
+    Transfer found = new Transfer(sent, disk.open(path));
+    transfer = found;
     long end = found.end(found.file.read(found.chunk.clear(), 0));
     while (end > found.offset) {
       int length = (int) (end - found.offset);
@@ -126,8 +128,8 @@ final class SnapshotReceiver {
       found.offset = end;
       end = found.end(found.file.read(found.chunk.clear(), end));
     }
-    boolean isWrongAsAWhole = found.offset == sent.size() && sent.id().equals(refused);
-    if (found.offset > 0 && !isWrongAsAWhole) {
+    boolean alreadyRejected = found.offset == sent.size() && sent.id().equals(refused);
+    if (found.offset > 0 && !alreadyRejected) {
       return found;
     }
     close();
@@ -138,7 +140,7 @@ final class SnapshotReceiver {
   /** Implements {@link SnapshotFiles#complete}. */
   @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     synchronized (this) {
-      Arriving all = arriving;
+      Transfer all = transfer;
       if (isComplete(id) || all == null || !all.id.equals(id)) {
         return isComplete(id) ? complete : null;
       }
@@ -146,7 +148,7 @@ final class SnapshotReceiver {
     }
     SnapshotMeta published = null;
     try {
-      force();
+      fsyncAndClose();
       published = files.publish(TEMP, pace);
     } catch (IOException e) {
       files.warn("cannot verify or publish the leader's snapshot; requesting it again", e);
@@ -164,8 +166,8 @@ final class SnapshotReceiver {
    * A failed fsync is not retried, because the retry could succeed without writing (durability
    * D-e).
    */
-  private synchronized void force() throws IOException {
-    Arriving all = arriving;
+  private synchronized void fsyncAndClose() throws IOException {
+    Transfer all = transfer;
     try {
       if (all != null) {
         all.file.force();
@@ -176,8 +178,8 @@ final class SnapshotReceiver {
   }
 
   /** Discards a partial transfer that the local snapshot at {@code own} has made unnecessary. */
-  synchronized void outdated(EntryId own) {
-    Arriving begun = arriving;
+  synchronized void discardIfObsolete(EntryId own) {
+    Transfer begun = transfer;
     if (!publishing && (begun == null || begun.last.index() <= own.index())) {
       try {
         close();
@@ -189,7 +191,7 @@ final class SnapshotReceiver {
   }
 
   /** Implements {@link SnapshotFiles#rest}. A file being published stays open for its fsync. */
-  synchronized void rest() {
+  synchronized void suspend() {
     if (!publishing) {
       try {
         close();
@@ -201,8 +203,8 @@ final class SnapshotReceiver {
 
   /** Closes the file, keeping the received data on disk. */
   synchronized void close() throws StorageException {
-    Arriving open = arriving;
-    arriving = null;
+    Transfer open = transfer;
+    transfer = null;
     try {
       if (open != null) {
         open.file.close();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * #publish}. Calling {@link #close} without publishing deletes the file. Not thread-safe.
  */
 public final class SnapshotWriter implements Closeable {
-  private static final long ROOM_ASKED_BYTES = 16 << 20;
+  private static final long SPACE_CHECK_INTERVAL_BYTES = 16 << 20;
 
   private final SnapshotFiles files;
   private final SnapshotMeta meta;
@@ -28,15 +28,15 @@ public final class SnapshotWriter implements Closeable {
   private final CRC32C crc = new CRC32C();
 
   /** The current chunk: space for its header, followed by the payload so far. */
-  private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MOST_BYTES);
+  private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MAX_CHUNK_BYTES);
 
   private long position;
   private long sessionBytes;
   private long stateBytes;
   private int stateCompression;
   private @Nullable Section open;
-  private Kind reached = Kind.META;
-  private boolean ended;
+  private Kind lastSection = Kind.META;
+  private boolean fileClosed;
   private boolean closed;
 
   SnapshotWriter(SnapshotFiles files, SnapshotMeta meta, DiskFile file, SnapshotPace pace)
@@ -76,11 +76,11 @@ public final class SnapshotWriter implements Closeable {
 
   private OutputStream begin(Kind kind) throws IOException {
     endSection();
-    if (kind.compareTo(reached) <= 0) {
+    if (kind.compareTo(lastSection) <= 0) {
       throw new IllegalStateException(
-          "cannot start snapshot section " + kind + " after " + reached);
+          "cannot start snapshot section " + kind + " after " + lastSection);
     }
-    reached = kind;
+    lastSection = kind;
     Section begun = new Section(kind);
     open = begun;
     return begun;
@@ -105,7 +105,7 @@ public final class SnapshotWriter implements Closeable {
       endSection();
       write(Kind.END, new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes).encode());
       file.force();
-      end();
+      closeFile();
       files.publish(pace);
     } catch (IOException e) {
       throw StorageException.of("the snapshot at " + meta.last() + " cannot be written", e);
@@ -130,22 +130,22 @@ public final class SnapshotWriter implements Closeable {
     SnapshotChunkHeader header =
         new SnapshotChunkHeader(kind, compression, meta.id(), position, payload, sum);
     header.encode(chunk, crc);
-    int whole = SnapshotChunkHeader.paddedBytes(payload);
-    while (chunk.position() < whole) {
+    int padded = SnapshotChunkHeader.paddedBytes(payload);
+    while (chunk.position() < padded) {
       chunk.put((byte) 0);
     }
-    if (position % ROOM_ASKED_BYTES + whole > ROOM_ASKED_BYTES) {
-      files.requireRoom(whole); // this snapshot may be larger than the previous one
+    if (position % SPACE_CHECK_INTERVAL_BYTES + padded > SPACE_CHECK_INTERVAL_BYTES) {
+      files.requireFreeSpace(padded); // this snapshot may be larger than the previous one
     }
-    file.write(chunk.slice(0, whole), position);
-    position += whole;
+    file.write(chunk.slice(0, padded), position);
+    position += padded;
     chunk.clear().position(SnapshotChunkHeader.HEADER_BYTES);
-    pace.moved(whole);
+    pace.moved(padded);
   }
 
-  private void end() throws IOException {
-    if (!ended) {
-      ended = true;
+  private void closeFile() throws IOException {
+    if (!fileClosed) {
+      fileClosed = true;
       open = null;
       file.close();
     }
@@ -159,7 +159,7 @@ public final class SnapshotWriter implements Closeable {
     }
     closed = true;
     try {
-      end();
+      closeFile();
     } catch (IOException e) {
       files.warn("cannot close an abandoned snapshot file", e);
     }

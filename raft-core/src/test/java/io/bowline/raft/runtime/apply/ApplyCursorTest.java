@@ -22,7 +22,7 @@ class ApplyCursorTest {
   private static final GroupSettings ONE_SESSION = new GroupSettings(1_000, 1, 16, 0, 1);
 
   /** An applier that fails if it is called. */
-  private static final Applier NONE =
+  private static final Applier UNUSED_APPLIER =
       new Applier() {
         @Override
         public void apply(Commands commands) {
@@ -39,7 +39,7 @@ class ApplyCursorTest {
    * The settings must apply from the very next entry, so that replicas agree however they batch.
    */
   @Test
-  void aMembershipBringsTheSettingsOfSessions() {
+  void membershipEntryUpdatesSessionLimitsWithinBatch() {
     List<Member> members = List.of(Member.voter(NodeId.of("n1"), "local:1"));
     byte[] membership = new Membership(members, ONE_SESSION).encode();
     EntryBatch batch =
@@ -52,7 +52,8 @@ class ApplyCursorTest {
     CompletionBatch outcomes =
         new CompletionBatch(new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0));
 
-    boolean hasCommand = new ApplyCursor(batch, null, sessions, NONE, outcomes, null).next();
+    boolean hasCommand =
+        new ApplyCursor(batch, null, sessions, UNUSED_APPLIER, outcomes, null).next();
 
     assertThat(hasCommand).isFalse();
     assertThat(sessions.size()).isOne();

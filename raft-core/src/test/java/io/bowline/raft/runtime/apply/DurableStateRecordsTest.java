@@ -20,7 +20,7 @@ import io.bowline.raft.runtime.log.EntryEncoder;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -68,24 +68,24 @@ class DurableStateRecordsTest {
    */
   private static RaftStorage logOfTwoTerms() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage first = Fixture.bootstrap(disk)) {
-      Fixture.saveBallot(first, 4);
+    try (RaftStorage first = StorageFixture.bootstrap(disk)) {
+      StorageFixture.saveBallot(first, 4);
       Snapshots.publish(Objects.requireNonNull(first.snapshots()), 10, 0, 1);
       first.beginBehind(Snapshots.meta(10), failure -> assertThat(failure).isNull());
-      Fixture.append(first, Entries.batch(11, 3, 2, 1), Entries.batch(13, 4, 2, 1));
+      StorageFixture.append(first, Entries.batch(11, 3, 2, 1), Entries.batch(13, 4, 2, 1));
     }
-    return Fixture.resume(disk);
+    return StorageFixture.resume(disk);
   }
 
   private DurableStateRecords open() throws StorageException {
-    return new DurableStateRecords(store, storage, Fixture.record(storage));
+    return new DurableStateRecords(store, storage, StorageFixture.bootstrapRecord(storage));
   }
 
-  private SnapshotMeta held() throws StorageException {
-    return Objects.requireNonNull(open().held());
+  private SnapshotMeta persistedPrefix() throws StorageException {
+    return Objects.requireNonNull(open().persistedPrefix());
   }
 
-  private static void answer(
+  private static void recordReply(
       SessionTable sessions, long sequence, long lowestWanted, Payload reply) {
     SessionHeader header = new SessionHeader(7, KEY, sequence, lowestWanted);
     sessions.lookup(header, 100 + sequence);
@@ -94,14 +94,15 @@ class DurableStateRecordsTest {
 
   @ParameterizedTest
   @CsvSource({"9, 2", "10, 3", "11, 3", "12, 3", "13, 4", "14, 4"})
-  void aStateWithinItsLogOrBeforeItIsTaken(long index, long term) throws StorageException {
-    store.store(open().after(Entries.batch(index, term, 1, 1)));
+  void acceptsStateWithinOrBeforeLog(long index, long term) throws StorageException {
+    store.store(open().recordsFor(Entries.batch(index, term, 1, 1)));
 
-    assertThat(held().last()).isEqualTo(new EntryId(index, term));
-    assertThat(held().replicatedTime()).isEqualTo(index * 1000);
-    assertThat(held().membership())
-        .isEqualTo(new EntryBatch.MembershipAt(EntryId.ZERO, Fixture.record(storage)));
-    assertThat(open().isTorn()).isFalse();
+    assertThat(persistedPrefix().last()).isEqualTo(new EntryId(index, term));
+    assertThat(persistedPrefix().replicatedTime()).isEqualTo(index * 1000);
+    assertThat(persistedPrefix().membership())
+        .isEqualTo(
+            new EntryBatch.MembershipAt(EntryId.ZERO, StorageFixture.bootstrapRecord(storage)));
+    assertThat(open().isRestoreIncomplete()).isFalse();
   }
 
   @ParameterizedTest
@@ -112,75 +113,80 @@ class DurableStateRecordsTest {
     "14, 3, another entry",
     "15, 4, ends at 14@4"
   })
-  void aStateOfAnotherLogIsRefused(long index, long term, String why) throws StorageException {
-    store.store(open().after(Entries.batch(index, term, 1, 1)));
+  void rejectsStateFromDifferentLog(long index, long term, String why) throws StorageException {
+    store.store(open().recordsFor(Entries.batch(index, term, 1, 1)));
 
     assertThatThrownBy(this::open).isInstanceOf(StorageException.class).hasMessageContaining(why);
   }
 
   @Test
-  void membershipAndSessionsComeBack() throws StorageException {
+  void membershipAndSessionsSurviveReload() throws StorageException {
     Membership changed =
-        new Membership(Fixture.record(storage).members(), new GroupSettings(1L << 40, 5, 6, 0, 1));
+        new Membership(
+            StorageFixture.bootstrapRecord(storage).members(),
+            new GroupSettings(1L << 40, 5, 6, 0, 1));
     DurableStateRecords first = open();
     first.sessions().open(7, new SessionOpening(KEY, ""), 100);
-    answer(first.sessions(), 1, 1, Payload.of(new byte[5]));
+    recordReply(first.sessions(), 1, 1, Payload.of(new byte[5]));
     store.store(
-        first.after(EntryEncoder.encode(new Effect.AppendOwn(1, new EntryId(11, 3), changed, 1))));
-    answer(first.sessions(), 2, 2, SessionTable.UNENCODABLE);
-    answer(first.sessions(), 3, 2, Payload.of(new byte[] {1, 2}));
-    store.store(first.after(Entries.batch(12, 3, 1, 1)));
+        first.recordsFor(
+            EntryEncoder.encode(new Effect.AppendOwn(1, new EntryId(11, 3), changed, 1))));
+    recordReply(first.sessions(), 2, 2, SessionTable.UNENCODABLE);
+    recordReply(first.sessions(), 3, 2, Payload.of(new byte[] {1, 2}));
+    store.store(first.recordsFor(Entries.batch(12, 3, 1, 1)));
 
-    assertThat(held().membership())
+    assertThat(persistedPrefix().membership())
         .isEqualTo(new EntryBatch.MembershipAt(new EntryId(11, 3), changed));
     assertThat(open().sessions().maxReplies()).isEqualTo(6);
     assertThat(open().sessions().hash()).isEqualTo(first.sessions().hash());
     assertThat(store.values).as("position, membership, a session, two replies").hasSize(5);
-    assertThat(first.after(Entries.batch(13, 4, 1, 1))).as("nothing is written twice").hasSize(1);
+    assertThat(first.recordsFor(Entries.batch(13, 4, 1, 1)))
+        .as("nothing is written twice")
+        .hasSize(1);
   }
 
   @Test
-  void aRestoreLeavesNothingOfTheStateBefore() throws Exception {
+  void restoreReplacesAllPreviousRecords() throws Exception {
     DurableStateRecords state = open();
-    assertThat(state.isTorn()).isFalse();
+    assertThat(state.isRestoreIncomplete()).isFalse();
     state.sessions().open(2, new SessionOpening(new SessionKey(1, 1), ""), 1);
-    store.store(state.after(Entries.batch(2, 1, 1, 1)));
+    store.store(state.recordsFor(Entries.batch(2, 1, 1, 1)));
     state.sessions().open(3, new SessionOpening(new SessionKey(2, 2), ""), 1);
     SessionTable restored = new SessionTable(GroupSettings.defaults());
     restored.open(7, new SessionOpening(KEY, ""), 100);
-    answer(restored, 1, 1, Payload.of(new byte[5]));
+    recordReply(restored, 1, 1, Payload.of(new byte[5]));
 
-    state.restores();
-    assertThat(open().isTorn()).isTrue();
-    assertThat(open().held()).isNull();
-    state.restored(Snapshots.meta(10), restored);
+    state.beginRestore();
+    assertThat(open().isRestoreIncomplete()).isTrue();
+    assertThat(open().persistedPrefix()).isNull();
+    state.finishRestore(Snapshots.meta(10), restored);
 
-    assertThat(held().last()).isEqualTo(new EntryId(10, 3));
-    assertThat(held().membership()).isEqualTo(Snapshots.meta(10).membership());
+    assertThat(persistedPrefix().last()).isEqualTo(new EntryId(10, 3));
+    assertThat(persistedPrefix().membership()).isEqualTo(Snapshots.meta(10).membership());
     assertThat(open().sessions().hash()).isEqualTo(restored.hash());
-    answer(restored, 2, 1, Payload.EMPTY);
-    store.store(state.after(Entries.batch(11, 3, 1, 1)));
+    recordReply(restored, 2, 1, Payload.EMPTY);
+    store.store(state.recordsFor(Entries.batch(11, 3, 1, 1)));
     assertThat(open().sessions().hash()).isEqualTo(restored.hash());
   }
 
   @Test
-  void eachRecordOfAWrongLengthIsRefusedWithTheWayOut() throws StorageException {
+  void rejectsMalformedRecordsAndSuggestsRemedy() throws StorageException {
     DurableStateRecords state = open();
     state.sessions().open(7, new SessionOpening(KEY, ""), 100);
-    answer(state.sessions(), 1, 1, Payload.EMPTY);
-    store.store(state.after(Entries.batch(11, 3, 1, 1)));
+    recordReply(state.sessions(), 1, 1, Payload.EMPTY);
+    store.store(state.recordsFor(Entries.batch(11, 3, 1, 1)));
 
     new TreeMap<>(store.values)
         .forEach(
-            (key, whole) -> {
+            (key, intact) -> {
               for (int more : new int[] {-1, 1}) {
-                store.values.put(key, Arrays.copyOf(whole, whole.length + more));
+                store.values.put(key, Arrays.copyOf(intact, intact.length + more));
                 assertThatThrownBy(this::open)
                     .as(key)
                     .isInstanceOf(StorageException.class)
                     .hasMessageContaining("will be rebuilt");
               }
-              store.values.put(key, whole);
+              store.values.put(key, intact);
             });
     Objects.requireNonNull(store.values.get("00"))[0]++;
     assertThatThrownBy(this::open).hasMessageContaining("version");

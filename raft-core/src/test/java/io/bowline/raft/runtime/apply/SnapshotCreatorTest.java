@@ -28,12 +28,12 @@ class SnapshotCreatorTest {
   /** A command whose frame has 1,000 bytes. */
   private static final int KILOBYTE = 1_000 - Frame.HEADER_BYTES;
 
-  private final ManualEnvironment world = new ManualEnvironment();
-  private final ManualNode node = ManualNode.leading(world);
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final ManualNode node = ManualNode.startLeader(environment);
 
   SnapshotCreatorTest() throws StorageException {}
 
-  private int kilobytesUntilTheNextOne() {
+  private int kilobytesUntilNextSnapshot() {
     int before = node.machine.captures;
     int count = 0;
     for (; node.machine.captures == before && count < 1_000; count++) {
@@ -42,54 +42,54 @@ class SnapshotCreatorTest {
     return count;
   }
 
-  private void isNotTaken(Reason reason) {
+  private void assertSnapshotFails(Reason reason) {
     assertThat(node.snapshot())
         .isInstanceOfSatisfying(NotTaken.class, no -> assertThat(no.reason()).isEqualTo(reason));
   }
 
-  private static void breaks() {
+  private static void throwFailure() {
     throw new IllegalStateException("broken");
   }
 
   @Test
-  void eachComesAfterTheSetLengthOfLogAndUpToAQuarterMore() {
-    List<Integer> lengths = Stream.generate(this::kilobytesUntilTheNextOne).limit(8).toList();
+  void snapshotsAtConfiguredIntervalPlusJitter() {
+    List<Integer> lengths = Stream.generate(this::kilobytesUntilNextSnapshot).limit(8).toList();
 
     assertThat(lengths).allSatisfy(length -> assertThat(length).isBetween(80, 101));
     assertThat(Set.copyOf(lengths)).as("snapshot intervals are randomized").hasSizeGreaterThan(3);
   }
 
   @Test
-  void aLargeStateWaitsForAsMuchLogAsItHasBytes() {
+  void intervalIsAtLeastSnapshotSize() {
     node.machine.padding = 300_000;
     node.snapshot();
 
-    assertThat(kilobytesUntilTheNextOne()).isBetween(300, 400);
+    assertThat(kilobytesUntilNextSnapshot()).isBetween(300, 400);
   }
 
   @Test
-  void aWriterThatIsDoneBeforeItsHandOverReturnsBlocksNoLaterOne() {
-    world.immediate.add(Stage.STATE);
+  void synchronousWriteDoesNotBlockLaterSnapshots() {
+    environment.immediate.add(Stage.STATE);
 
     assertThat(node.snapshot()).isInstanceOf(Taken.class);
     assertThat(node.snapshot()).isInstanceOf(Taken.class);
   }
 
   @Test
-  void theNextOneMayBeAskedForAsSoonAsOneIsTold() {
-    world.immediate.addAll(List.of(Stage.CALLBACK, Stage.APPLY));
+  void completionCallbackCanRequestNextSnapshot() {
+    environment.immediate.addAll(List.of(Stage.CALLBACK, Stage.APPLY));
     List<SnapshotOutcome> second = new ArrayList<>();
 
     node.runtime.snapshot(first -> node.runtime.snapshot(second::add));
-    world.run();
+    environment.run();
 
     assertThat(second).singleElement().isInstanceOf(Taken.class);
   }
 
   @Test
-  void theLogIsCompactedAsSoonAsThereAreTwo() {
-    kilobytesUntilTheNextOne();
-    world.pass(ManualEnvironment.SECOND);
+  void compactsLogAfterSecondSnapshot() {
+    kilobytesUntilNextSnapshot();
+    environment.advance(ManualEnvironment.SECOND);
     assertThat(node.setup.storage().beginsBehind()).isZero();
 
     node.propose(1);
@@ -99,33 +99,33 @@ class SnapshotCreatorTest {
   }
 
   @Test
-  void oneIsWrittenAtATime() {
-    world.standing.add(Stage.STATE);
+  void refusesSnapshotWhileAnotherIsBeingWritten() {
+    environment.paused.add(Stage.STATE);
     node.runtime.snapshot(first -> {});
-    world.run();
+    environment.run();
 
-    isNotTaken(Reason.IN_PROGRESS);
+    assertSnapshotFails(Reason.IN_PROGRESS);
   }
 
   @Test
-  void statusEventAndFiguresTellOfIt() {
+  void snapshotAppearsInStatusEventsAndMetrics() {
     List<SnapshotWork> seen = new ArrayList<>();
     node.machine.inWrite =
         () -> {
-          seen.addAll(node.runtime.snapshots().underWay());
-          world.pause(ManualEnvironment.SECOND);
+          seen.addAll(node.runtime.snapshots().inProgress());
+          environment.pause(ManualEnvironment.SECOND);
         };
     node.propose(1);
-    long began = world.nanoTime();
+    long began = environment.nanoTime();
 
     assertThat(node.snapshot()).isEqualTo(new Taken(2, 3 * 4096));
 
-    long took = world.nanoTime() - began;
+    long took = environment.nanoTime() - began;
     assertThat(seen).containsExactly(new SnapshotWork(SnapshotWork.Kind.TAKING, null, 2, 4096, 0));
-    assertThat(node.runtime.snapshots().underWay()).isEmpty();
+    assertThat(node.runtime.snapshots().inProgress()).isEmpty();
     assertThat(node.runtime.snapshots().newest())
-        .isEqualTo(new SnapshotProgress.Newest(2, 3 * 4096, world.nanoTime(), took));
-    assertThat(node.told).contains("taken 2");
+        .isEqualTo(new SnapshotProgress.Newest(2, 3 * 4096, environment.nanoTime(), took));
+    assertThat(node.events).contains("taken 2");
     assertThat(node.machine.closedCaptures).isOne();
     assertThat(node.metrics.values)
         .containsEntry("bowline.snapshot.index", 2L)
@@ -134,115 +134,116 @@ class SnapshotCreatorTest {
   }
 
   @Test
-  void writingAndReadingBackKeepToThePace() {
-    node.machine.padding = (int) ManualNode.SNAPSHOT_BYTES_A_SECOND / 2;
-    long began = world.nanoTime();
+  void writeAndVerificationAreThrottled() {
+    node.machine.padding = (int) ManualNode.SNAPSHOT_BYTES_PER_SECOND / 2;
+    long began = environment.nanoTime();
 
     node.snapshot();
 
-    assertThat((world.nanoTime() - began) / ManualEnvironment.MILLI).isBetween(990L, 1_020L);
+    assertThat((environment.nanoTime() - began) / ManualEnvironment.MILLI).isBetween(990L, 1_020L);
   }
 
   @Test
-  void aFailedOneIsTriedAgainAfterAnEighthOfTheLog() {
-    kilobytesUntilTheNextOne();
-    node.machine.inWrite = SnapshotCreatorTest::breaks;
+  void retriesFailedSnapshotAfterEighthOfInterval() {
+    kilobytesUntilNextSnapshot();
+    node.machine.inWrite = SnapshotCreatorTest::throwFailure;
 
-    isNotTaken(Reason.FAILED);
+    assertSnapshotFails(Reason.FAILED);
 
     assertThat(node.machine.closedCaptures).isEqualTo(2);
-    assertThat(kilobytesUntilTheNextOne()).isEqualTo(10);
+    assertThat(kilobytesUntilNextSnapshot()).isEqualTo(10);
   }
 
   @Test
-  void eachFailureHasItsReason() {
-    node.machine.inCapture = SnapshotCreatorTest::breaks;
-    isNotTaken(Reason.FAILED);
+  void reportsDistinctReasonForEachFailure() {
+    node.machine.inCapture = SnapshotCreatorTest::throwFailure;
+    assertSnapshotFails(Reason.FAILED);
     node.machine.inCapture = () -> {};
 
-    world.files.limitTo(world.files.used() + 100_000); // less than the space reserved for the log
-    isNotTaken(Reason.DISK_FULL);
+    environment.files.limitTo(
+        environment.files.used() + 100_000); // less than the space reserved for the log
+    assertSnapshotFails(Reason.DISK_FULL);
 
     node.close();
-    isNotTaken(Reason.CLOSED);
+    assertSnapshotFails(Reason.CLOSED);
   }
 
   @Test
-  void theEndOfTheNodeBreaksOffTheOneThatIsWritten() {
-    List<SnapshotOutcome> heard = new ArrayList<>();
-    world.standing.add(Stage.STATE);
-    node.runtime.snapshot(heard::add);
-    world.run();
-    world.standing.add(Stage.APPLY);
-    node.runtime.snapshot(heard::add);
+  void closeAbortsSnapshotInProgress() {
+    List<SnapshotOutcome> outcomes = new ArrayList<>();
+    environment.paused.add(Stage.STATE);
+    node.runtime.snapshot(outcomes::add);
+    environment.run();
+    environment.paused.add(Stage.APPLY);
+    node.runtime.snapshot(outcomes::add);
 
     node.close();
-    assertThat(node.runtime.isStill()).isFalse();
-    world.standing.clear();
-    world.pass(ManualEnvironment.SECOND);
+    assertThat(node.runtime.isIdle()).isFalse();
+    environment.paused.clear();
+    environment.advance(ManualEnvironment.SECOND);
 
-    assertThat(heard).hasSize(2).allMatch(no -> ((NotTaken) no).reason() == Reason.CLOSED);
-    assertThat(node.runtime.isStill()).isTrue();
+    assertThat(outcomes).hasSize(2).allMatch(no -> ((NotTaken) no).reason() == Reason.CLOSED);
+    assertThat(node.runtime.isIdle()).isTrue();
   }
 
   @Test
-  void aStartRestoresTheNewestOneAndTellsOfIt() throws StorageException {
+  void restartRestoresAndReportsNewestSnapshot() throws StorageException {
     node.propose(1);
     node.snapshot();
     node.propose(1);
     node.close();
 
-    ManualNode again = ManualNode.leading(world);
+    ManualNode restarted = ManualNode.startLeader(environment);
 
-    assertThat(again.machine.count).isEqualTo(2);
-    assertThat(again.told).containsOnlyOnce("restored 2");
-    assertThat(again.runtime.snapshots().underWay()).isEmpty();
-    assertThat(again.runtime.snapshots().newest())
+    assertThat(restarted.machine.count).isEqualTo(2);
+    assertThat(restarted.events).containsOnlyOnce("restored 2");
+    assertThat(restarted.runtime.snapshots().inProgress()).isEmpty();
+    assertThat(restarted.runtime.snapshots().newest())
         .extracting("index", "bytes")
         .containsExactly(2L, 3 * 4096L);
   }
 
   @Test
-  void aRestoreThatThrowsHaltsTheNode() throws StorageException {
+  void restoreExceptionHaltsNode() throws StorageException {
     node.snapshot();
     node.propose(1);
     node.close();
-    ManualNode again = new ManualNode(world);
-    again.machine.inRestore = SnapshotCreatorTest::breaks;
+    ManualNode restarted = new ManualNode(environment);
+    restarted.machine.inRestore = SnapshotCreatorTest::throwFailure;
 
-    again.runtime.start();
-    world.pass(ManualEnvironment.SECOND);
+    restarted.runtime.start();
+    environment.advance(ManualEnvironment.SECOND);
 
-    assertThat(again.runtime.haltedBecause()).contains("cannot be restored", "broken");
-    assertThat(again.machine.count)
+    assertThat(restarted.runtime.haltedBecause()).contains("cannot be restored", "broken");
+    assertThat(restarted.machine.count)
         .as("no entry is applied to a partially restored state")
         .isEqualTo(-1);
   }
 
   /** The log is complete, but it cannot be replayed onto a partially restored state. */
   @Test
-  void aFileThatRotsWhileItIsRestoredLeavesNoStateToGoOnWith() throws StorageException {
+  void corruptionDuringRestoreHaltsSoleMember() throws StorageException {
     node.snapshot();
     node.propose(1);
     node.close();
     Path file =
-        world.files.files().stream()
+        environment.files.files().stream()
             .filter(name -> name.toString().endsWith(".snapshot"))
             .findFirst()
             .orElseThrow();
-    ManualNode again = new ManualNode(world);
-    again.machine.inRestore = () -> world.rot(file, 2 * 4096);
+    ManualNode restarted = new ManualNode(environment);
+    restarted.machine.inRestore = () -> environment.corrupt(file, 2 * 4096);
 
-    again.runtime.start();
-    world.pass(ManualEnvironment.SECOND);
+    restarted.runtime.start();
+    environment.advance(ManualEnvironment.SECOND);
 
-    assertThat(again.runtime.haltedBecause()).contains("no snapshot is intact");
-    assertThat(again.runtime.lastApplied()).isZero();
+    assertThat(restarted.runtime.haltedBecause()).contains("no snapshot is intact");
+    assertThat(restarted.runtime.lastApplied()).isZero();
   }
 
   @Test
   void aSnapshotKeepsTheReplicatedTimeOfItsLastEntry() throws StorageException {
-    world.pass(ManualEnvironment.SECOND);
+    environment.advance(ManualEnvironment.SECOND);
     node.propose(1);
     node.snapshot();
 

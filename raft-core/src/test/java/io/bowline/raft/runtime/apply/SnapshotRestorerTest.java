@@ -35,8 +35,8 @@ public class SnapshotRestorerTest {
 
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
-  private final SnapshotProgress board =
-      new SnapshotProgress(new ManualEnvironment(), new Quiet(), (kind, text) -> {});
+  private final SnapshotProgress progress =
+      new SnapshotProgress(new ManualEnvironment(), new NoOpListener(), (kind, text) -> {});
   private CompatibilityLevels levels = new CompatibilityLevels(1);
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;
@@ -48,7 +48,7 @@ public class SnapshotRestorerTest {
   }
 
   @Test
-  void itWaitsForDescriptorsAndRestoresThen() throws Exception {
+  void retriesUntilFileDescriptorsAreAvailable() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
     disk.limitTo(0);
     pausesUntilDescriptors = 3;
@@ -60,7 +60,7 @@ public class SnapshotRestorerTest {
   }
 
   @Test
-  void itGivesUpWithoutCallingTheFileDamaged() throws Exception {
+  void exhaustedRetriesDoNotMarkSnapshotCorrupt() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
     disk.limitTo(0);
 
@@ -76,13 +76,13 @@ public class SnapshotRestorerTest {
   }
 
   @Test
-  void aWholeFileThatCannotBeOpenedAgainIsNoWorkUnderWay() throws Exception {
+  void failedOpenLeavesNoOperationInProgress() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
     snapshots.verify(LAST, Snapshots.FREE);
     disk.limitTo(0);
     assertThatThrownBy(() -> restore(snapshots).restore(0))
         .hasMessageContaining("out of file descriptors");
-    assertThat(board.underWay()).isEmpty();
+    assertThat(progress.inProgress()).isEmpty();
 
     disk.limitTo(10);
     files.delete(Snapshots.file(LAST.index()));
@@ -92,7 +92,7 @@ public class SnapshotRestorerTest {
 
   /** A running node can receive such a snapshot from a leader. */
   @Test
-  void oneOfAHigherApplicationLevelIsNeitherGivenToTheMachineNorDamaged() throws Exception {
+  void snapshotWithUnsupportedLevelIsRejectedButKept() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
     levels = new CompatibilityLevels(0);
 
@@ -128,12 +128,12 @@ public class SnapshotRestorerTest {
         },
         environment,
         new SnapshotThrottle(environment, 1 << 30),
-        board,
+        progress,
         SnapshotCompression.NONE,
         levels);
   }
 
-  public static class Quiet implements NodeEventListener {
+  public static class NoOpListener implements NodeEventListener {
     @Override
     public void removed(long index) {}
 

@@ -16,7 +16,7 @@ class ActorTest {
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
 
   /** Consumes one item per iteration and then runs {@code during}. */
-  private final class Taker extends Actor {
+  private final class QueueActor extends Actor {
     final ArrayDeque<String> waiting = new ArrayDeque<>();
     final List<String> taken = new ArrayList<>();
     Runnable during = () -> {};
@@ -24,16 +24,16 @@ class ActorTest {
 
     final List<Throwable> failures = new ArrayList<>();
 
-    Taker() {
+    QueueActor() {
       super(executor::add);
     }
 
-    Taker(Executor other) {
+    QueueActor(Executor other) {
       super(other);
     }
 
     @Override
-    public void turn() {
+    public void runIteration() {
       assertThat(++depth).as("concurrent iterations").isEqualTo(1);
       String item = waiting.poll();
       if (item != null) {
@@ -44,7 +44,7 @@ class ActorTest {
     }
 
     @Override
-    public void failed(Throwable cause) {
+    public void onFailure(Throwable cause) {
       failures.add(cause);
     }
 
@@ -54,75 +54,75 @@ class ActorTest {
     }
   }
 
-  private final Taker taker = new Taker();
+  private final QueueActor actor = new QueueActor();
 
   @AfterEach
-  void nothingFailedUnseen() {
-    assertThat(taker.failures).allMatch(StackOverflowError.class::isInstance);
+  void assertNoUnexpectedFailures() {
+    assertThat(actor.failures).allMatch(StackOverflowError.class::isInstance);
   }
 
   @Test
-  void aSleeperHasItsTurnOnTheBorrowedThread() {
-    taker.waiting.add("a");
+  void idleActorRunsOnCallingThread() {
+    actor.waiting.add("a");
 
-    taker.wakeHere();
+    actor.wakeOnCallingThread();
 
-    assertThat(taker.taken).containsExactly("a");
+    assertThat(actor.taken).containsExactly("a");
     assertThat(executor).isEmpty();
   }
 
   @Test
-  void oneThatWillHaveItsTurnIsLeftAlone() {
-    taker.waiting.add("a");
-    taker.wake();
+  void scheduledActorDoesNotRunInline() {
+    actor.waiting.add("a");
+    actor.wake();
 
-    taker.wakeHere();
+    actor.wakeOnCallingThread();
 
-    assertThat(taker.taken).isEmpty();
+    assertThat(actor.taken).isEmpty();
     executor.remove().run();
-    assertThat(taker.taken).containsExactly("a");
+    assertThat(actor.taken).containsExactly("a");
     assertThat(executor).isEmpty();
   }
 
   @Test
-  void whatComesDuringABorrowedTurnIsTakenInTheNextOne() {
-    taker.waiting.add("a");
-    taker.during =
+  void workAddedDuringInlineIterationRunsInNextIteration() {
+    actor.waiting.add("a");
+    actor.during =
         () -> {
-          if (taker.taken.size() == 1) {
-            taker.waiting.add("b");
-            taker.wakeHere();
+          if (actor.taken.size() == 1) {
+            actor.waiting.add("b");
+            actor.wakeOnCallingThread();
           }
         };
 
-    taker.wakeHere();
+    actor.wakeOnCallingThread();
 
-    assertThat(taker.taken).containsExactly("a", "b");
+    assertThat(actor.taken).containsExactly("a", "b");
     assertThat(executor).isEmpty();
   }
 
   @Test
-  void aBorrowedThreadIsGivenBackAfterAFewTurns() {
+  void inlineExecutionMovesToExecutorAfterFewIterations() {
     for (int i = 0; i < 100; i++) {
-      taker.waiting.add("item " + i);
+      actor.waiting.add("item " + i);
     }
 
-    taker.wakeHere();
+    actor.wakeOnCallingThread();
 
-    assertThat(taker.taken).hasSizeBetween(1, 8);
+    assertThat(actor.taken).hasSizeBetween(1, 8);
     assertThat(executor).as("remaining work was submitted to the executor").hasSize(1);
     while (!executor.isEmpty()) {
       executor.remove().run();
     }
-    assertThat(taker.taken).hasSize(100);
+    assertThat(actor.taken).hasSize(100);
   }
 
   @Test
-  void aRefusedHandOverLeavesNoMarkBehind() {
+  void canBeWokenAgainAfterExecutorRejection() {
     List<Runnable> taken = new ArrayList<>();
     boolean[] refuses = {true};
-    Taker refused =
-        new Taker(
+    QueueActor refused =
+        new QueueActor(
             task -> {
               if (refuses[0]) {
                 throw new RejectedExecutionException("full");
@@ -140,77 +140,77 @@ class ActorTest {
   }
 
   @Test
-  void anExecutorThatRunsAHandOverTwiceGivesOneTurn() {
-    taker.waiting.add("a");
-    taker.wake();
+  void taskExecutedTwiceRunsOneIteration() {
+    actor.waiting.add("a");
+    actor.wake();
     Runnable handed = executor.remove();
-    taker.during = handed;
+    actor.during = handed;
 
     handed.run();
     handed.run();
 
-    assertThat(taker.taken).containsExactly("a");
+    assertThat(actor.taken).containsExactly("a");
   }
 
   @Test
-  void aTurnThatThrowsIsToldAndTheNextOneCanBegin() {
-    taker.waiting.add("a");
-    taker.during =
+  void failedIterationIsReportedAndActorCanRunAgain() {
+    actor.waiting.add("a");
+    actor.during =
         () -> {
-          taker.depth--;
+          actor.depth--;
           throw new StackOverflowError();
         };
-    taker.wakeHere();
-    assertThat(taker.failures).hasSize(1);
+    actor.wakeOnCallingThread();
+    assertThat(actor.failures).hasSize(1);
 
-    taker.during = () -> {};
-    taker.waiting.add("b");
-    taker.wakeHere();
+    actor.during = () -> {};
+    actor.waiting.add("b");
+    actor.wakeOnCallingThread();
 
-    assertThat(taker.taken).containsExactly("a", "b");
+    assertThat(actor.taken).containsExactly("a", "b");
   }
 
   @Test
-  void whoRetiresHasNoTurnAnyMore() {
-    List<String> heard = new ArrayList<>();
-    taker.waiting.add("a");
-    taker.wake();
+  void retiredActorNeverRuns() {
+    List<String> events = new ArrayList<>();
+    actor.waiting.add("a");
+    actor.wake();
 
-    taker.retire(() -> heard.add("still"));
+    actor.retire(() -> events.add("still"));
 
-    assertThat(heard).containsExactly("still");
+    assertThat(events).containsExactly("still");
     executor.remove().run();
-    taker.wake();
-    taker.wakeHere();
-    assertThat(taker.taken).isEmpty();
+    actor.wake();
+    actor.wakeOnCallingThread();
+    assertThat(actor.taken).isEmpty();
     assertThat(executor).isEmpty();
-    assertThat(taker.isStill()).isTrue();
+    assertThat(actor.isIdle()).isTrue();
   }
 
   @Test
-  void whoRetiresInItsTurnIsStillWhenThatIsOver() {
-    List<String> heard = new ArrayList<>();
-    taker.waiting.add("a");
-    taker.waiting.add("b");
-    taker.during =
+  void retirementWaitsForRunningIteration() {
+    List<String> events = new ArrayList<>();
+    actor.waiting.add("a");
+    actor.waiting.add("b");
+    actor.during =
         () -> {
-          taker.retire(() -> heard.add("still"));
-          assertThat(heard).isEmpty();
+          actor.retire(() -> events.add("still"));
+          assertThat(events).isEmpty();
         };
 
-    taker.wakeHere();
+    actor.wakeOnCallingThread();
 
-    assertThat(heard).containsExactly("still");
-    assertThat(taker.taken).containsExactly("a");
+    assertThat(events).containsExactly("still");
+    assertThat(actor.taken).containsExactly("a");
     assertThat(executor).isEmpty();
   }
 
   @Test
-  void oneThatWillHaveATurnIsNotStillThoughNothingWaits() {
-    taker.wake();
-    assertThat(taker.isStill()).isFalse();
+  void scheduledActorIsNotIdleEvenWithoutWork() {
+    actor.wake();
+    assertThat(actor.isIdle()).isFalse();
 
     executor.remove().run();
-    assertThat(taker.isStill()).isTrue();
+    assertThat(actor.isIdle()).isTrue();
   }
 }

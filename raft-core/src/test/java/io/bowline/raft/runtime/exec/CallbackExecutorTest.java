@@ -28,18 +28,18 @@ class CallbackExecutorTest {
     }
   }
 
-  private GuardedEnvironment world(@Nullable Executor given) {
+  private GuardedEnvironment newEnvironment(@Nullable Executor given) {
     environment = new RealEnvironment("n1", given);
     return new GuardedEnvironment(environment, GroupId.of("g"), NodeId.of("n1"));
   }
 
-  private static Executor callbacks(GuardedEnvironment world) {
-    return world.executor(NodeEnvironment.Stage.CALLBACK);
+  private static Executor callbacks(GuardedEnvironment guarded) {
+    return guarded.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
   @Test
-  void theyAreCalledInOrderWhateverOneThrows() {
-    Executor callbacks = callbacks(world(null));
+  void callbacksRunInOrderDespiteExceptions() {
+    Executor callbacks = callbacks(newEnvironment(null));
     List<Integer> order = new CopyOnWriteArrayList<>();
 
     for (int i = 0; i < 1_000; i++) {
@@ -56,8 +56,8 @@ class CallbackExecutorTest {
   }
 
   @Test
-  void oneThatWaitsForALaterOneIsOvertaken() {
-    Executor callbacks = callbacks(world(null));
+  void callbackBlockedOnLaterCallbackDoesNotDeadlock() {
+    Executor callbacks = callbacks(newEnvironment(null));
     CompletableFuture<String> inner = new CompletableFuture<>();
     CompletableFuture<String> outer = new CompletableFuture<>();
 
@@ -68,30 +68,30 @@ class CallbackExecutorTest {
   }
 
   @Test
-  void manyThatWaitAreHelpedNewestFirst() {
-    Executor callbacks = callbacks(world(null));
+  void manyBlockedCallbacksAllComplete() {
+    Executor callbacks = callbacks(newEnvironment(null));
     int waiters = 100;
     List<CompletableFuture<String>> inner = new CopyOnWriteArrayList<>();
     List<CompletableFuture<String>> outer = new CopyOnWriteArrayList<>();
     for (int i = 0; i < waiters; i++) {
       CompletableFuture<String> wanted = new CompletableFuture<>();
-      CompletableFuture<String> told = new CompletableFuture<>();
+      CompletableFuture<String> result = new CompletableFuture<>();
       inner.add(wanted);
-      outer.add(told);
-      callbacks.execute(() -> told.complete(wanted.join()));
+      outer.add(result);
+      callbacks.execute(() -> result.complete(wanted.join()));
     }
 
     inner.forEach(wanted -> callbacks.execute(() -> wanted.complete("inner")));
 
-    for (CompletableFuture<String> told : outer) {
-      assertThat(told.orTimeout(20, SECONDS).join()).isEqualTo("inner");
+    for (CompletableFuture<String> result : outer) {
+      assertThat(result.orTimeout(20, SECONDS).join()).isEqualTo("inner");
     }
   }
 
   @Test
-  void anExecutorWithOneThreadThatWaitsIsHelpedToo() {
+  void blockedSingleThreadExecutorDoesNotDeadlock() {
     StageExecutor one = new StageExecutor("embedder", 1);
-    Executor callbacks = callbacks(world(one));
+    Executor callbacks = callbacks(newEnvironment(one));
     CompletableFuture<String> inner = new CompletableFuture<>();
     CompletableFuture<String> outer = new CompletableFuture<>();
 
@@ -103,7 +103,7 @@ class CallbackExecutorTest {
   }
 
   @Test
-  void whatAnExecutorRefusesOrDropsIsCalledAllTheSame() {
+  void callbackRunsEvenIfExecutorRejectsOrDropsIt() {
     for (Executor bad :
         List.<Executor>of(
             task -> {
@@ -113,18 +113,18 @@ class CallbackExecutorTest {
               throw new NoClassDefFoundError("gone");
             },
             task -> {})) {
-      CompletableFuture<String> told = new CompletableFuture<>();
-      Executor callbacks = callbacks(world(bad));
+      CompletableFuture<String> result = new CompletableFuture<>();
+      Executor callbacks = callbacks(newEnvironment(bad));
 
-      callbacks.execute(() -> told.complete("told"));
+      callbacks.execute(() -> result.complete("told"));
 
-      assertThat(told.orTimeout(20, SECONDS).join()).isEqualTo("told");
+      assertThat(result.orTimeout(20, SECONDS).join()).isEqualTo("told");
     }
   }
 
   @Test
-  void aThreadIsGivenBackAsItCame() {
-    Executor callbacks = callbacks(world(Runnable::run));
+  void preservesInterruptStatusOfThread() {
+    Executor callbacks = callbacks(newEnvironment(Runnable::run));
     callbacks.execute(() -> Thread.currentThread().interrupt());
     assertThat(Thread.currentThread().isInterrupted()).as("interrupt set by a callback").isFalse();
 
@@ -135,18 +135,18 @@ class CallbackExecutorTest {
   }
 
   @Test
-  void nothingIsUnderWayWhenAllWasCalled() {
-    GuardedEnvironment world = world(null);
-    CompletableFuture<String> told = new CompletableFuture<>();
+  void noTasksRemainAfterCallbacksFinish() {
+    GuardedEnvironment guarded = newEnvironment(null);
+    CompletableFuture<String> result = new CompletableFuture<>();
 
-    callbacks(world).execute(() -> told.complete("told"));
+    callbacks(guarded).execute(() -> result.complete("told"));
 
-    told.orTimeout(20, SECONDS).join();
-    await().until(() -> world.underWay() == 0);
+    result.orTimeout(20, SECONDS).join();
+    await().until(() -> guarded.outstandingTasks() == 0);
   }
 
   @Test
-  void aStageThatRefusesOnceIsAskedAgain() {
+  void rejectedStageTaskIsRetried() {
     RealEnvironment real = new RealEnvironment("n1", null);
     environment = real;
     List<String> asked = new CopyOnWriteArrayList<>();
@@ -164,11 +164,11 @@ class CallbackExecutorTest {
             };
           }
         };
-    GuardedEnvironment world =
+    GuardedEnvironment guarded =
         new GuardedEnvironment(refusesOnce, GroupId.of("g"), NodeId.of("n1"));
     CompletableFuture<String> ran = new CompletableFuture<>();
 
-    world.executor(NodeEnvironment.Stage.LOG).execute(() -> ran.complete("ran"));
+    guarded.executor(NodeEnvironment.Stage.LOG).execute(() -> ran.complete("ran"));
 
     assertThat(ran.orTimeout(20, SECONDS).join()).isEqualTo("ran");
   }

@@ -9,42 +9,42 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that only the earliest deadline is scheduled and that the timer never fires early. */
 class DeadlineTimerTest {
-  private final ManualEnvironment world = new ManualEnvironment();
-  private final long start = world.nanoTime();
-  private final List<Long> rang = new ArrayList<>();
-  private final DeadlineTimer alarm =
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final long start = environment.nanoTime();
+  private final List<Long> firedAt = new ArrayList<>();
+  private final DeadlineTimer timer =
       new DeadlineTimer(
-          world,
-          world.executor(NodeEnvironment.Stage.RAFT)::execute,
-          () -> rang.add(world.nanoTime() - start));
+          environment,
+          environment.executor(NodeEnvironment.Stage.RAFT)::execute,
+          () -> firedAt.add(environment.nanoTime() - start));
 
   @Test
-  void theEarliestDeadlineCounts() {
-    alarm.by(DeadlineTimer.NEVER);
-    assertThat(world.timers()).isZero();
-    LongStream.of(30, 10, 20).forEach(after -> alarm.by(start + after));
-    assertThat(world.timers()).isOne();
+  void firesAtEarliestDeadline() {
+    timer.fireBy(DeadlineTimer.NEVER);
+    assertThat(environment.timers()).isZero();
+    LongStream.of(30, 10, 20).forEach(after -> timer.fireBy(start + after));
+    assertThat(environment.timers()).isOne();
 
-    world.pass(100);
-    alarm.by(start + 150);
-    world.pass(100);
+    environment.advance(100);
+    timer.fireBy(start + 150);
+    environment.advance(100);
 
-    assertThat(rang).containsExactly(10L, 150L);
+    assertThat(firedAt).containsExactly(10L, 150L);
   }
 
   @Test
-  void aTimerThatWasCancelledTooLateDoesNotRingForTheNextOne() {
-    world.standing.add(NodeEnvironment.Stage.RAFT);
-    alarm.by(start + 10);
-    world.pass(10);
-    alarm.cancel();
-    alarm.by(start + 50);
+  void lateCancellationDoesNotFireNextDeadlineEarly() {
+    environment.paused.add(NodeEnvironment.Stage.RAFT);
+    timer.fireBy(start + 10);
+    environment.advance(10);
+    timer.cancel();
+    timer.fireBy(start + 50);
 
-    world.standing.clear();
-    world.pass(20);
-    alarm.by(start + 70);
-    world.pass(100);
+    environment.paused.clear();
+    environment.advance(20);
+    timer.fireBy(start + 70);
+    environment.advance(100);
 
-    assertThat(rang).containsExactly(50L);
+    assertThat(firedAt).containsExactly(50L);
   }
 }

@@ -6,44 +6,44 @@ import java.util.random.RandomGenerator;
 
 /** Delegates to another environment, so that a test can override individual methods. */
 public class ForwardingEnvironment implements NodeEnvironment {
-  private final NodeEnvironment straight;
+  private final NodeEnvironment delegate;
 
-  public ForwardingEnvironment(NodeEnvironment straight) {
-    this.straight = straight;
+  public ForwardingEnvironment(NodeEnvironment delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public long nanoTime() {
-    return straight.nanoTime();
+    return delegate.nanoTime();
   }
 
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
-    return straight.schedule(deadlineNanos, task);
+    return delegate.schedule(deadlineNanos, task);
   }
 
   @Override
   public Executor executor(Stage stage) {
-    return straight.executor(stage);
+    return delegate.executor(stage);
   }
 
   @Override
-  public Executor spareCallbacks() {
-    return straight.spareCallbacks();
+  public Executor spareCallbackExecutor() {
+    return delegate.spareCallbackExecutor();
   }
 
   @Override
-  public boolean lendsThreads() {
-    return straight.lendsThreads();
+  public boolean allowsInlineExecution() {
+    return delegate.allowsInlineExecution();
   }
 
   @Override
   public Disk disk() {
-    return straight.disk();
+    return delegate.disk();
   }
 
   @Override
   public RandomGenerator random(String purpose) {
-    return straight.random(purpose);
+    return delegate.random(purpose);
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.observe.NodeMetrics;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,45 +15,47 @@ import org.junit.jupiter.api.Test;
 /** Tests the counting of outstanding tasks and the isolation of user code. */
 class GuardedEnvironmentTest {
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final GuardedEnvironment world =
-      new GuardedEnvironment(environment, Fixture.GROUP, Fixture.NODE);
+  private final GuardedEnvironment nodeEnvironment =
+      new GuardedEnvironment(environment, StorageFixture.GROUP, StorageFixture.NODE);
 
   @Test
-  void aTimerEndsOnceWhetherItRingsOrIsCancelled() {
-    List<String> rang = new ArrayList<>();
-    Runnable first = world.schedule(world.nanoTime() + 1, () -> rang.add("first"));
-    Runnable second = world.schedule(world.nanoTime() + 9, () -> rang.add("second"));
-    environment.pass(1);
-    assertThat(world.underWay()).isOne();
+  void timerIsReleasedOnceWhetherFiredOrCancelled() {
+    List<String> fired = new ArrayList<>();
+    Runnable first =
+        nodeEnvironment.schedule(nodeEnvironment.nanoTime() + 1, () -> fired.add("first"));
+    Runnable second =
+        nodeEnvironment.schedule(nodeEnvironment.nanoTime() + 9, () -> fired.add("second"));
+    environment.advance(1);
+    assertThat(nodeEnvironment.outstandingTasks()).isOne();
 
     List.of(first, second, second).forEach(Runnable::run);
 
-    assertThat(rang).containsExactly("first");
-    assertThat(world.underWay()).isZero();
+    assertThat(fired).containsExactly("first");
+    assertThat(nodeEnvironment.outstandingTasks()).isZero();
     assertThat(environment.timers()).isZero();
   }
 
   @Test
-  void backgroundWorkThatThrowsOrIsRefusedIsNotUnderWay() {
-    world
+  void failedOrRejectedBackgroundTaskIsNotOutstanding() {
+    nodeEnvironment
         .executor(Stage.BACKGROUND)
         .execute(
             () -> {
               throw new AssertionError("foreign");
             });
     environment.run();
-    environment.refusing.add(Stage.BACKGROUND);
+    environment.rejecting.add(Stage.BACKGROUND);
 
-    assertThatThrownBy(() -> world.executor(Stage.BACKGROUND).execute(() -> {}))
+    assertThatThrownBy(() -> nodeEnvironment.executor(Stage.BACKGROUND).execute(() -> {}))
         .isInstanceOf(RejectedExecutionException.class);
 
-    assertThat(world.underWay()).isZero();
+    assertThat(nodeEnvironment.outstandingTasks()).isZero();
   }
 
   @Test
   void eachCallOfAMetricsSinkIsGuarded() {
     List<Throwable> fatal = new ArrayList<>();
-    world.foreign().onFatal(fatal::add);
+    nodeEnvironment.guard().onFatal(fatal::add);
     Object sink =
         Proxy.newProxyInstance(
             NodeMetrics.class.getClassLoader(),
@@ -62,12 +64,12 @@ class GuardedEnvironmentTest {
               Thread.currentThread().interrupt();
               throw new OutOfMemoryError(method.getName());
             });
-    NodeMetrics guarded = new NodeMetrics((NodeMetrics.Sink) sink, world.foreign());
+    NodeMetrics guarded = new NodeMetrics((NodeMetrics.Sink) sink, nodeEnvironment.guard());
 
     for (Runnable call :
         List.<Runnable>of(
             () -> guarded.setTerm(1),
-            () -> guarded.setPeerProgress(Fixture.NODE, 1, 1, 1, 1),
+            () -> guarded.setPeerProgress(StorageFixture.NODE, 1, 1, 1, 1),
             () -> guarded.countElections(1),
             () -> guarded.countRefusals("closed", 1),
             () -> guarded.recordFsync(1),

@@ -33,13 +33,13 @@ public final class ManualEnvironment implements NodeEnvironment {
   public final CountingDisk disk = new CountingDisk(files);
 
   /** Stages whose executors reject every task. */
-  public final Set<Stage> refusing = EnumSet.noneOf(Stage.class);
+  public final Set<Stage> rejecting = EnumSet.noneOf(Stage.class);
 
   /** Stages that run a task before {@code execute} returns, as a fast thread might. */
   public final Set<Stage> immediate = EnumSet.noneOf(Stage.class);
 
   /** Stages whose tasks are queued but not run. */
-  public final Set<Stage> standing = EnumSet.noneOf(Stage.class);
+  public final Set<Stage> paused = EnumSet.noneOf(Stage.class);
 
   private final Map<Stage, ArrayDeque<Runnable>> tasks = new EnumMap<>(Stage.class);
   private final TreeSet<Timer> timers =
@@ -52,7 +52,7 @@ public final class ManualEnvironment implements NodeEnvironment {
     for (boolean ran = true; ran; ) {
       ran = false;
       for (Stage stage : Stage.values()) {
-        Runnable next = standing.contains(stage) ? null : waiting(stage).poll();
+        Runnable next = paused.contains(stage) ? null : queuedTasks(stage).poll();
         if (next != null) {
           next.run();
           ran = true;
@@ -62,7 +62,7 @@ public final class ManualEnvironment implements NodeEnvironment {
   }
 
   /** Advances time, firing each timer at its deadline and running the resulting tasks. */
-  public void pass(long nanos) {
+  public void advance(long nanos) {
     long end = now + nanos;
     run();
     while (!timers.isEmpty() && timers.first().deadline() <= end) {
@@ -75,12 +75,12 @@ public final class ManualEnvironment implements NodeEnvironment {
     now = Math.max(now, end);
   }
 
-  public ArrayDeque<Runnable> waiting(Stage stage) {
+  public ArrayDeque<Runnable> queuedTasks(Stage stage) {
     return tasks.computeIfAbsent(stage, any -> new ArrayDeque<>());
   }
 
   /** Corrupts a file in place, so that readers that have it open see the damage. */
-  public void rot(Path file, long at) {
+  public void corrupt(Path file, long at) {
     try (DiskFile open = files.open(file)) {
       open.write(ByteBuffer.wrap("rotten".getBytes(UTF_8)), at);
     } catch (IOException e) {
@@ -116,18 +116,18 @@ public final class ManualEnvironment implements NodeEnvironment {
   @Override
   public Executor executor(Stage stage) {
     return task -> {
-      if (refusing.contains(stage)) {
+      if (rejecting.contains(stage)) {
         throw new RejectedExecutionException(stage + " rejected the task");
       } else if (immediate.contains(stage)) {
         task.run();
       } else {
-        waiting(stage).add(task);
+        queuedTasks(stage).add(task);
       }
     };
   }
 
   @Override
-  public boolean lendsThreads() {
+  public boolean allowsInlineExecution() {
     return false;
   }
 

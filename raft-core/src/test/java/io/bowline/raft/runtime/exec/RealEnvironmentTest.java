@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RealEnvironmentTest {
   @Test
-  void aPauseTakesNoProcessorAndEndsWithAnInterrupt() {
+  void pauseParksThreadAndEndsOnInterrupt() {
     try (RealEnvironment real = new RealEnvironment("n1", null)) {
       Thread paused = new Thread(() -> real.pause(TimeUnit.MINUTES.toNanos(1)));
       paused.start();

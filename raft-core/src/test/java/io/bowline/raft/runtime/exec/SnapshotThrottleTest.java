@@ -22,7 +22,7 @@ class SnapshotThrottleTest {
           MEBIBYTE);
 
   @Test
-  void eachByteTakesItsTime() {
+  void pauseIsProportionalToBytes() {
     assertThat(throttle.pauseNanos(MEBIBYTE / 4)).isEqualTo(250 * MILLI);
     assertThat(throttle.pauseNanos(MEBIBYTE / 4)).isEqualTo(500 * MILLI);
   }
@@ -34,7 +34,7 @@ class SnapshotThrottleTest {
   }
 
   @Test
-  void timeThatWasNotUsedIsGone() {
+  void idleTimeEarnsNoCredit() {
     now += 60_000 * MILLI;
 
     assertThat(throttle.pauseNanos(MEBIBYTE)).isEqualTo(1_000 * MILLI);

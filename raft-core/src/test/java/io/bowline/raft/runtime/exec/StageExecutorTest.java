@@ -38,7 +38,7 @@ class StageExecutorTest {
     thread.start();
   }
 
-  private void waitForEver() {
+  private void blockUntilReleased() {
     try {
       stuck.await();
     } catch (InterruptedException e) {
@@ -46,31 +46,31 @@ class StageExecutorTest {
     }
   }
 
-  private CompletableFuture<Thread> whoRuns() {
-    CompletableFuture<Thread> who = new CompletableFuture<>();
-    executor.execute(() -> who.complete(Thread.currentThread()));
-    return who.orTimeout(20, SECONDS);
+  private CompletableFuture<Thread> submitProbe() {
+    CompletableFuture<Thread> runner = new CompletableFuture<>();
+    executor.execute(() -> runner.complete(Thread.currentThread()));
+    return runner.orTimeout(20, SECONDS);
   }
 
   @Test
-  void noTaskWaitsWhileAThreadMayStillBeStarted() {
+  void startsThreadWhenAllWorkersAreBlocked() {
     for (int i = 0; i < 3; i++) {
-      executor.execute(this::waitForEver);
+      executor.execute(this::blockUntilReleased);
 
-      assertThat(whoRuns().join()).isNotNull();
+      assertThat(submitProbe().join()).isNotNull();
     }
     assertThat(executor.threads()).isLessThanOrEqualTo(4);
   }
 
   @Test
-  void tasksOfABurstThatMayBlockGetAThreadEachAtItsEnd() {
-    awaitAsleep(whoRuns().join());
+  void blockingTasksGetOwnThreadsAfterDeferredWakeups() {
+    awaitParked(submitProbe().join());
     CountDownLatch last = new CountDownLatch(1);
 
     DeferredWakeups.run(
         () -> {
-          executor.execute(this::waitForEver);
-          executor.execute(this::waitForEver);
+          executor.execute(this::blockUntilReleased);
+          executor.execute(this::blockUntilReleased);
           executor.execute(last::countDown);
           assertThat(executor.threads()).isOne();
         });
@@ -80,38 +80,38 @@ class StageExecutorTest {
 
   @Test
   void shortTasksOfABurstShareAThreadUntilOneIsStuck() throws InterruptedException {
-    BlockingQueue<Runnable> looks = new LinkedBlockingQueue<>();
-    StageExecutor thrifty = StageExecutor.ofShortTasks("short", 4, looks::add);
+    BlockingQueue<Runnable> checks = new LinkedBlockingQueue<>();
+    StageExecutor shortTaskPool = StageExecutor.ofShortTasks("short", 4, checks::add);
     CompletableFuture<Thread> first = new CompletableFuture<>();
-    thrifty.execute(() -> first.complete(Thread.currentThread()));
-    awaitAsleep(first.orTimeout(20, SECONDS).join());
+    shortTaskPool.execute(() -> first.complete(Thread.currentThread()));
+    awaitParked(first.orTimeout(20, SECONDS).join());
     Semaphore begun = new Semaphore(0);
 
     DeferredWakeups.run(
         () -> {
           for (int i = 0; i < 4; i++) {
-            thrifty.execute(
+            shortTaskPool.execute(
                 () -> {
                   begun.release();
-                  waitForEver();
+                  blockUntilReleased();
                 });
           }
         });
 
     for (int threads = 1; threads < 4; threads++) {
-      assertThat(thrifty.threads()).isEqualTo(threads);
-      looks.remove().run();
+      assertThat(shortTaskPool.threads()).isEqualTo(threads);
+      checks.remove().run();
     }
 
     assertThat(begun.tryAcquire(4, 20, SECONDS)).isTrue();
-    thrifty.close();
+    shortTaskPool.close();
   }
 
   @Test
   void noStageHasMoreThanThirtyOneThreads() {
     StageExecutor wide = new StageExecutor("wide", 100);
     for (int i = 0; i < 40; i++) {
-      wide.execute(this::waitForEver);
+      wide.execute(this::blockUntilReleased);
     }
 
     assertThat(wide.threads()).isEqualTo(31);
@@ -119,21 +119,21 @@ class StageExecutorTest {
   }
 
   @Test
-  void tasksThatFollowOneAnotherHaveOneThread() {
+  void sequentialTasksUseOneThread() {
     for (int i = 0; i < 100; i++) {
-      whoRuns().join();
-      await().pollInterval(Duration.ofMillis(1)).until(() -> executor.engaged() == 0);
+      submitProbe().join();
+      await().pollInterval(Duration.ofMillis(1)).until(() -> executor.outstandingTasks() == 0);
     }
 
     assertThat(executor.threads()).isEqualTo(1);
   }
 
   @Test
-  void whoHandsItselfOverAgainWaitsBehindTheOthers() {
+  void resubmittedTaskGoesToBackOfQueue() {
     List<String> order = new ArrayList<>();
     StageExecutor alone = new StageExecutor("alone", 1);
     CompletableFuture<Void> done = new CompletableFuture<>();
-    alone.execute(this::waitForEver);
+    alone.execute(this::blockUntilReleased);
     Runnable[] again = new Runnable[1];
     again[0] =
         () -> {
@@ -155,7 +155,7 @@ class StageExecutorTest {
   }
 
   @Test
-  void aTaskThatThrowsOrLeavesAnInterruptHarmsNoOther() {
+  void exceptionOrInterruptDoesNotAffectNextTask() {
     executor.execute(
         () -> {
           Thread.currentThread().interrupt();
@@ -165,33 +165,33 @@ class StageExecutorTest {
     executor.execute(() -> interrupted.complete(Thread.currentThread().isInterrupted()));
 
     assertThat(interrupted.orTimeout(20, SECONDS).join()).isFalse();
-    await().until(() -> executor.engaged() == 0);
+    await().until(() -> executor.outstandingTasks() == 0);
   }
 
   @Test
-  void threadsEndWithTheStageAndALateTaskIsRunAllTheSame() {
-    Thread worker = whoRuns().join();
+  void threadsExitOnCloseAndLateTasksStillRun() {
+    Thread worker = submitProbe().join();
     await().until(() -> worker.getState() == Thread.State.WAITING);
 
     executor.close();
 
     for (int late = 0; late < 6; late++) {
       await().until(() -> executor.threads() == 0);
-      assertThat(whoRuns().join()).isNotNull();
+      assertThat(submitProbe().join()).isNotNull();
     }
     await().until(() -> executor.threads() == 0);
   }
 
   @Test
-  void withoutANewThreadATaskWaitsForAnOldOneOrIsRefusedWhereThereIsNone() {
+  void threadStartFailureRejectsTaskOnlyIfPoolIsEmpty() {
     threadsLeft.drainPermits();
     CompletableFuture<String> ran = new CompletableFuture<>();
     assertThatThrownBy(() -> executor.execute(() -> ran.complete("refused")))
         .isInstanceOf(RejectedExecutionException.class);
-    assertThat(executor.engaged()).isZero();
+    assertThat(executor.outstandingTasks()).isZero();
 
     threadsLeft.release();
-    executor.execute(this::waitForEver);
+    executor.execute(this::blockUntilReleased);
     executor.execute(() -> ran.complete("waited"));
     stuck.countDown();
 
@@ -200,28 +200,28 @@ class StageExecutorTest {
   }
 
   @Test
-  void withoutANewThreadASleeperIsWoken() {
-    Thread sleeper = sleepsWhileATaskWaits(this::waitForEver, () -> {}).get(0);
+  void threadStartFailureWakesParkedWorker() {
+    Thread sleeper = parkWorkerWithTaskQueued(this::blockUntilReleased, () -> {}).get(0);
     threadsLeft.drainPermits();
 
-    assertThat(whoRuns().join()).isSameAs(sleeper);
+    assertThat(submitProbe().join()).isSameAs(sleeper);
   }
 
   /** A parked thread may wake spuriously. */
   @Test
-  void aThreadThatWokeUpByItselfAndGotStuckIsNotTakenForASleeper() {
+  void workerBlockedAfterSpuriousWakeupIsNotConsideredParked() {
     Semaphore holdsFirst = new Semaphore(0);
     Semaphore holdsSecond = new Semaphore(0);
     List<Thread> both =
-        sleepsWhileATaskWaits(
+        parkWorkerWithTaskQueued(
             holdsSecond::acquireUninterruptibly, holdsFirst::acquireUninterruptibly);
 
     LockSupport.unpark(both.get(0));
     await().until(holdsFirst::hasQueuedThreads);
     holdsSecond.release();
-    awaitAsleep(both.get(1));
+    awaitParked(both.get(1));
 
-    assertThat(whoRuns().join()).isSameAs(both.get(1));
+    assertThat(submitProbe().join()).isSameAs(both.get(1));
     holdsFirst.release();
   }
 
@@ -229,9 +229,9 @@ class StageExecutorTest {
    * Returns two workers: the first is parked, and the second runs a task that has resubmitted
    * itself.
    */
-  private List<Thread> sleepsWhileATaskWaits(Runnable restOfFirstRun, Runnable secondRun) {
-    Thread first = whoRuns().join();
-    awaitAsleep(first);
+  private List<Thread> parkWorkerWithTaskQueued(Runnable restOfFirstRun, Runnable secondRun) {
+    Thread first = submitProbe().join();
+    awaitParked(first);
     Semaphore holdsFirst = new Semaphore(0);
     executor.execute(holdsFirst::acquireUninterruptibly);
     await().until(holdsFirst::hasQueuedThreads);
@@ -245,7 +245,7 @@ class StageExecutorTest {
               return;
             }
             holdsFirst.release();
-            awaitAsleep(first);
+            awaitParked(first);
             executor.execute(this); // resubmission wakes no worker
             second.complete(Thread.currentThread());
             restOfFirstRun.run();
@@ -254,7 +254,7 @@ class StageExecutorTest {
     return List.of(first, second.orTimeout(20, SECONDS).join());
   }
 
-  private static void awaitAsleep(Thread worker) {
+  private static void awaitParked(Thread worker) {
     await().until(() -> worker.equals(LockSupport.getBlocker(worker)));
   }
 }

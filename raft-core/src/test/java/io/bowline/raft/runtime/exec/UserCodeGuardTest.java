@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how exceptions and interrupts from user code are contained. */
 class UserCodeGuardTest {
-  private final UserCodeGuard foreign =
+  private final UserCodeGuard guard =
       new UserCodeGuard(
           NodeEnvironment.real("test", Runnable::run, new CrashDisk()),
           GroupId.of("g"),
           NodeId.of("n1"));
 
   @Test
-  void whatItThrowsIsNotItsCallers() {
+  void exceptionDoesNotPropagateToCaller() {
     List<String> called = new ArrayList<>();
-    foreign.call(
+    guard.call(
         "a test",
         () -> {
           called.add("thrower");
@@ -33,43 +33,43 @@ class UserCodeGuardTest {
   }
 
   @Test
-  void anInterruptThatIsLeftBehindIsCleared() {
+  void clearsLeftoverInterrupt() {
     for (int i = 0; i < 2; i++) {
       Thread.currentThread().interrupt();
-      UserCodeGuard.clean("a test that interrupts");
+      UserCodeGuard.clearInterrupt("a test that interrupts");
       assertThat(Thread.currentThread().isInterrupted()).isFalse();
     }
   }
 
   /** Otherwise well-behaved user code would cause warnings. */
   @Test
-  void nothingIsToldOfCodeThatLeavesNoInterrupt() {
-    ByteArrayOutputStream heard = new ByteArrayOutputStream();
+  void warnsOnlyIfInterruptWasLeftSet() {
+    ByteArrayOutputStream stderr = new ByteArrayOutputStream();
     PrintStream before = System.err;
-    System.setErr(new PrintStream(heard, true, StandardCharsets.UTF_8));
+    System.setErr(new PrintStream(stderr, true, StandardCharsets.UTF_8));
     try {
-      UserCodeGuard.clean("a tidy test");
+      UserCodeGuard.clearInterrupt("a tidy test");
       Thread.currentThread().interrupt();
-      UserCodeGuard.clean("an untidy test");
+      UserCodeGuard.clearInterrupt("an untidy test");
     } finally {
       System.setErr(before);
     }
-    assertThat(heard.toString(StandardCharsets.UTF_8))
+    assertThat(stderr.toString(StandardCharsets.UTF_8))
         .contains("an untidy test left the interrupt flag set")
         .doesNotContain("a tidy test");
   }
 
   @Test
-  void onlyMemoryThatHasRunOutEndsTheNode() {
+  void outOfMemoryIsFatalButStackOverflowIsNot() {
     List<Throwable> fatal = new ArrayList<>();
-    foreign.onFatal(fatal::add);
+    guard.onFatal(fatal::add);
 
-    foreign.threw("a test", new IllegalStateException("thrown by a test"));
-    foreign.threw("a test", new StackOverflowError());
+    guard.reportException("a test", new IllegalStateException("thrown by a test"));
+    guard.reportException("a test", new StackOverflowError());
     assertThat(fatal).isEmpty();
 
     OutOfMemoryError full = new OutOfMemoryError("thrown by a test");
-    foreign.threw("a test", full);
+    guard.reportException("a test", full);
     assertThat(fatal).containsExactly(full);
   }
 }

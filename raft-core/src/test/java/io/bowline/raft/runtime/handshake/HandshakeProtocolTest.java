@@ -17,7 +17,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Removal;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
@@ -40,14 +40,14 @@ class HandshakeProtocolTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
-  private static final Incarnation THEIRS = new Incarnation(2, 2);
-  private static final StartPair THEIR_START = new StartPair(1, 22);
+  private static final Incarnation PEER_INCARNATION = new Incarnation(2, 2);
+  private static final StartPair PEER_BOOT_ID = new StartPair(1, 22);
 
   /** A link to n2 that records sent messages, admissions and refusals. */
   private static final class Link implements GroupLink {
     final boolean dialled;
     final boolean forEntries;
-    final List<GroupWord> said = new ArrayList<>();
+    final List<GroupWord> sent = new ArrayList<>();
     final List<Peer> admitted = new ArrayList<>();
     final List<String> refused = new ArrayList<>();
 
@@ -82,8 +82,8 @@ class HandshakeProtocolTest {
     }
 
     @Override
-    public void say(GroupWord word) {
-      said.add(word);
+    public void say(GroupWord message) {
+      sent.add(message);
     }
 
     @Override
@@ -97,31 +97,32 @@ class HandshakeProtocolTest {
     }
 
     GroupWord last() {
-      return said.get(said.size() - 1);
+      return sent.get(sent.size() - 1);
     }
   }
 
   private final List<Peer> connected = new ArrayList<>();
   private final List<String> refusals = new ArrayList<>();
   private final Link forEntries = new Link(true, true);
-  private final Link fromThem = new Link(false, false);
-  private BootstrapProtocol founder;
+  private final Link inbound = new Link(false, false);
+  private BootstrapProtocol bootstrap;
   private HandshakeProtocol protocol;
   private Membership record;
 
   @BeforeEach
-  void isComplete() throws Exception {
-    begin(true);
+  void setUp() throws Exception {
+    createProtocol(true);
   }
 
-  private void begin(boolean complete) throws Exception {
+  private void createProtocol(boolean complete) throws Exception {
     Membership list = Membership.of(Member.voter(N1, "n1:1"), Member.voter(N2, "n2:1"));
     RaftStorage storage =
-        Fixture.on(new CrashDisk())
+        StorageFixture.on(new CrashDisk())
             .bootstrap(ClusterId.of("c"), GROUP, N1, list, new SplittableRandom(1));
     Incarnation own = storage.identity().incarnation();
     record =
-        Membership.of(Member.voter(N1, "n1:1").named(own), Member.voter(N2, "n2:1").named(THEIRS));
+        Membership.of(
+            Member.voter(N1, "n1:1").named(own), Member.voter(N2, "n2:1").named(PEER_INCARNATION));
     storage.saveFounding(Founding.written(record));
     if (complete) {
       storage.saveFounding(Founding.complete(record));
@@ -134,49 +135,50 @@ class HandshakeProtocolTest {
             list.listHash(),
             Membership.FEATURE_LEVEL,
             "n1:1");
-    founder = new BootstrapProtocol(N1, state, list, false, 0, 1_000_000_000L);
-    PeerBootRegistry memory =
+    bootstrap = new BootstrapProtocol(N1, state, list, false, 0, 1_000_000_000L);
+    PeerBootRegistry bootIds =
         new PeerBootRegistry(
             storage,
             Runnable::run,
             Runnable::run,
-            THEIRS::equals,
+            PEER_INCARNATION::equals,
             failure -> {
               throw new AssertionError(failure);
             });
     protocol =
-        new HandshakeProtocol(GROUP, storage, founder, memory, any -> false, new Connections());
+        new HandshakeProtocol(
+            GROUP, storage, bootstrap, bootIds, any -> false, new RecordingListener());
   }
 
   @AfterEach
-  void nothingElseIsRefused() {
+  void assertNoUnexpectedRefusals() {
     assertThat(refusals).isEmpty();
   }
 
   private final List<Long> removedAt = new ArrayList<>();
 
   /** The identified peers, which a membership change could add. */
-  private final Set<NodeId> joining = new LinkedHashSet<>();
+  private final Set<NodeId> identified = new LinkedHashSet<>();
 
   private final List<GroupWord> tooOld = new ArrayList<>();
 
-  private final class Connections implements HandshakeProtocol.Listener {
+  private final class RecordingListener implements HandshakeProtocol.Listener {
     @Override
     public void onRemoved(long index) {
       removedAt.add(index);
     }
 
     @Override
-    public void onTooOld(NodeId witness, GroupWord.TooOld word) {
-      tooOld.add(word);
+    public void onTooOld(NodeId witness, GroupWord.TooOld message) {
+      tooOld.add(message);
     }
 
     @Override
     public void onIdentified(NodeId id, @Nullable DirectoryState theirs) {
       if (theirs == null) {
-        joining.remove(id);
+        identified.remove(id);
       } else {
-        joining.add(id);
+        identified.add(id);
       }
     }
 
@@ -201,65 +203,67 @@ class HandshakeProtocolTest {
     }
   }
 
-  private DirectoryState they(Founding founding) {
+  private DirectoryState peerState(Founding founding) {
     long hash = record.listHash();
     return new DirectoryState(
-        THEIRS, THEIR_START, founding, hash, Membership.FEATURE_LEVEL, "n2:1");
+        PEER_INCARNATION, PEER_BOOT_ID, founding, hash, Membership.FEATURE_LEVEL, "n2:1");
   }
 
-  private void answer(Founding founding) {
+  private void receiveAnswer(Founding founding) {
     long number = forEntries.last().number();
-    protocol.onMessage(forEntries, new GroupWord.Answer(GROUP, number, they(founding), null));
+    protocol.onMessage(forEntries, new GroupWord.Answer(GROUP, number, peerState(founding), null));
   }
 
-  private void theyAreComplete() {
-    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
+  private void receiveBootstrappedHello() {
+    protocol.onMessage(
+        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record))));
   }
 
   @Test
-  void fourWordsAdmitAPeerThatIsComplete() {
+  void admitsBootstrappedPeerAfterFourMessages() {
     protocol.onOpened(forEntries);
-    answer(Founding.complete(record));
+    receiveAnswer(Founding.complete(record));
     assertThat(forEntries.last()).isInstanceOf(GroupWord.Confirm.class);
     assertThat(forEntries.admitted).isEmpty();
 
     long number = forEntries.last().number();
     protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, number));
 
-    assertThat(forEntries.admitted).containsExactly(new Peer(N2, THEIRS));
-    assertThat(connected).containsExactly(new Peer(N2, THEIRS));
+    assertThat(forEntries.admitted).containsExactly(new Peer(N2, PEER_INCARNATION));
+    assertThat(connected).containsExactly(new Peer(N2, PEER_INCARNATION));
   }
 
   @Test
-  void whoAnsweredBeforeItWasCompleteIsGreetedAnewWhenItIs() {
+  void restartsHandshakeWhenPeerCompletesBootstrap() {
     protocol.onOpened(forEntries);
-    answer(Founding.written(record));
-    assertThat(forEntries.said).hasSize(1);
+    receiveAnswer(Founding.written(record));
+    assertThat(forEntries.sent).hasSize(1);
 
-    theyAreComplete();
+    receiveBootstrappedHello();
 
-    assertThat(forEntries.said).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
+    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
   }
 
   @Test
-  void whoIsOfAnotherFoundingIsRefused() {
+  void refusesPeerWithDifferentBootstrapId() {
     Membership others = record.naming(N1, new Incarnation(9, 9));
 
-    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.complete(others))));
+    protocol.onMessage(
+        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(others))));
 
-    assertThat(fromThem.refused).singleElement().asString().contains("bootstrapped separately");
-    assertThat(refusals).isEqualTo(fromThem.refused);
+    assertThat(inbound.refused).singleElement().asString().contains("bootstrapped separately");
+    assertThat(refusals).isEqualTo(inbound.refused);
     refusals.clear();
   }
 
   @Test
-  void whoHasDialledIsNeverGreeted() {
+  void neverSendsHelloOnInboundLink() {
     Link earlier = new Link(false, true);
-    protocol.onMessage(earlier, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
+    protocol.onMessage(earlier, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record))));
 
-    theyAreComplete();
+    receiveBootstrappedHello();
 
-    assertThat(earlier.said).hasSize(1).hasOnlyElementsOfType(GroupWord.Answer.class);
+    assertThat(earlier.sent).hasSize(1).hasOnlyElementsOfType(GroupWord.Answer.class);
   }
 
   /**
@@ -267,92 +271,93 @@ class HandshakeProtocolTest {
    * forever.
    */
   @Test
-  void anAnswerThatANewerHelloHasOvertakenIsAskedForAnew() {
+  void resendsHelloAfterOutdatedAnswer() {
     protocol.onOpened(forEntries);
-    theyAreComplete();
-    assertThat(forEntries.said).hasSize(1);
+    receiveBootstrappedHello();
+    assertThat(forEntries.sent).hasSize(1);
 
-    answer(Founding.written(record));
-    assertThat(forEntries.said).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
+    receiveAnswer(Founding.written(record));
+    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
 
-    answer(Founding.complete(record));
+    receiveAnswer(Founding.complete(record));
     assertThat(forEntries.last()).isInstanceOf(GroupWord.Confirm.class);
   }
 
   @Test
-  void anAnswerOfSomebodyWhoIsNotCompleteYetIsNotAskedForAnewAtOnce() {
+  void doesNotResendHelloWhilePeerIsBootstrapping() {
     protocol.onOpened(forEntries);
 
-    answer(Founding.written(record));
+    receiveAnswer(Founding.written(record));
 
-    assertThat(forEntries.said).hasSize(1); // the peer sends a hello once it has bootstrapped
+    assertThat(forEntries.sent).hasSize(1); // the peer sends a hello once it has bootstrapped
   }
 
   private Link dialled(Founding founding) {
     Link control = new Link(true, false);
     protocol.onOpened(control);
     protocol.onMessage(
-        control, new GroupWord.Answer(GROUP, control.last().number(), they(founding), null));
+        control, new GroupWord.Answer(GROUP, control.last().number(), peerState(founding), null));
     return control;
   }
 
   @Test
-  void aDirectoryIsMetWhereItIsDialledUntilItsNewestStreamIsGone() {
-    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.FRESH)));
-    assertThat(joining).as("an inbound link does not verify the peer's address").isEmpty();
+  void peerStaysIdentifiedUntilNewestOutboundLinkCloses() {
+    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH)));
+    assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
     Link newer = dialled(Founding.complete(record)); // the entry that added it may be overwritten
 
     protocol.onClosed(older);
-    assertThat(joining).containsExactly(N2);
+    assertThat(identified).containsExactly(N2);
     protocol.onClosed(newer);
-    assertThat(joining).isEmpty();
+    assertThat(identified).isEmpty();
   }
 
   @Test
-  void aRemovedDirectoryIsToldWhenThatIsCommittedAndWheneverItDials() {
-    theyAreComplete();
-    GroupWord removed = new GroupWord.Removed(GROUP, 1, THEIRS, 9);
+  void notifiesRemovedReplicaOnCommitAndOnEachHello() {
+    receiveBootstrappedHello();
+    GroupWord removed = new GroupWord.Removed(GROUP, 1, PEER_INCARNATION, 9);
 
     protocol.onMembershipCommitted(
         new Membership(
             record.members().subList(0, 1),
             record.settings(),
-            List.of(new Removal(THEIRS, 9)),
+            List.of(new Removal(PEER_INCARNATION, 9)),
             Origin.NONE));
-    assertThat(fromThem.last()).isEqualTo(removed);
-    theyAreComplete();
+    assertThat(inbound.last()).isEqualTo(removed);
+    receiveBootstrappedHello();
 
-    assertThat(fromThem.said).hasSize(4).endsWith(removed);
+    assertThat(inbound.sent).hasSize(4).endsWith(removed);
   }
 
   @Test
-  void aRemovalIsBelievedOfThisVeryDirectoryOnly() {
+  void ignoresRemovalOfDifferentIncarnation() {
     Link control = dialled(Founding.complete(record));
 
     protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
-    protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, founder.state().incarnation(), 9));
+    protocol.onMessage(
+        control, new GroupWord.Removed(GROUP, 77, bootstrap.state().incarnation(), 9));
 
     assertThat(removedAt).containsExactly(9L);
   }
 
   @Test
-  void aMemberBelowACommittedLevelIsToldThenAndWheneverItDials() {
-    theyAreComplete();
+  void notifiesOutdatedMemberOnCommitAndOnEachHello() {
+    receiveBootstrappedHello();
     GroupWord old = new GroupWord.TooOld(GROUP, 1, 1, 2);
     protocol.onMembershipCommitted(record);
-    assertThat(fromThem.said).hasSize(1);
+    assertThat(inbound.sent).hasSize(1);
 
     protocol.onMembershipCommitted(
         new Membership(record.members(), record.settings().withLevels(1, 2)));
-    assertThat(fromThem.last()).isEqualTo(old);
-    theyAreComplete();
+    assertThat(inbound.last()).isEqualTo(old);
+    receiveBootstrappedHello();
 
-    assertThat(fromThem.said).hasSize(4).endsWith(old);
+    assertThat(inbound.sent).hasSize(4).endsWith(old);
   }
 
   @Test
-  void onlyADirectoryOfTheSameFoundingIsBelievedThatThisOneIsTooOld() {
+  void acceptsTooOldOnlyFromPeerWithSameBootstrapId() {
     for (Founding theirs : List.of(Founding.FRESH, Founding.complete(record))) {
       assertThat(tooOld).isEmpty();
       Link control = dialled(theirs);
@@ -362,9 +367,9 @@ class HandshakeProtocolTest {
     assertThat(tooOld).hasSize(1);
   }
 
-  private DirectoryState startedAs(StartPair start) {
+  private DirectoryState peerWithBootId(StartPair start) {
     return new DirectoryState(
-        THEIRS,
+        PEER_INCARNATION,
         start,
         Founding.complete(record),
         record.listHash(),
@@ -373,14 +378,14 @@ class HandshakeProtocolTest {
   }
 
   /** Simulates n2 sending Hello and Confirm on a new inbound link. */
-  private Link dialsAs(StartPair start) {
+  private Link connectInbound(StartPair start) {
     Link link = new Link(false, false);
-    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, startedAs(start)));
+    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, peerWithBootId(start)));
     protocol.onMessage(link, new GroupWord.Confirm(GROUP, 1, null));
     return link;
   }
 
-  private void isRefused(Link link, String why) {
+  private void assertRefused(Link link, String why) {
     assertThat(link.refused).singleElement().asString().contains(why);
     assertThat(link.admitted).isEmpty();
     assertThat(refusals).isEqualTo(link.refused);
@@ -389,64 +394,65 @@ class HandshakeProtocolTest {
 
   @ParameterizedTest
   @CsvSource({"4, 55", "5, 56"})
-  void aCopyIsRefusedWhicheverSideHasDialled(long counter, long nonce) {
-    assertThat(dialsAs(new StartPair(5, 55)).admitted).hasSize(1);
-    DirectoryState copy = startedAs(new StartPair(counter, nonce));
+  void refusesRestoredCopyInBothDirections(long counter, long nonce) {
+    assertThat(connectInbound(new StartPair(5, 55)).admitted).hasSize(1);
+    DirectoryState copy = peerWithBootId(new StartPair(counter, nonce));
 
-    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, copy));
-    isRefused(fromThem, "restored copy");
+    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, copy));
+    assertRefused(inbound, "restored copy");
     protocol.onOpened(forEntries);
     protocol.onMessage(
         forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));
-    isRefused(forEntries, "restored copy");
+    assertRefused(forEntries, "restored copy");
   }
 
   @Test
-  void aStartThatWasMetMeanwhileHasToBeConfirmedAtBothEnds() {
+  void newerBootIdRestartsHandshakesInProgress() {
     protocol.onOpened(forEntries);
-    answer(Founding.complete(record));
-    theyAreComplete();
-    dialsAs(new StartPair(2, 23));
+    receiveAnswer(Founding.complete(record));
+    receiveBootstrappedHello();
+    connectInbound(new StartPair(2, 23));
 
     protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
-    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
 
     assertThat(forEntries.last()).isInstanceOf(GroupWord.Hello.class);
-    assertThat(((GroupWord.Answer) fromThem.last()).remembered()).isEqualTo(new StartPair(2, 23));
+    assertThat(((GroupWord.Answer) inbound.last()).remembered()).isEqualTo(new StartPair(2, 23));
     assertThat(forEntries.admitted).isEmpty();
-    assertThat(fromThem.admitted).isEmpty();
+    assertThat(inbound.admitted).isEmpty();
   }
 
   @Test
-  void aWordOutOfTurnIsRefused() {
+  void refusesOutOfOrderMessage() {
     Link wrongEnd = new Link(true, true);
-    protocol.onMessage(wrongEnd, new GroupWord.Hello(GROUP, 1, they(Founding.complete(record))));
-    isRefused(wrongEnd, "sent by the wrong end");
+    protocol.onMessage(
+        wrongEnd, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record))));
+    assertRefused(wrongEnd, "sent by the wrong end");
 
     protocol.onOpened(forEntries);
     protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
-    isRefused(forEntries, "before both sides completed bootstrap");
+    assertRefused(forEntries, "before both sides completed bootstrap");
 
-    protocol.onMessage(fromThem, new GroupWord.Hello(GROUP, 1, they(Founding.written(record))));
-    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
-    isRefused(fromThem, "before both sides completed bootstrap");
+    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record))));
+    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
+    assertRefused(inbound, "before both sides completed bootstrap");
   }
 
   @Test
-  void aConfirmationOfAnAnswerFromBeforeTheFoundingIsRefused() throws Exception {
-    begin(false);
-    theyAreComplete();
+  void refusesConfirmOfAnswerSentBeforeBootstrap() throws Exception {
+    createProtocol(false);
+    receiveBootstrappedHello();
     Link control = new Link(true, false);
     protocol.onOpened(control);
     protocol.onMessage(
         control,
         new GroupWord.Answer(
-            GROUP, control.last().number(), they(Founding.complete(record)), null));
-    protocol.perform(founder.written());
-    assertThat(founder.isComplete()).isTrue();
+            GROUP, control.last().number(), peerState(Founding.complete(record)), null));
+    protocol.perform(bootstrap.onWriteDurable());
+    assertThat(bootstrap.isComplete()).isTrue();
 
-    protocol.onMessage(fromThem, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
 
-    isRefused(fromThem, "before both sides completed bootstrap");
+    assertRefused(inbound, "before both sides completed bootstrap");
   }
 }

@@ -7,7 +7,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,66 +15,66 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a peer's boot ID is written once, before the peer is admitted. */
 class PeerBootRegistryTest {
-  private static final Incarnation MEMBER = Fixture.OTHER.incarnation();
+  private static final Incarnation MEMBER = StorageFixture.OTHER.incarnation();
 
-  private final RaftStorage storage = Fixture.bootstrap(new CrashDisk());
+  private final RaftStorage storage = StorageFixture.bootstrap(new CrashDisk());
   private final ArrayDeque<Runnable> background = new ArrayDeque<>();
-  private final List<Object> heard = new ArrayList<>();
-  private final PeerBootRegistry memory =
-      new PeerBootRegistry(storage, background::add, Runnable::run, MEMBER::equals, heard::add);
+  private final List<Object> results = new ArrayList<>();
+  private final PeerBootRegistry registry =
+      new PeerBootRegistry(storage, background::add, Runnable::run, MEMBER::equals, results::add);
 
   PeerBootRegistryTest() throws StorageException {}
 
-  private void meets(Incarnation directory, long start) {
-    memory.remember(directory, new StartPair(start, 0), () -> heard.add(start));
+  private void remember(Incarnation replica, long bootCounter) {
+    registry.remember(replica, new StartPair(bootCounter, 0), () -> results.add(bootCounter));
   }
 
   @Test
-  void aStartThatIsOvertakenOnItsWayToTheDiskNeverCounts() {
-    meets(MEMBER, 1);
-    meets(MEMBER, 2);
-    assertThat(heard).isEmpty();
+  void bootIdSupersededDuringWriteIsIgnored() {
+    remember(MEMBER, 1);
+    remember(MEMBER, 2);
+    assertThat(results).isEmpty();
 
     background.removeLast().run();
     background.removeLast().run();
-    meets(MEMBER, 2);
+    remember(MEMBER, 2);
 
-    assertThat(heard).containsExactly(2L, 2L);
+    assertThat(results).containsExactly(2L, 2L);
     assertThat(background).isEmpty();
   }
 
   @Test
-  void aStartThatCannotBeWrittenIsAFailure() {
-    meets(MEMBER, 1);
+  void reportsFailedBootIdWrite() {
+    remember(MEMBER, 1);
     storage.close();
 
     background.remove().run();
 
-    assertThat(heard).singleElement().isInstanceOf(StorageException.class);
+    assertThat(results).singleElement().isInstanceOf(StorageException.class);
   }
 
   @Test
-  void theStartOfOneThatIsNoMemberYetIsDurableBeforeItPasses() {
+  void nonMemberBootIdIsDurableBeforeAdmission() {
     Incarnation added = new Incarnation(0, 1);
-    meets(added, 5);
-    assertThat(heard).isEmpty();
+    remember(added, 5);
+    assertThat(results).isEmpty();
 
     background.remove().run();
 
-    assertThat(heard).containsExactly(5L);
+    assertThat(results).containsExactly(5L);
     assertThat(storage.remembered()).containsEntry(added, new StartPair(5, 0));
   }
 
   @Test
-  void ofManyTheOldestIsForgottenButNoMember() {
-    meets(MEMBER, 5);
+  void evictsOldestNonMemberWhenFull() {
+    remember(MEMBER, 5);
     for (int i = 0; i < RaftStorage.MOST_REMEMBERED; i++) {
-      meets(new Incarnation(0, i), 5);
+      remember(new Incarnation(0, i), 5);
     }
     background.forEach(Runnable::run);
 
-    assertThat(memory.of(new Incarnation(0, 0))).isNull();
-    assertThat(memory.isStale(new Incarnation(0, 1), new StartPair(4, 0))).isTrue();
-    assertThat(memory.isStale(MEMBER, new StartPair(4, 0))).isTrue();
+    assertThat(registry.latest(new Incarnation(0, 0))).isNull();
+    assertThat(registry.isStale(new Incarnation(0, 1), new StartPair(4, 0))).isTrue();
+    assertThat(registry.isStale(MEMBER, new StartPair(4, 0))).isTrue();
   }
 }

@@ -26,13 +26,13 @@ class LogWriterTest {
   private final RealEnvironment real = new RealEnvironment("n1", null);
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
-  private final List<String> heard = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
   private final List<String> calls = new ArrayList<>();
-  private final ArrayDeque<Completion> open = new ArrayDeque<>();
+  private final ArrayDeque<Completion> pendingWrites = new ArrayDeque<>();
   private @Nullable Error storageThrows;
-  private boolean completesAtOnce;
-  private boolean onlyHandsOver;
-  private RaftStorage.RoomListener room = lack -> {};
+  private boolean completesSynchronously;
+  private boolean nonBlocking;
+  private RaftStorage.RoomListener diskSpaceListener = lack -> {};
 
   private LogWriter writer = writer();
 
@@ -44,7 +44,7 @@ class LogWriterTest {
         IDLE,
         RecordedMetrics.reportingTo(new RecordedMetrics()),
         new Recorder(),
-        (reason, cause) -> heard.add("crashed " + cause));
+        (reason, cause) -> events.add("crashed " + cause));
   }
 
   @AfterEach
@@ -72,23 +72,25 @@ class LogWriterTest {
               if (method.getName().equals("logBytes")) {
                 return 0L; // read only for metrics
               } else if (method.getName().equals("onlyHandsOver")) {
-                return onlyHandsOver;
+                return nonBlocking;
               }
               calls.add(method.getName());
               if (method.getName().equals("onRoom")) {
-                room = (RaftStorage.RoomListener) arguments[0];
+                diskSpaceListener = (RaftStorage.RoomListener) arguments[0];
               }
               if (storageThrows != null) {
                 throw storageThrows;
               }
-              if (method.getName().equals("waitNoLonger") && !open.isEmpty()) {
-                open.remove().completed(new IOException("closed while waiting for disk space"));
+              if (method.getName().equals("waitNoLonger") && !pendingWrites.isEmpty()) {
+                pendingWrites
+                    .remove()
+                    .completed(new IOException("closed while waiting for disk space"));
               }
               if (arguments != null && arguments[arguments.length - 1] instanceof Completion done) {
-                if (completesAtOnce) {
+                if (completesSynchronously) {
                   done.completed(null);
                 } else {
-                  open.add(done);
+                  pendingWrites.add(done);
                 }
               }
               return null;
@@ -97,89 +99,89 @@ class LogWriterTest {
 
   private final class Recorder implements LogWriter.Listener {
     @Override
-    public void compacted(long index) {
+    public void onCompacted(long index) {
       throw new AssertionError("unexpected compaction");
     }
 
     @Override
-    public void durable(long write) {
-      heard.add("durable " + write);
+    public void onDurable(long write) {
+      events.add("durable " + write);
     }
 
     @Override
-    public void writeFailed(long write, IOException cause) {
-      heard.add("failed " + write);
+    public void onWriteFailed(long write, IOException cause) {
+      events.add("failed " + write);
     }
 
     @Override
-    public void room(boolean available) {}
+    public void onDiskSpaceChanged(boolean available) {}
   }
 
   private void runAll() {
-    for (int turns = 0; !executor.isEmpty(); turns++) {
-      assertThat(turns).as("iterations before the writer becomes idle").isLessThan(1_000);
+    for (int iterations = 0; !executor.isEmpty(); iterations++) {
+      assertThat(iterations).as("iterations before the writer becomes idle").isLessThan(1_000);
       executor.remove().run();
     }
   }
 
   private void write(long number) {
-    writer.saveBallot(number, Ballot.NONE);
+    writer.saveTermAndVote(number, Ballot.NONE);
     writer.wake();
     runAll();
   }
 
   @Test
-  void aTimerThatRingsBehindTheEndFindsAWriterThatIsStill() {
+  void timerFiringAfterCloseLeavesWriterIdle() {
     write(1);
-    open.remove().completed(null);
+    pendingWrites.remove().completed(null);
     runAll();
     Runnable idle = timers.get(0);
-    writer.close(() -> heard.add("closed"));
+    writer.close(() -> events.add("closed"));
     runAll();
-    assertThat(heard).endsWith("closed");
+    assertThat(events).endsWith("closed");
     assertThat(timers).as("cancelled").isEmpty();
 
     idle.run(); // fires despite the cancellation
 
     runAll();
-    assertThat(writer.isStill()).isTrue();
+    assertThat(writer.isIdle()).isTrue();
     assertThat(calls).endsWith("close");
   }
 
   @Test
-  void aStorageThatOnlyHandsOverNeedsAThreadOfTheLogOnlyToClose() {
-    onlyHandsOver = true;
+  void nonBlockingStorageUsesExecutorOnlyToClose() {
+    nonBlocking = true;
     writer = writer();
 
-    writer.saveBallot(1, Ballot.NONE);
-    writer.saveBallot(2, Ballot.NONE);
-    writer.goOn();
-    open.remove().completed(null);
+    writer.saveTermAndVote(1, Ballot.NONE);
+    writer.saveTermAndVote(2, Ballot.NONE);
+    writer.startQueuedWrites();
+    pendingWrites.remove().completed(null);
     assertThat(executor).isEmpty();
 
-    writer.close(() -> heard.add("closed"));
-    open.remove().completed(null);
-    writer.goOn();
-    assertThat(heard).containsExactly("durable 1", "durable 2");
+    writer.close(() -> events.add("closed"));
+    pendingWrites.remove().completed(null);
+    writer.startQueuedWrites();
+    assertThat(events).containsExactly("durable 1", "durable 2");
     runAll();
-    assertThat(heard).endsWith("closed");
+    assertThat(events).endsWith("closed");
   }
 
   @Test
-  void aTurnIsOneGroup() {
-    writer.saveBallot(1, Ballot.NONE);
-    writer.saveBallot(2, Ballot.NONE);
+  void issuesOneWritePerIteration() {
+    writer.saveTermAndVote(1, Ballot.NONE);
+    writer.saveTermAndVote(2, Ballot.NONE);
     writer.wake();
 
     executor.remove().run();
-    open.remove().completed(null);
+    pendingWrites.remove().completed(null);
 
     assertThat(calls).containsOnlyOnce("saveBallot");
     assertThat(executor).as("the writer is requeued after one write").hasSize(1);
     runAll();
-    assertThat(heard).containsExactly("durable 1");
-    open.remove().completed(null);
-    assertThat(heard).containsExactly("durable 1", "durable 2");
+    assertThat(events).containsExactly("durable 1");
+    pendingWrites.remove().completed(null);
+    assertThat(events).containsExactly("durable 1", "durable 2");
   }
 
   /**
@@ -187,61 +189,61 @@ class LogWriterTest {
    * and vote.
    */
   @Test
-  void whatWaitsBehindAWriteThatCompletesAtOnceIsWrittenToo() {
-    completesAtOnce = true;
-    writer.saveBallot(1, Ballot.NONE);
+  void continuesWithQueuedWritesAfterSynchronousCompletion() {
+    completesSynchronously = true;
+    writer.saveTermAndVote(1, Ballot.NONE);
     writer.append(2, EntryBatch.EMPTY);
     writer.wake();
 
     runAll();
 
-    assertThat(heard).containsExactly("durable 1", "durable 2");
+    assertThat(events).containsExactly("durable 1", "durable 2");
   }
 
   @Test
-  void aStorageThatThrowsEndsTheLogWithItsTrueCause() {
+  void storageExceptionHaltsWithOriginalCause() {
     storageThrows = new OutOfMemoryError("direct buffer memory");
 
     write(1);
     storageThrows = null;
     writer.append(2, EntryBatch.EMPTY);
-    writer.close(() -> heard.add("closed"));
+    writer.close(() -> events.add("closed"));
     runAll();
 
-    assertThat(heard)
+    assertThat(events)
         .containsExactly("crashed " + new OutOfMemoryError("direct buffer memory"), "closed");
     assertThat(calls).doesNotContain("append").endsWith("close");
-    assertThat(writer.isStill()).isTrue();
+    assertThat(writer.isIdle()).isTrue();
   }
 
   @Test
-  void aCompletionThatComesBehindAThrowSaysNothing() {
+  void ignoresCompletionAfterFailure() {
     write(1);
     storageThrows = new AssertionError("twice");
-    Completion late = open.remove();
-    writer.failed(storageThrows);
+    Completion late = pendingWrites.remove();
+    writer.onFailure(storageThrows);
     storageThrows = null;
 
     late.completed(null);
 
-    assertThat(heard).containsExactly("crashed java.lang.AssertionError: twice");
+    assertThat(events).containsExactly("crashed java.lang.AssertionError: twice");
   }
 
   @Test
-  void aWriteThatWaitsForRoomDoesNotHoldUpTheEnd() {
+  void writeWaitingForDiskSpaceDoesNotBlockClose() {
     write(1);
     assertThat(writer.isWriting()).isTrue();
 
-    writer.close(() -> heard.add("closed"));
+    writer.close(() -> events.add("closed"));
     runAll();
 
     assertThat(calls).contains("waitNoLonger").endsWith("close");
-    assertThat(heard).containsExactly("failed 1", "closed");
+    assertThat(events).containsExactly("failed 1", "closed");
   }
 
   @Test
-  void aStorageThatThrowsWhenItIsClosedIsClosedAllTheSame() {
-    writer.close(() -> heard.add("closed"));
+  void closeCompletesEvenIfStorageThrows() {
+    writer.close(() -> events.add("closed"));
     executor.add(
         () -> {
           storageThrows = null;
@@ -250,13 +252,13 @@ class LogWriterTest {
     runAll();
     runAll();
 
-    assertThat(heard).contains("closed");
-    assertThat(writer.isStill()).isTrue();
+    assertThat(events).contains("closed");
+    assertThat(writer.isIdle()).isTrue();
   }
 
   @Test
-  void roomIsSoughtAgainAndAgainUntilThereIsSome() {
-    room.room(new IOException("full"));
+  void pollsUntilDiskSpaceIsAvailable() {
+    diskSpaceListener.room(new IOException("full"));
     for (int tries = 1; tries <= 2; tries++) {
       assertThat(timers).hasSize(1);
       timers.remove(0).run();
@@ -264,7 +266,7 @@ class LogWriterTest {
       assertThat(calls).filteredOn("seekRoom"::equals).hasSize(tries);
     }
 
-    room.room(null);
+    diskSpaceListener.room(null);
     timers.remove(0).run();
     runAll();
     assertThat(timers).isEmpty();

@@ -26,12 +26,12 @@ public class TailCacheTest {
   }
 
   @Test
-  void cutsAcrossBatchesUpToTheLimitInBytes() {
+  void readsAcrossBatchesUpToByteLimit() {
     TailCache tail = new TailCache(1 << 20);
     tail.append(batch(1, 3, 1));
     tail.append(batch(4, 3, 1));
 
-    EntryBatch cut = tail.cut(2, 100, 3 * FRAME);
+    EntryBatch cut = tail.read(2, 100, 3 * FRAME);
 
     assertThat(cut).isNotNull();
     assertThat(cut.firstIndex()).isEqualTo(2);
@@ -39,72 +39,72 @@ public class TailCacheTest {
   }
 
   @Test
-  void cutHoldsAtLeastOneEntryHoweverSmallTheLimit() {
+  void readReturnsOneEntryEvenIfOverByteLimit() {
     TailCache tail = new TailCache(1 << 20);
     tail.append(batch(1, 3, 1));
 
-    EntryBatch cut = tail.cut(3, 3, 1);
+    EntryBatch cut = tail.read(3, 3, 1);
 
     assertThat(cut).isNotNull();
     assertThat(cut.count()).isEqualTo(1);
   }
 
   @Test
-  void whatIsNotDurableIsNeverEvicted() {
+  void neverEvictsUndurableEntries() {
     TailCache tail = new TailCache(FRAME);
     tail.append(batch(1, 2, 1));
     tail.append(batch(3, 2, 1));
     tail.append(batch(5, 2, 1));
 
-    assertThat(tail.cut(1, 9, 1)).isNotNull();
-    tail.durable(4);
+    assertThat(tail.read(1, 9, 1)).isNotNull();
+    tail.setDurableIndex(4);
 
-    assertThat(tail.cut(1, 9, 1)).isNull();
-    assertThat(tail.cut(4, 9, 1)).isNull();
-    assertThat(tail.cut(5, 9, 1)).isNotNull();
+    assertThat(tail.read(1, 9, 1)).isNull();
+    assertThat(tail.read(4, 9, 1)).isNull();
+    assertThat(tail.read(5, 9, 1)).isNotNull();
   }
 
   @Test
-  void whatApplyAndAllPeersHaveReadGoes() {
+  void evictsEntriesOnceAppliedAndSentToAllPeers() {
     TailCache tail = threeDurableBatches();
 
-    tail.applied(6);
-    assertThat(tail.cut(1, 9, 1)).as("a peer still needs the entry").isNotNull();
+    tail.setAppliedIndex(6);
+    assertThat(tail.read(1, 9, 1)).as("a peer still needs the entry").isNotNull();
 
-    tail.readers().sent(SLOW, 3);
-    tail.applied(6);
+    tail.resetReaders().onSent(SLOW, 3);
+    tail.setAppliedIndex(6);
 
-    assertThat(tail.cut(2, 9, 1)).isNull();
-    assertThat(tail.cut(3, 9, 1)).as("the peer has read only part of the batch").isNotNull();
+    assertThat(tail.read(2, 9, 1)).isNull();
+    assertThat(tail.read(3, 9, 1)).as("the peer has read only part of the batch").isNotNull();
   }
 
   @Test
-  void whatApplyHasNotReadStays() {
+  void retainsUnappliedEntries() {
     TailCache tail = threeDurableBatches();
-    tail.readers(); // a role change discards the peer positions
+    tail.resetReaders(); // a role change discards the peer positions
 
-    tail.applied(1);
-    assertThat(tail.cut(2, 9, 1)).isNotNull();
+    tail.setAppliedIndex(1);
+    assertThat(tail.read(2, 9, 1)).isNotNull();
 
-    tail.applied(4);
-    assertThat(tail.cut(4, 9, 1)).isNull();
-    assertThat(tail.cut(5, 9, 1)).isNotNull();
+    tail.setAppliedIndex(4);
+    assertThat(tail.read(4, 9, 1)).isNull();
+    assertThat(tail.read(5, 9, 1)).isNotNull();
   }
 
   @Test
-  void whoFellBehindTheBoundHoldsNothing() {
+  void peerLaggingBeyondCacheDoesNotPreventEviction() {
     TailCache tail = threeDurableBatches();
     tail.append(batch(7, 2, 1));
     tail.append(batch(9, 2, 1)); // two batches over the limit
-    tail.applied(6);
-    assertThat(tail.cut(2, 9, 1)).isNull();
-    assertThat(tail.cut(7, 9, 1)).as("not durable").isNotNull();
+    tail.setAppliedIndex(6);
+    assertThat(tail.read(2, 9, 1)).isNull();
+    assertThat(tail.read(7, 9, 1)).as("not durable").isNotNull();
 
-    tail.durable(10);
-    tail.applied(10);
+    tail.setDurableIndex(10);
+    tail.setAppliedIndex(10);
 
-    assertThat(tail.cut(8, 10, 1)).isNull();
-    assertThat(tail.cut(9, 10, 1)).isNotNull();
+    assertThat(tail.read(8, 10, 1)).isNull();
+    assertThat(tail.read(9, 10, 1)).isNotNull();
   }
 
   /**
@@ -116,37 +116,37 @@ public class TailCacheTest {
     tail.append(batch(1, 2, 1));
     tail.append(batch(3, 2, 1));
     tail.append(batch(5, 2, 1));
-    tail.readers().sent(SLOW, 1);
-    tail.durable(6);
+    tail.resetReaders().onSent(SLOW, 1);
+    tail.setDurableIndex(6);
     return tail;
   }
 
   @Test
-  void anOverwriteDropsWhatStoodBehindIt() {
+  void overwriteDropsLaterEntries() {
     TailCache tail = new TailCache(1 << 20);
     tail.append(batch(1, 4, 1));
     tail.append(batch(5, 4, 1));
-    tail.durable(8);
+    tail.setDurableIndex(8);
 
     tail.append(batch(3, 2, 2));
 
-    EntryBatch cut = tail.cut(1, 100, 1 << 20);
+    EntryBatch cut = tail.read(1, 100, 1 << 20);
     assertThat(cut).isNotNull();
     assertThat(cut.last()).isEqualTo(new EntryId(4, 2));
     assertThat(cut.termAt(2)).isEqualTo(1);
-    assertThat(tail.cut(5, 9, 1)).isNull();
+    assertThat(tail.read(5, 9, 1)).isNull();
     assertThat(tail.bytes()).isEqualTo(4L * FRAME);
   }
 
   @Test
-  void manyBatchesOutgrowTheRing() {
+  void ringGrowsToHoldManyBatches() {
     TailCache tail = new TailCache(Long.MAX_VALUE);
 
     for (int i = 1; i <= 1000; i++) {
       tail.append(batch(i, 1, 1));
     }
 
-    EntryBatch cut = tail.cut(1, 1000, Long.MAX_VALUE);
+    EntryBatch cut = tail.read(1, 1000, Long.MAX_VALUE);
     assertThat(cut).isNotNull();
     assertThat(cut.count()).isEqualTo(1000);
   }

@@ -3,7 +3,7 @@ package io.bowline.raft.runtime.observe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.runtime.exec.DeadlineTimer;
-import io.bowline.raft.runtime.observe.HealthState.Trouble;
+import io.bowline.raft.runtime.observe.HealthState.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,150 +16,150 @@ import org.junit.jupiter.api.Test;
 /** Tests when each problem listed in docs/operations/health.md is reported. */
 class HealthStateTest {
   private static final Path PAGE = Path.of("..", "docs", "operations", "health.md");
-  private static final long T = 1_000;
+  private static final long TIMEOUT = 1_000;
 
-  private final HealthState health = new HealthState(T);
+  private final HealthState health = new HealthState(TIMEOUT);
   private long now = 5;
 
   @BeforeEach
-  void serves() {
-    health.leader(true);
-    health.applies(7, 7, false, now);
-    assertThat(health.trouble(now)).isNull();
+  void startHealthy() {
+    health.setLeaderKnown(true);
+    health.recordApplyProgress(7, 7, false, now);
+    assertThat(health.problem(now)).isNull();
   }
 
-  private void after(long nanos) {
+  private void advance(long nanos) {
     now += nanos;
   }
 
   @Test
-  void aNodeThatKnowsNoLeaderServesNotAtOnce() {
-    health.leader(false);
+  void reportsMissingLeaderImmediately() {
+    health.setLeaderKnown(false);
 
-    assertThat(health.trouble(now)).isEqualTo(Trouble.NO_LEADER);
+    assertThat(health.problem(now)).isEqualTo(Problem.NO_LEADER);
   }
 
   @Test
-  void aLeaderThatWouldOverwriteWhatIsCommittedShowsAtOnce() {
-    health.contradicted(true);
-    assertThat(health.trouble(now)).isEqualTo(Trouble.CONTRADICTED);
+  void reportsConflictWithCommittedEntriesImmediately() {
+    health.setContradicted(true);
+    assertThat(health.problem(now)).isEqualTo(Problem.CONTRADICTED);
 
-    health.contradicted(false);
-    assertThat(health.trouble(now)).isNull();
+    health.setContradicted(false);
+    assertThat(health.problem(now)).isNull();
   }
 
   @Test
-  void aNodeThatWasRemovedServesNeverMore() {
-    health.removed();
-    health.leader(true);
+  void removedNodeNeverServesAgain() {
+    health.onRemoved();
+    health.setLeaderKnown(true);
 
-    assertThat(health.trouble(now)).isEqualTo(Trouble.REMOVED);
+    assertThat(health.problem(now)).isEqualTo(Problem.REMOVED);
   }
 
   @Test
-  void aNodeThatEndedServesNeverMore() {
-    health.ended();
-    health.leader(true);
+  void stoppedNodeNeverServesAgain() {
+    health.onStopped();
+    health.setLeaderKnown(true);
 
-    assertThat(health.trouble(now)).isEqualTo(Trouble.ENDED);
+    assertThat(health.problem(now)).isEqualTo(Problem.ENDED);
   }
 
   @Test
-  void aContradictionShowsAtOnceUntilItsTermIsOver() {
-    health.contradicted(true);
-    assertThat(health.trouble(now)).isEqualTo(Trouble.CONTRADICTED);
+  void reportsContradictionUntilCleared() {
+    health.setContradicted(true);
+    assertThat(health.problem(now)).isEqualTo(Problem.CONTRADICTED);
 
-    health.contradicted(false);
-    assertThat(health.trouble(now)).isNull();
+    health.setContradicted(false);
+    assertThat(health.problem(now)).isNull();
   }
 
   @Test
-  void aFullDiskShowsAtOnceUntilThereIsRoom() {
-    health.room(false);
-    assertThat(health.trouble(now)).isEqualTo(Trouble.DISK_FULL);
+  void reportsFullDiskUntilSpaceIsFreed() {
+    health.setDiskSpaceAvailable(false);
+    assertThat(health.problem(now)).isEqualTo(Problem.DISK_FULL);
 
-    health.room(true);
-    assertThat(health.trouble(now)).isNull();
+    health.setDiskSpaceAvailable(true);
+    assertThat(health.problem(now)).isNull();
   }
 
   @Test
-  void aWriteThatDoesNotComeBackShowsAfterAnElectionTimeout() {
-    health.writes(true, 3, now);
-    after(T - 1);
-    health.writes(true, 3, now);
-    assertThat(health.trouble(now)).isNull();
-    assertThat(health.nextLookNanos(now)).isEqualTo(now + 1);
+  void reportsStalledWriteAfterElectionTimeout() {
+    health.recordWriteProgress(true, 3, now);
+    advance(TIMEOUT - 1);
+    health.recordWriteProgress(true, 3, now);
+    assertThat(health.problem(now)).isNull();
+    assertThat(health.nextCheckNanos(now)).isEqualTo(now + 1);
 
-    after(1);
-    assertThat(health.trouble(now)).isEqualTo(Trouble.DISK_STALLED);
-    assertThat(health.nextLookNanos(now)).isEqualTo(DeadlineTimer.NEVER);
+    advance(1);
+    assertThat(health.problem(now)).isEqualTo(Problem.DISK_STALLED);
+    assertThat(health.nextCheckNanos(now)).isEqualTo(DeadlineTimer.NEVER);
 
-    health.writes(false, 3, now);
-    assertThat(health.trouble(now)).isNull();
+    health.recordWriteProgress(false, 3, now);
+    assertThat(health.problem(now)).isNull();
   }
 
   @Test
-  void workThatComesAfterARestHasAllOfItsTime() {
-    health.applies(7, 7, true, now); // a read
-    health.applies(7, 7, false, now);
-    after(5 * T);
+  void stallTimeoutRestartsAfterIdlePeriod() {
+    health.recordApplyProgress(7, 7, true, now); // a read
+    health.recordApplyProgress(7, 7, false, now);
+    advance(5 * TIMEOUT);
 
-    health.applies(7, 8, true, now);
+    health.recordApplyProgress(7, 8, true, now);
 
-    assertThat(health.trouble(now)).isNull();
-    assertThat(health.nextLookNanos(now)).isEqualTo(now + T);
+    assertThat(health.problem(now)).isNull();
+    assertThat(health.nextCheckNanos(now)).isEqualTo(now + TIMEOUT);
   }
 
   @Test
-  void manyWritesInARowAreNoStall() {
+  void consecutiveWritesAreNotAStall() {
     for (int write = 0; write < 10; write++) {
-      health.writes(true, write, now);
-      after(T / 2);
+      health.recordWriteProgress(true, write, now);
+      advance(TIMEOUT / 2);
     }
 
-    assertThat(health.trouble(now)).isNull();
+    assertThat(health.problem(now)).isNull();
   }
 
   @Test
-  void aStateMachineThatDoesNotMoveShowsAfterAnElectionTimeout() {
-    health.applies(7, 9, true, now);
-    after(T);
-    health.applies(7, 9, true, now);
-    assertThat(health.trouble(now)).isEqualTo(Trouble.APPLY_STUCK);
+  void reportsStuckStateMachineAfterElectionTimeout() {
+    health.recordApplyProgress(7, 9, true, now);
+    advance(TIMEOUT);
+    health.recordApplyProgress(7, 9, true, now);
+    assertThat(health.problem(now)).isEqualTo(Problem.APPLY_STUCK);
 
-    health.applies(8, 9, true, now);
-    assertThat(health.trouble(now)).as("apply made progress").isNull();
+    health.recordApplyProgress(8, 9, true, now);
+    assertThat(health.problem(now)).as("apply made progress").isNull();
 
-    after(T);
-    health.applies(9, 9, false, now);
-    assertThat(health.trouble(now)).as("no work is pending").isNull();
+    advance(TIMEOUT);
+    health.recordApplyProgress(9, 9, false, now);
+    assertThat(health.problem(now)).as("no work is pending").isNull();
   }
 
   @Test
-  void aStartWithABacklogServesWhenItIsApplied() {
-    HealthState started = new HealthState(T);
-    started.leader(true);
-    started.applies(0, 0, false, now);
-    assertThat(started.trouble(now))
+  void servesOnlyAfterStartupBacklogIsApplied() {
+    HealthState started = new HealthState(TIMEOUT);
+    started.setLeaderKnown(true);
+    started.recordApplyProgress(0, 0, false, now);
+    assertThat(started.problem(now))
         .as("the commit index is not known yet")
-        .isEqualTo(Trouble.BEHIND);
+        .isEqualTo(Problem.BEHIND);
 
-    started.applies(100, 900, true, now);
-    assertThat(started.trouble(now)).isEqualTo(Trouble.BEHIND);
-    started.applies(899, 2_000, true, now);
-    assertThat(started.trouble(now)).isEqualTo(Trouble.BEHIND);
+    started.recordApplyProgress(100, 900, true, now);
+    assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
+    started.recordApplyProgress(899, 2_000, true, now);
+    assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
 
-    started.applies(900, 2_000, true, now);
-    assertThat(started.trouble(now)).isNull();
+    started.recordApplyProgress(900, 2_000, true, now);
+    assertThat(started.problem(now)).isNull();
   }
 
   @Test
-  void everyTroubleHasARowInTheDocs() throws IOException {
+  void everyProblemIsDocumented() throws IOException {
     List<String> rows =
         Files.readAllLines(PAGE).stream().filter(l -> l.matches("\\| `[a-z_]+` .*")).toList();
 
     assertThat(rows.stream().map(row -> row.replaceFirst("\\| `([a-z_]+)` .*", "$1")))
         .containsExactlyElementsOf(
-            Stream.of(Trouble.values()).map(t -> t.name().toLowerCase(Locale.ROOT)).toList());
+            Stream.of(Problem.values()).map(t -> t.name().toLowerCase(Locale.ROOT)).toList());
   }
 }

@@ -10,37 +10,38 @@ import org.junit.jupiter.api.Test;
 class NoLeaderWarningTimerTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final List<Long> told = new ArrayList<>();
+  private final List<Long> warnings = new ArrayList<>();
 
-  private void look(NoLeaderWarningTimer watch, boolean lacksLeader, long from, long to) {
+  private void checkEachSecond(
+      NoLeaderWarningTimer timer, boolean lacksLeader, long from, long to) {
     for (long second = from; second <= to; second++) {
-      watch.look(lacksLeader, second * SECOND);
+      timer.check(lacksLeader, second * SECOND);
     }
   }
 
   @Test
-  void itSpeaksAfterFiveSecondsAndThenEachMinute() {
-    look(new NoLeaderWarningTimer(SECOND, told::add), true, -10, 120);
+  void warnsAfterFiveSecondsAndThenEveryMinute() {
+    checkEachSecond(new NoLeaderWarningTimer(SECOND, warnings::add), true, -10, 120);
 
-    assertThat(told).containsExactly(5L, 65L, 125L);
+    assertThat(warnings).containsExactly(5L, 65L, 125L);
   }
 
   @Test
-  void aLeaderBetweenBeginsTheCountAnew() {
-    NoLeaderWarningTimer watch = new NoLeaderWarningTimer(SECOND, told::add);
+  void knownLeaderResetsDelay() {
+    NoLeaderWarningTimer timer = new NoLeaderWarningTimer(SECOND, warnings::add);
 
-    look(watch, true, 0, 4);
-    look(watch, false, 5, 100);
-    look(watch, true, 101, 106);
+    checkEachSecond(timer, true, 0, 4);
+    checkEachSecond(timer, false, 5, 100);
+    checkEachSecond(timer, true, 101, 106);
 
-    assertThat(told).containsExactly(5L);
+    assertThat(warnings).containsExactly(5L);
   }
 
   @Test
-  void slowElectionsGetThreeOfTheirTimeouts() {
-    NoLeaderWarningTimer watch = new NoLeaderWarningTimer(10 * SECOND, told::add);
+  void waitsAtLeastThreeElectionTimeouts() {
+    NoLeaderWarningTimer timer = new NoLeaderWarningTimer(10 * SECOND, warnings::add);
 
-    assertThat(watch.look(true, 0)).isEqualTo(30 * SECOND);
-    assertThat(watch.look(false, SECOND)).isEqualTo(DeadlineTimer.NEVER);
+    assertThat(timer.check(true, 0)).isEqualTo(30 * SECOND);
+    assertThat(timer.check(false, SECOND)).isEqualTo(DeadlineTimer.NEVER);
   }
 }

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 class PeerMetricsSamplerTest {
   private static final NodeId N2 = NodeId.of("n2");
-  private static final Peer DIRECTORY = new Peer(N2, new Incarnation(1, 2));
+  private static final Peer PEER = new Peer(N2, new Incarnation(1, 2));
   private static final long SECOND = 1_000_000_000;
 
-  private final List<String> told = new ArrayList<>();
-  private final PeerMetricsSampler figures =
+  private final List<String> published = new ArrayList<>();
+  private final PeerMetricsSampler sampler =
       new PeerMetricsSampler(
           RecordedMetrics.reportingTo(
               new NodeMetrics.Sink() {
@@ -30,7 +30,7 @@ class PeerMetricsSamplerTest {
 
                 @Override
                 public void set(String name, NodeId peer, long value) {
-                  told.add(name + " of " + peer + " = " + value);
+                  published.add(name + " of " + peer + " = " + value);
                 }
 
                 @Override
@@ -61,18 +61,18 @@ class PeerMetricsSamplerTest {
         peers);
   }
 
-  private static CoreStatus leading(String state, long matchIndex) {
+  private static CoreStatus leaderStatus(String state, long matchIndex) {
     return core(
         List.of(
             new CoreStatus.Replication(
-                DIRECTORY, state, 1, matchIndex + 1, matchIndex, 80, null, null)));
+                PEER, state, 1, matchIndex + 1, matchIndex, 80, null, null)));
   }
 
   @Test
-  void aLeaderTellsLagBytesUnderWayAndState() {
-    figures.turned(-5 * SECOND, () -> leading("replicate", 7));
+  void leaderPublishesLagInflightBytesAndState() {
+    sampler.sampleIfDue(-5 * SECOND, () -> leaderStatus("replicate", 7));
 
-    assertThat(told)
+    assertThat(published)
         .containsExactly(
             "bowline.peer.lag.entries of n2 = 2",
             "bowline.peer.lag.bytes of n2 = 80",
@@ -81,14 +81,14 @@ class PeerMetricsSamplerTest {
   }
 
   @Test
-  void aNodeThatLeadsNoMoreTellsZerosOnce() {
-    figures.turned(0, () -> leading("probe", 0));
-    told.clear();
+  void formerLeaderPublishesZerosOnce() {
+    sampler.sampleIfDue(0, () -> leaderStatus("probe", 0));
+    published.clear();
 
-    figures.turned(SECOND, () -> core(List.of()));
-    figures.turned(2 * SECOND, () -> core(List.of()));
+    sampler.sampleIfDue(SECOND, () -> core(List.of()));
+    sampler.sampleIfDue(2 * SECOND, () -> core(List.of()));
 
-    assertThat(told)
+    assertThat(published)
         .containsExactly(
             "bowline.peer.lag.entries of n2 = 0",
             "bowline.peer.lag.bytes of n2 = 0",
@@ -97,10 +97,10 @@ class PeerMetricsSamplerTest {
   }
 
   @Test
-  void turnsThatFollowOneAnotherCostNoPicture() {
-    figures.turned(0, () -> leading("probe", 0));
+  void doesNotBuildStatusWithinSamplingInterval() {
+    sampler.sampleIfDue(0, () -> leaderStatus("probe", 0));
 
-    figures.turned(
+    sampler.sampleIfDue(
         SECOND / 5,
         () -> {
           throw new AssertionError("status was requested within the sampling interval");

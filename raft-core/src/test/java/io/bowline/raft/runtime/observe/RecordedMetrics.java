@@ -3,7 +3,7 @@ package io.bowline.raft.runtime.observe;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -16,7 +16,8 @@ public final class RecordedMetrics implements NodeMetrics.Sink {
   /** Metrics that report to the sink, for testing a component without a node. */
   public static NodeMetrics reportingTo(NodeMetrics.Sink sink) {
     return new NodeMetrics(
-        sink, new UserCodeGuard(new ManualEnvironment(), Fixture.GROUP, Fixture.NODE));
+        sink,
+        new UserCodeGuard(new ManualEnvironment(), StorageFixture.GROUP, StorageFixture.NODE));
   }
 
   @Override

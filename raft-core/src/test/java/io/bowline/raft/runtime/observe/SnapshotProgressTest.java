@@ -20,7 +20,7 @@ class SnapshotProgressTest {
 
   private final List<Runnable> timers = new ArrayList<>();
   private final List<Long> taken = new ArrayList<>();
-  private final SnapshotProgress board =
+  private final SnapshotProgress progress =
       new SnapshotProgress(
           new ForwardingEnvironment(NodeEnvironment.real("test", Runnable::run, new CrashDisk())) {
             @Override
@@ -34,7 +34,7 @@ class SnapshotProgressTest {
               return Runnable::run;
             }
           },
-          new SnapshotRestorerTest.Quiet() {
+          new SnapshotRestorerTest.NoOpListener() {
             @Override
             public void snapshotTaken(long index, long bytes) {
               taken.add(index);
@@ -47,34 +47,35 @@ class SnapshotProgressTest {
   }
 
   @Test
-  void aTransferIsShownUntilAllOfItIsThere() {
-    SnapshotProgress.Work work = board.begin(Kind.SENDING, PEER, 7, 100);
+  void transferIsListedUntilComplete() {
+    SnapshotProgress.Operation work = progress.begin(Kind.SENDING, PEER, 7, 100);
 
-    work.reached(40);
-    assertThat(board.underWay()).containsExactly(new SnapshotWork(Kind.SENDING, PEER, 7, 40, 100));
+    work.setTransferredBytes(40);
+    assertThat(progress.inProgress())
+        .containsExactly(new SnapshotWork(Kind.SENDING, PEER, 7, 40, 100));
 
-    work.reached(100);
-    assertThat(board.underWay()).isEmpty();
+    work.setTransferredBytes(100);
+    assertThat(progress.inProgress()).isEmpty();
 
-    work.reached(10);
-    assertThat(board.underWay()).as("a restarted transfer is listed again").hasSize(1);
+    work.setTransferredBytes(10);
+    assertThat(progress.inProgress()).as("a restarted transfer is listed again").hasSize(1);
   }
 
   @Test
-  void aTransferThatStandsStillIsShownNoMore() {
-    board.begin(Kind.SENDING, PEER, 7, 100).reached(40);
+  void stalledTransferIsNoLongerListed() {
+    progress.begin(Kind.SENDING, PEER, 7, 100).setTransferredBytes(40);
 
     tenSecondsPass();
-    assertThat(board.underWay()).hasSize(1);
+    assertThat(progress.inProgress()).hasSize(1);
     tenSecondsPass();
 
-    assertThat(board.underWay()).isEmpty();
+    assertThat(progress.inProgress()).isEmpty();
     assertThat(timers).as("no timer runs without an operation").isEmpty();
   }
 
   @Test
-  void aSnapshotThatWasTakenIsTold() {
-    board.taken(7, 100, 5);
+  void notifiesListenerOfNewSnapshot() {
+    progress.onTaken(7, 100, 5);
 
     assertThat(taken).containsExactly(7L);
   }

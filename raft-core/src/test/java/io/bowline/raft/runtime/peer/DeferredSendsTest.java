@@ -16,7 +16,7 @@ class DeferredSendsTest {
   private static final Peer LEADER = new Peer(NodeId.of("n2"), new Incarnation(0, 2));
 
   private final List<Effect.Send> out = new ArrayList<>();
-  private final DeferredSends held = new DeferredSends(out::add);
+  private final DeferredSends deferred = new DeferredSends(out::add);
 
   private static Effect.Send reply(long term, long match, long afterWrite) {
     return new Effect.Send(
@@ -24,74 +24,74 @@ class DeferredSendsTest {
   }
 
   @Test
-  void aPromiseWaitsForItsWrite() {
-    Effect.Send promise = reply(2, 5, 3);
-    held.send(promise);
-    held.durable(2);
+  void holdsReplyUntilWriteIsDurable() {
+    Effect.Send acknowledgement = reply(2, 5, 3);
+    deferred.send(acknowledgement);
+    deferred.onDurable(2);
     assertThat(out).isEmpty();
 
-    held.durable(3);
+    deferred.onDurable(3);
 
-    assertThat(out).containsExactly(promise);
+    assertThat(out).containsExactly(acknowledgement);
   }
 
   @Test
-  void aPromiseOfATermThatIsOverIsDropped() {
-    held.send(reply(2, 5, 3));
-    held.term(3);
+  void dropsReplyFromEarlierTerm() {
+    deferred.send(reply(2, 5, 3));
+    deferred.setTerm(3);
 
-    held.durable(3);
+    deferred.onDurable(3);
 
     assertThat(out).isEmpty();
   }
 
   @Test
-  void ofSeveralMatchesThatOneFsyncSetsFreeTheLastIsSent() {
+  void sendsOnlyLastAppendReplyReleasedByOneFsync() {
     Effect.Send last = reply(2, 7, 5);
-    held.send(reply(2, 5, 3));
-    held.send(reply(2, 6, 4));
-    held.send(last);
+    deferred.send(reply(2, 5, 3));
+    deferred.send(reply(2, 6, 4));
+    deferred.send(last);
 
-    held.durable(5);
+    deferred.onDurable(5);
 
     assertThat(out).containsExactly(last);
   }
 
   @Test
-  void aVoteIsNeverSaidBetterByAnAppendReply() {
+  void appendReplyNeverSupersedesVote() {
     Effect.Send vote = new Effect.Send(LEADER, new Message.VoteReply(SELF, 2, true), 3);
-    held.send(vote);
-    held.send(reply(2, 5, 3));
+    deferred.send(vote);
+    deferred.send(reply(2, 5, 3));
 
-    held.durable(3);
+    deferred.onDurable(3);
 
     assertThat(out).hasSize(2).contains(vote);
   }
 
   @Test
-  void onlyAMatchOfTheSameReplicationTermAndPeerSaysAnotherOneBetter() {
+  void replyIsSupersededOnlyBySuccessWithSameReplicationTermAndPeer() {
     Effect.Send match = reply(2, 5, 1);
     Effect.Send refusal =
         new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 1, false, 5, 5, List.of()), 1);
-    Effect.Send ofAnother =
+    Effect.Send otherReplication =
         new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 2, true, 5, 5, List.of()), 1);
-    Effect.Send toAnother =
+    Effect.Send otherPeer =
         new Effect.Send(new Peer(LEADER.id(), new Incarnation(0, 3)), match.message(), 1);
 
     for (Effect.Send later :
-        List.of(refusal, ofAnother, toAnother, reply(3, 5, 1), reply(2, 4, 1))) {
-      assertThat(setFree(match, later)).containsExactly(match, later);
+        List.of(refusal, otherReplication, otherPeer, reply(3, 5, 1), reply(2, 4, 1))) {
+      assertThat(releaseTogether(match, later)).containsExactly(match, later);
     }
-    assertThat(setFree(refusal, match)).containsExactly(refusal, match);
-    assertThat(setFree(match, match)).containsExactly(match);
+    assertThat(releaseTogether(refusal, match)).containsExactly(refusal, match);
+    assertThat(releaseTogether(match, match)).containsExactly(match);
   }
 
-  private static List<Effect.Send> setFree(Effect.Send first, Effect.Send second) {
+  private static List<Effect.Send> releaseTogether(Effect.Send first, Effect.Send second) {
     List<Effect.Send> sent = new ArrayList<>();
     DeferredSends both = new DeferredSends(sent::add);
     both.send(first);
     both.send(second);
-    both.durable(1);
+    both.onDurable(1);
     return sent;
   }
 }

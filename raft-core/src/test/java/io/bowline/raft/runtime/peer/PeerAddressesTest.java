@@ -22,14 +22,14 @@ class PeerAddressesTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N4 = NodeId.of("n4");
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> transportCalls = new ArrayList<>();
   private final Transport transport =
       (Transport)
           Proxy.newProxyInstance(
               Transport.class.getClassLoader(),
               new Class<?>[] {Transport.class},
               (self, method, arguments) -> {
-                told.add(method.getName() + " " + arguments[1]);
+                transportCalls.add(method.getName() + " " + arguments[1]);
                 return null;
               });
 
@@ -48,30 +48,31 @@ class PeerAddressesTest {
           null);
 
   @Test
-  void whoIsSoughtIsDialledUntilNobodyIs() {
-    peers.lookFor(List.of(new ProspectiveMember(N4, "d:1")));
-    peers.lookFor(List.of());
+  void dialsProspectiveMemberUntilWithdrawn() {
+    peers.setProspectiveMembers(List.of(new ProspectiveMember(N4, "d:1")));
+    peers.setProspectiveMembers(List.of());
 
-    assertThat(told).containsExactly("peers {n4=[d:1]}", "peers {}");
+    assertThat(transportCalls).containsExactly("peers {n4=[d:1]}", "peers {}");
   }
 
   @Test
-  void ofTwoDirectoriesOfOneIdTheOneThatComesIsTriedFirst() {
-    Member coming = Member.voter(N4, "new:1").named(new Incarnation(0, 10)).as(Member.Role.LEARNER);
+  void triesReplacementAddressFirst() {
+    Member replacement =
+        Member.voter(N4, "new:1").named(new Incarnation(0, 10)).as(Member.Role.LEARNER);
 
-    peers.tell(Membership.of(OLD));
-    peers.lookFor(List.of(new ProspectiveMember(N4, "new:1")));
-    peers.tell(Membership.of(OLD, coming));
-    peers.lookFor(List.of());
+    peers.setMembership(Membership.of(OLD));
+    peers.setProspectiveMembers(List.of(new ProspectiveMember(N4, "new:1")));
+    peers.setMembership(Membership.of(OLD, replacement));
+    peers.setProspectiveMembers(List.of());
 
-    assertThat(told.subList(1, 4)).containsOnly("peers {n4=[new:1, old:1]}");
+    assertThat(transportCalls.subList(1, 4)).containsOnly("peers {n4=[new:1, old:1]}");
   }
 
   @Test
-  void aRemovedNodeDialsNobodyWhateverItIsTold() {
-    peers.dialNobody();
-    peers.tell(Membership.of(OLD));
+  void removedNodeStaysDisconnectedAfterMembershipChange() {
+    peers.disconnectAll();
+    peers.setMembership(Membership.of(OLD));
 
-    assertThat(told).containsOnly("peers {}");
+    assertThat(transportCalls).containsOnly("peers {}");
   }
 }

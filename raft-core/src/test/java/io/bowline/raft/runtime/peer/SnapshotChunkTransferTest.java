@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.peer;
 
 import static io.bowline.raft.runtime.exec.ManualEnvironment.MILLI;
-import static io.bowline.raft.runtime.peer.SnapshotSender.LATELY_NANOS;
+import static io.bowline.raft.runtime.peer.SnapshotSender.IDLE_TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.Effect;
@@ -14,7 +14,7 @@ import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.util.ArrayList;
@@ -28,191 +28,197 @@ import org.junit.jupiter.api.Test;
  */
 class SnapshotChunkTransferTest {
   private static final int STATE_BYTES = 300_000;
-  private static final Effect.StoreSnapshot FROM = new Effect.StoreSnapshot(Fixture.SELF, 3, 1);
+  private static final Effect.StoreSnapshot FROM =
+      new Effect.StoreSnapshot(StorageFixture.SELF, 3, 1);
 
   /** One side of a transfer, with the results that it posts to the Raft stage. */
-  private static final class End {
-    final ManualEnvironment world = new ManualEnvironment();
-    final List<TransferResult> items = new ArrayList<>();
+  private static final class Endpoint {
+    final ManualEnvironment environment = new ManualEnvironment();
+    final List<TransferResult> results = new ArrayList<>();
     final SnapshotFiles files;
-    final SnapshotProgress board;
+    final SnapshotProgress progress;
     final SnapshotTransfer transfer;
-    private final int openAtRest;
+    private final int baselineOpenFiles;
 
-    End() throws StorageException {
-      ManualNode node = new ManualNode(world);
+    Endpoint() throws StorageException {
+      ManualNode node = new ManualNode(environment);
       files = Objects.requireNonNull(node.setup.storage().snapshots());
-      board = node.runtime.snapshots();
+      progress = node.runtime.snapshots();
       transfer =
           new SnapshotTransfer(
-              Fixture.NODE,
+              StorageFixture.NODE,
               files,
-              node.setup.world(),
+              node.setup.environment(),
               ManualNode.CONFIG,
-              new SnapshotThrottle(node.setup.world(), ManualNode.SNAPSHOT_BYTES_A_SECOND),
-              board,
+              new SnapshotThrottle(node.setup.environment(), ManualNode.SNAPSHOT_BYTES_PER_SECOND),
+              progress,
               () -> {},
               () -> {},
-              items::add);
-      openAtRest = world.disk.open();
+              results::add);
+      baselineOpenFiles = environment.disk.open();
     }
 
     int openSnapshots() {
-      return world.disk.open() - openAtRest;
+      return environment.disk.open() - baselineOpenFiles;
     }
   }
 
-  private final End leader = new End();
-  private final End follower = new End();
+  private final Endpoint leader = new Endpoint();
+  private final Endpoint follower = new Endpoint();
 
   SnapshotChunkTransferTest() throws StorageException {
     Snapshots.publish(leader.files, 5, 0, STATE_BYTES);
   }
 
-  private static Effect.SendSnapshot ask(long index, long offset) {
-    return new Effect.SendSnapshot(Fixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index);
+  private static Effect.SendSnapshot request(long index, long offset) {
+    return new Effect.SendSnapshot(
+        StorageFixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index);
   }
 
-  private Message.SnapshotChunk part(long index, long offset) {
-    leader.transfer.send(ask(index, offset));
-    leader.world.pass(100 * MILLI);
-    return Objects.requireNonNull(((TransferResult.ChunkRead) leader.items.remove(0)).chunk());
+  private Message.SnapshotChunk readChunk(long index, long offset) {
+    leader.transfer.send(request(index, offset));
+    leader.environment.advance(100 * MILLI);
+    return Objects.requireNonNull(((TransferResult.ChunkRead) leader.results.remove(0)).chunk());
   }
 
   /** Transfers one chunk and returns the offset of the next. */
-  private long carry(long index, long offset) {
-    follower.transfer.store(FROM, part(index, offset));
-    follower.world.run();
-    return ((Input.SnapshotStored) ((TransferResult.CoreInput) follower.items.remove(0)).input())
+  private long transferChunk(long index, long offset) {
+    follower.transfer.store(FROM, readChunk(index, offset));
+    follower.environment.run();
+    return ((Input.SnapshotStored) ((TransferResult.CoreInput) follower.results.remove(0)).input())
         .offset();
   }
 
   @Test
-  void bothEndsShowHowFarItIsUntilItHasArrived() {
+  void bothSidesReportProgressUntilComplete() {
     long size = leader.files.newestBytes();
-    long offset = carry(5, carry(5, 0));
-    assertThat(leader.board.underWay())
+    long offset = transferChunk(5, transferChunk(5, 0));
+    assertThat(leader.progress.inProgress())
         .containsExactly(
-            new SnapshotWork(SnapshotWork.Kind.SENDING, Fixture.OTHER.id(), 5, 4096, size));
-    assertThat(follower.board.underWay())
+            new SnapshotWork(SnapshotWork.Kind.SENDING, StorageFixture.OTHER.id(), 5, 4096, size));
+    assertThat(follower.progress.inProgress())
         .containsExactly(
-            new SnapshotWork(SnapshotWork.Kind.RECEIVING, Fixture.NODE, 5, offset, size));
+            new SnapshotWork(SnapshotWork.Kind.RECEIVING, StorageFixture.NODE, 5, offset, size));
 
-    assertThat(carry(5, carry(5, offset))).isEqualTo(size);
+    assertThat(transferChunk(5, transferChunk(5, offset))).isEqualTo(size);
 
-    assertThat(follower.items)
+    assertThat(follower.results)
         .containsExactly(
             new TransferResult.CoreInput(
-                new Input.SnapshotReceived(Fixture.SELF, 3, 1, Snapshots.meta(5))));
-    assertThat(follower.board.underWay()).isEmpty();
+                new Input.SnapshotReceived(StorageFixture.SELF, 3, 1, Snapshots.meta(5))));
+    assertThat(follower.progress.inProgress()).isEmpty();
     assertThat(follower.openSnapshots()).isZero();
   }
 
   @Test
-  void anotherSnapshotTakesThePlaceOfTheFirstAtBothEnds() throws StorageException {
-    carry(5, 0);
+  void newerSnapshotReplacesTransferOnBothSides() throws StorageException {
+    transferChunk(5, 0);
     Snapshots.publish(leader.files, 9, 0, STATE_BYTES);
 
-    carry(9, 0);
+    transferChunk(9, 0);
 
-    for (End end : List.of(leader, follower)) {
-      assertThat(end.board.underWay()).extracting(SnapshotWork::index).containsExactly(9L);
+    for (Endpoint end : List.of(leader, follower)) {
+      assertThat(end.progress.inProgress()).extracting(SnapshotWork::index).containsExactly(9L);
       assertThat(end.openSnapshots()).isOne();
     }
   }
 
   @Test
-  void aLargePartLeavesWhenThePaceAllowsItAndASmallOneAtOnce() {
-    leader.transfer.send(ask(5, 0));
-    leader.world.run();
-    assertThat(leader.items).hasSize(1);
+  void throttleDelaysLargeChunkButNotSmallChunk() {
+    leader.transfer.send(request(5, 0));
+    leader.environment.run();
+    assertThat(leader.results).hasSize(1);
 
-    leader.transfer.send(ask(5, 4096));
-    leader.world.pass(60 * MILLI);
-    assertThat(leader.items).hasSize(1);
-    leader.world.pass(5 * MILLI);
-    assertThat(leader.items).hasSize(2);
+    leader.transfer.send(request(5, 4096));
+    leader.environment.advance(60 * MILLI);
+    assertThat(leader.results).hasSize(1);
+    leader.environment.advance(5 * MILLI);
+    assertThat(leader.results).hasSize(2);
   }
 
   @Test
-  void filesStayOpenWhileItGoesOnAndNotMuchLonger() {
-    carry(5, 0);
-    List.of(leader, follower).forEach(end -> end.world.pass(LATELY_NANOS / 2));
-    carry(5, 4096);
+  void closesFilesAfterIdleTimeout() {
+    transferChunk(5, 0);
+    List.of(leader, follower).forEach(end -> end.environment.advance(IDLE_TIMEOUT_NANOS / 2));
+    transferChunk(5, 4096);
 
-    for (End end : List.of(leader, follower)) {
-      assertThat(end.world.timers())
+    for (Endpoint end : List.of(leader, follower)) {
+      assertThat(end.environment.timers())
           .as("one timer for cleanup, one for progress logging")
           .isEqualTo(2);
-      end.world.pass(LATELY_NANOS * 3 / 4);
+      end.environment.advance(IDLE_TIMEOUT_NANOS * 3 / 4);
       assertThat(end.openSnapshots()).isOne();
-      end.world.pass(LATELY_NANOS);
+      end.environment.advance(IDLE_TIMEOUT_NANOS);
       assertThat(end.openSnapshots()).isZero();
-      assertThat(end.world.timers()).isZero();
+      assertThat(end.environment.timers()).isZero();
     }
   }
 
   @Test
-  void aTransferKeepsTheLogBehindItUpToTheBound() throws StorageException {
-    part(5, 0);
+  void transferPinsLogUpToLimit() throws StorageException {
+    readChunk(5, 0);
     Snapshots.publish(leader.files, 9, 0, 10);
     Snapshots.publish(leader.files, 12, 0, 10);
 
-    assertThat(leader.transfer.compactable(leader.files, index -> ManualNode.MAX_PINNED_BYTES))
+    assertThat(leader.transfer.compactableIndex(leader.files, index -> ManualNode.MAX_PINNED_BYTES))
         .isEqualTo(5);
-    assertThat(leader.transfer.compactable(leader.files, index -> ManualNode.MAX_PINNED_BYTES + 1))
+    assertThat(
+            leader.transfer.compactableIndex(
+                leader.files, index -> ManualNode.MAX_PINNED_BYTES + 1))
         .isEqualTo(9);
     assertThat(leader.openSnapshots()).isZero();
-    assertThat(leader.board.underWay()).isEmpty();
+    assertThat(leader.progress.inProgress()).isEmpty();
   }
 
   @Test
-  void aPartThatComesWhileAnotherIsKeptIsDropped() {
-    follower.transfer.store(FROM, part(5, 0));
-    follower.transfer.store(FROM, part(5, 4096));
-    follower.world.run();
+  void dropsChunkWhileAnotherIsBeingStored() {
+    follower.transfer.store(FROM, readChunk(5, 0));
+    follower.transfer.store(FROM, readChunk(5, 4096));
+    follower.environment.run();
 
-    assertThat(follower.items).hasSize(1);
+    assertThat(follower.results).hasSize(1);
   }
 
   @Test
-  void workThatTheBackgroundRefusesCanBeAskedForAgain() {
-    Message.SnapshotChunk first = part(5, 0);
-    List.of(leader, follower).forEach(end -> end.world.refusing.add(Stage.BACKGROUND));
-    leader.transfer.send(ask(5, 0));
+  void transferCanBeRetriedAfterExecutorRejection() {
+    Message.SnapshotChunk first = readChunk(5, 0);
+    List.of(leader, follower).forEach(end -> end.environment.rejecting.add(Stage.BACKGROUND));
+    leader.transfer.send(request(5, 0));
     follower.transfer.store(FROM, first);
-    assertThat(leader.items.remove(0)).isEqualTo(new TransferResult.ChunkRead(ask(5, 0), null));
+    assertThat(leader.results.remove(0))
+        .isEqualTo(new TransferResult.ChunkRead(request(5, 0), null));
 
-    List.of(leader, follower).forEach(end -> end.world.refusing.clear());
+    List.of(leader, follower).forEach(end -> end.environment.rejecting.clear());
 
-    assertThat(carry(5, 0)).isEqualTo(4096);
+    assertThat(transferChunk(5, 0)).isEqualTo(4096);
   }
 
   @Test
-  void aSnapshotThatRotsWhileItIsSentIsLetGo() {
-    part(5, 0);
-    leader.world.rot(Snapshots.file(5), 5_000);
+  void discardsSnapshotCorruptedDuringTransfer() {
+    readChunk(5, 0);
+    leader.environment.corrupt(Snapshots.file(5), 5_000);
 
-    leader.transfer.send(ask(5, 4096));
-    leader.world.run();
+    leader.transfer.send(request(5, 4096));
+    leader.environment.run();
 
-    assertThat(leader.items).containsExactly(new TransferResult.ChunkRead(ask(5, 4096), null));
+    assertThat(leader.results)
+        .containsExactly(new TransferResult.ChunkRead(request(5, 4096), null));
     assertThat(leader.files.kept()).isEmpty();
     assertThat(leader.openSnapshots()).isZero();
   }
 
   @Test
-  void theEndOfTheNodeLeavesNoFileAndNoTimer() {
-    Message.SnapshotChunk first = part(5, 0);
+  void stopClosesFilesAndCancelsTimers() {
+    Message.SnapshotChunk first = readChunk(5, 0);
 
-    for (End end : List.of(leader, follower)) {
-      end.board.stop();
+    for (Endpoint end : List.of(leader, follower)) {
+      end.progress.stop();
       end.transfer.stop();
     }
     follower.transfer.store(FROM, first);
-    List.of(leader, follower).forEach(end -> end.world.run());
+    List.of(leader, follower).forEach(end -> end.environment.run());
 
     assertThat(leader.openSnapshots()).isZero();
-    assertThat(leader.world.timers() + follower.world.timers()).isZero();
+    assertThat(leader.environment.timers() + follower.environment.timers()).isZero();
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 /** A list that counts element accesses, for testing algorithmic cost. */
 public final class AccessCountingList<T> extends AbstractList<T> {
   private final List<T> elements;
-  public int looks;
+  public int accesses;
 
   public AccessCountingList(List<T> elements) {
     this.elements = elements;
@@ -14,7 +14,7 @@ public final class AccessCountingList<T> extends AbstractList<T> {
 
   @Override
   public T get(int index) {
-    looks++;
+    accesses++;
     return elements.get(index);
   }
 

@@ -17,7 +17,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.ManualNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,116 +29,118 @@ import org.junit.jupiter.api.Test;
  * Tests that a membership change reaches the core, reports its progress and completes exactly once.
  */
 class AdminRequestsTest {
-  private static final Peer NEW = Fixture.OTHER;
+  private static final Peer NEW = StorageFixture.OTHER;
   private static final MemberChange ADD = new MemberChange.AddVoter(NEW.id(), "n2:1");
 
-  private final ManualEnvironment world = new ManualEnvironment();
-  private final ManualNode node = ManualNode.leading(world);
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final ManualNode node = ManualNode.startLeader(environment);
   private final AdminRequests requests = node.runtime.adminRequests();
-  private final List<MembershipOutcome> heard = new ArrayList<>();
+  private final List<MembershipOutcome> outcomes = new ArrayList<>();
 
   private final List<CatchUp> progress = new ArrayList<>();
 
   AdminRequestsTest() throws StorageException {}
 
-  private void wish(AdminRequests at, MemberChange change) {
+  private void submitChange(AdminRequests at, MemberChange change) {
     at.changeMembers(
         new AdminRequests.MembershipRequest(
             List.of(change), OptionalLong.empty(), false, SECOND, 1 << 20, progress::add),
-        heard::add);
+        outcomes::add);
   }
 
-  private void meet() {
-    node.runtime.mailbox().post(new Input.Met(NEW.id(), new ReplicaInfo(NEW.incarnation(), 1, 1)));
+  private void identifyNewPeer() {
+    node.runtime
+        .mailbox()
+        .post(new Input.ReplicaIdentified(NEW.id(), new ReplicaInfo(NEW.incarnation(), 1, 1)));
   }
 
-  private void isRefused(Reason reason) {
-    assertThat(heard)
+  private void assertRefused(Reason reason) {
+    assertThat(outcomes)
         .singleElement()
         .isInstanceOfSatisfying(Refused.class, no -> assertThat(no.reason()).isEqualTo(reason));
-    heard.clear();
+    outcomes.clear();
   }
 
   @Test
-  void aWishWithoutAnIndexGoesByTheMembershipInForce() {
-    meet();
-    wish(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
-    world.run();
-    wish(requests, new MemberChange.Move(NEW.id(), "n2:2"));
-    world.run();
+  void changeWithoutIndexUsesEffectiveMembership() {
+    identifyNewPeer();
+    submitChange(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
+    environment.run();
+    submitChange(requests, new MemberChange.Move(NEW.id(), "n2:2"));
+    environment.run();
 
-    assertThat(heard).hasSize(2).endsWith(new Done(3, node.runtime.membership()));
+    assertThat(outcomes).hasSize(2).endsWith(new Done(3, node.runtime.membership()));
     assertThat(node.dialled).isEqualTo(Map.of(NEW.id(), List.of("n2:2")));
   }
 
   @Test
-  void aLearnerThatNeverAnswersIsToldOfUntilTheDeadline() {
-    meet();
-    wish(requests, ADD);
-    world.pass(SECOND - 1);
-    assertThat(heard).isEmpty();
+  void reportsProgressOfUnresponsiveLearnerUntilDeadline() {
+    identifyNewPeer();
+    submitChange(requests, ADD);
+    environment.advance(SECOND - 1);
+    assertThat(outcomes).isEmpty();
 
-    world.pass(100 * MILLI);
+    environment.advance(100 * MILLI);
 
-    isRefused(Reason.NOT_CAUGHT_UP);
+    assertRefused(Reason.NOT_CAUGHT_UP);
     assertThat(progress).hasSizeBetween(9, 10).extracting(CatchUp::id).containsOnly(NEW.id());
   }
 
   @Test
-  void aNodeIsDialledUntilItsWishIsCancelled() {
-    wish(requests, ADD);
-    world.run();
+  void dialsNewNodeUntilChangeIsCancelled() {
+    submitChange(requests, ADD);
+    environment.run();
     assertThat(node.dialled).containsOnlyKeys(NEW.id());
 
     requests.cancelChange();
-    world.run();
+    environment.run();
 
-    isRefused(Reason.CANCELLED);
+    assertRefused(Reason.CANCELLED);
     assertThat(node.dialled).isEmpty();
   }
 
   @Test
-  void theEndOfTheNodeEndsEachWish() {
-    world.immediate.add(Stage.CALLBACK);
-    wish(requests, ADD);
-    world.run();
+  void closeCompletesAllMembershipChanges() {
+    environment.immediate.add(Stage.CALLBACK);
+    submitChange(requests, ADD);
+    environment.run();
 
-    wish(requests, ADD); // still queued when the node closes
+    submitChange(requests, ADD); // still queued when the node closes
     CompletableFuture<?> unused = node.runtime.close(0);
-    world.run();
+    environment.run();
 
-    assertThat(world.timers()).isZero();
-    assertThat(heard.remove(0)).isInstanceOf(MembershipOutcome.Unknown.class);
-    isRefused(Reason.NOT_SERVED);
-    wish(requests, ADD);
-    isRefused(Reason.NOT_SERVED);
+    assertThat(environment.timers()).isZero();
+    assertThat(outcomes.remove(0)).isInstanceOf(MembershipOutcome.Unknown.class);
+    assertRefused(Reason.NOT_SERVED);
+    submitChange(requests, ADD);
+    assertRefused(Reason.NOT_SERVED);
   }
 
   @Test
-  void aNodeThatIsNotFoundedRefuses() throws StorageException {
+  void refusesChangeBeforeBootstrap() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());
 
-    wish(fresh.runtime.adminRequests(), ADD);
-    fresh.world.run();
+    submitChange(fresh.runtime.adminRequests(), ADD);
+    fresh.environment.run();
 
-    isRefused(Reason.NOT_SERVED);
+    assertRefused(Reason.NOT_SERVED);
   }
 
   @Test
-  void aNodeThatIsToldOfItsRemovalSaysSoOnceServesNobodyAndStopsAsking() {
-    meet();
-    wish(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
-    world.run();
-    node.told.clear();
+  void removedNodeReportsOnceRefusesRequestsAndDisconnects() {
+    identifyNewPeer();
+    submitChange(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
+    environment.run();
+    node.events.clear();
 
     node.runtime.lifecycle().onRemoved(7);
     node.runtime.lifecycle().onRemoved(7);
-    world.run();
+    environment.run();
     node.propose(1);
     assertThat(node.dialled).as("connections stay open for messages in flight").isNotEmpty();
-    world.pass(5 * SECOND);
+    environment.advance(5 * SECOND);
 
-    assertThat(node.told)
+    assertThat(node.events)
         .containsExactly("removed 7", "FOLLOWER 1", "health false", "serving false");
     assertThat(node.outcomes).singleElement().asString().contains("NotServed", "index 7");
     assertThat(node.runtime.removedAt()).hasValue(7);

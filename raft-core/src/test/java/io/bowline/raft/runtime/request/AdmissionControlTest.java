@@ -18,20 +18,21 @@ public class AdmissionControlTest {
 
   @Test
   void theNumberOfProposalsIsBounded() {
-    assertThat(admission.proposals(10, 10)).isNull();
+    assertThat(admission.admitProposals(10, 10)).isNull();
 
-    assertThat(admission.proposals(3, 3))
+    assertThat(admission.admitProposals(3, 3))
         .isEqualTo(new Refusal.Overloaded("maxPendingProposals", 12, 10));
-    assertThat(admission.proposals(2, 2)).isNull();
+    assertThat(admission.admitProposals(2, 2)).isNull();
   }
 
   @Test
-  void whatIsRefusedHoldsNothing() {
-    admission.proposals(1, 900);
+  void refusedRequestsReserveNoCapacity() {
+    admission.admitProposals(1, 900);
 
-    assertThat(admission.proposals(1, 200))
+    assertThat(admission.admitProposals(1, 200))
         .isEqualTo(new Refusal.Overloaded("maxUncommittedBytes", 1_000, 900));
-    assertThat(admission.reads(6, 10)).isEqualTo(new Refusal.Overloaded("maxWaitingReads", 5, 0));
+    assertThat(admission.admitReads(6, 10))
+        .isEqualTo(new Refusal.Overloaded("maxWaitingReads", 5, 0));
 
     assertThat(admission.pendingBytes()).isEqualTo(900);
     assertThat(admission.pendingProposals()).isEqualTo(1);
@@ -39,62 +40,62 @@ public class AdmissionControlTest {
   }
 
   @Test
-  void oneLargeCallAloneIsTaken() {
-    assertThat(admission.proposals(1, 5_000)).isNull();
-    assertThat(admission.reads(1, 1)).isInstanceOf(Refusal.Overloaded.class);
+  void admitsSingleOversizedRequest() {
+    assertThat(admission.admitProposals(1, 5_000)).isNull();
+    assertThat(admission.admitReads(1, 1)).isInstanceOf(Refusal.Overloaded.class);
   }
 
   @Test
-  void whatIsGivenBackMakesRoom() {
-    admission.proposals(10, 1_000);
+  void releasedCapacityCanBeReused() {
+    admission.admitProposals(10, 1_000);
 
-    admission.giveBack(10, 0, 1_000);
+    admission.release(10, 0, 1_000);
 
-    assertThat(admission.proposals(10, 1_000)).isNull();
+    assertThat(admission.admitProposals(10, 1_000)).isNull();
   }
 
   @Test
-  void whatApplyCannotReachInTimeIsRefused() {
-    ApplyDelayEstimator pace = admission.pace();
-    pace.begins(0);
-    pace.applied(8, 8, 400 * MILLI); // 50 ms each, and half of the timeout is 500 ms
+  void refusesWhenApplyBacklogExceedsHalfOfTimeout() {
+    ApplyDelayEstimator estimator = admission.delayEstimator();
+    estimator.onCallStarted(0);
+    estimator.onApplied(8, 8, 400 * MILLI); // 50 ms each, and half of the timeout is 500 ms
     now.set(400 * MILLI);
 
-    assertThat(admission.proposals(10, 10)).isNull();
-    assertThat(admission.proposals(1, 1))
+    assertThat(admission.admitProposals(10, 10)).isNull();
+    assertThat(admission.admitProposals(1, 1))
         .isEqualTo(new Refusal.Overloaded("applyBacklogMillis", 500, 550));
   }
 
   @Test
-  void aFewMayAlwaysWait() {
-    admission.pace().begins(0);
-    admission.pace().applied(1, 1, 900 * MILLI);
+  void admitsEightProposalsEvenIfApplyIsSlow() {
+    admission.delayEstimator().onCallStarted(0);
+    admission.delayEstimator().onApplied(1, 1, 900 * MILLI);
 
-    assertThat(admission.proposals(8, 8)).isNull();
-    assertThat(admission.proposals(1, 1)).isInstanceOf(Refusal.Overloaded.class);
+    assertThat(admission.admitProposals(8, 8)).isNull();
+    assertThat(admission.admitProposals(1, 1)).isInstanceOf(Refusal.Overloaded.class);
   }
 
   @Test
-  void aBacklogThatNobodyProposedCountsToo() {
-    ApplyDelayEstimator pace = admission.pace();
-    pace.target(1_000);
-    pace.begins(0);
-    pace.applied(4, 4, 400 * MILLI);
+  void backlogIncludesEntriesNotProposedLocally() {
+    ApplyDelayEstimator estimator = admission.delayEstimator();
+    estimator.setTargetIndex(1_000);
+    estimator.onCallStarted(0);
+    estimator.onApplied(4, 4, 400 * MILLI);
 
-    assertThat(admission.reads(1, 1)).isInstanceOf(Refusal.Overloaded.class);
-    pace.begins(400 * MILLI);
-    pace.applied(996, 1_000, 401 * MILLI);
-    assertThat(admission.reads(1, 1)).isNull();
+    assertThat(admission.admitReads(1, 1)).isInstanceOf(Refusal.Overloaded.class);
+    estimator.onCallStarted(400 * MILLI);
+    estimator.onApplied(996, 1_000, 401 * MILLI);
+    assertThat(admission.admitReads(1, 1)).isNull();
   }
 
   @Test
-  void aStateMachineThatDoesNotReturnIsABacklog() {
-    admission.pace().begins(0);
+  void blockedStateMachineCountsAsBacklog() {
+    admission.delayEstimator().onCallStarted(0);
 
     now.set(500 * MILLI);
-    assertThat(admission.proposals(1, 1)).isNull();
+    assertThat(admission.admitProposals(1, 1)).isNull();
     now.set(501 * MILLI);
-    assertThat(admission.proposals(1, 1))
+    assertThat(admission.admitProposals(1, 1))
         .isEqualTo(new Refusal.Overloaded("applyBacklogMillis", 500, 501));
     assertThat(admission.pendingProposals()).isEqualTo(1);
   }

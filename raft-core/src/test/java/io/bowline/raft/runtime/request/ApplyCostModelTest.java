@@ -14,82 +14,82 @@ class ApplyCostModelTest {
 
   private final ApplyCostModel cost = new ApplyCostModel(50 * MILLI);
 
-  private long after(int turns, LongUnaryOperator nanosOf) {
-    for (int i = 0; i < turns; i++) {
-      long count = cost.fits();
+  private long batchLimitAfter(int batches, LongUnaryOperator nanosOf) {
+    for (int i = 0; i < batches; i++) {
+      long count = cost.batchLimit();
       cost.add(count, nanosOf.applyAsLong(count));
     }
-    return cost.fits();
+    return cost.batchLimit();
   }
 
-  private void oneByOne(LongUnaryOperator nanosOf) {
+  private void recordSingleEntryBatches(LongUnaryOperator nanosOf) {
     for (int i = 0; i < 200; i++) {
       cost.add(1, nanosOf.applyAsLong(1));
     }
   }
 
   @Test
-  void whereEachEntryCostsATurnIsShort() {
-    assertThat(after(20, count -> count * MILLI)).isBetween(25L, 100L);
+  void perEntryCostLimitsBatchSize() {
+    assertThat(batchLimitAfter(20, count -> count * MILLI)).isBetween(25L, 100L);
   }
 
   @Test
-  void whereATurnCostsItTakesMany() {
-    oneByOne(count -> 25 * MILLI);
+  void fixedCostLeadsToLargeBatches() {
+    recordSingleEntryBatches(count -> 25 * MILLI);
 
-    assertThat(after(10, count -> 25 * MILLI)).isGreaterThan(1000);
+    assertThat(batchLimitAfter(10, count -> 25 * MILLI)).isGreaterThan(1000);
   }
 
   /** The target duration is unreachable, so the entries get as much time as the fixed cost. */
   @Test
-  void whereATurnCostsMoreThanItMayTakeItTakesManyToo() {
-    oneByOne(count -> 150 * MILLI);
+  void fixedCostAboveTargetStillLeadsToLargeBatches() {
+    recordSingleEntryBatches(count -> 150 * MILLI);
 
-    long fits = after(50, count -> 150 * MILLI + count * MILLI / 10);
+    long limit = batchLimitAfter(50, count -> 150 * MILLI + count * MILLI / 10);
 
-    assertThat(fits).isBetween(750L, 3000L);
+    assertThat(limit).isBetween(750L, 3000L);
   }
 
   @Test
-  void whereAnEntryTakesASecondItTakesOneOrTwo() {
-    assertThat(after(1, count -> count * 1000 * MILLI)).isOne();
+  void verySlowEntriesLimitBatchToTwo() {
+    assertThat(batchLimitAfter(1, count -> count * 1000 * MILLI)).isOne();
     for (int i = 0; i < 100; i++) {
-      assertThat(after(1, count -> count * 1000 * MILLI)).isLessThanOrEqualTo(2);
+      assertThat(batchLimitAfter(1, count -> count * 1000 * MILLI)).isLessThanOrEqualTo(2);
     }
   }
 
   @Test
-  void aMachineThatBecomesSlowIsGivenLess() {
-    after(50, count -> count * MILLI / 1000);
+  void batchShrinksWhenStateMachineSlowsDown() {
+    batchLimitAfter(50, count -> count * MILLI / 1000);
 
-    assertThat(after(8, count -> count * MILLI)).isLessThan(200);
+    assertThat(batchLimitAfter(8, count -> count * MILLI)).isLessThan(200);
   }
 
   @Test
-  void whatWaitsIsNotTakenForAsManyTurns() {
-    oneByOne(count -> 25 * MILLI);
-    after(10, count -> 25 * MILLI);
+  void estimateChargesFixedCostOncePerBatch() {
+    recordSingleEntryBatches(count -> 25 * MILLI);
+    batchLimitAfter(10, count -> 25 * MILLI);
 
-    assertThat(cost.of(1000)).isLessThan(100 * MILLI);
+    assertThat(cost.estimateNanos(1000)).isLessThan(100 * MILLI);
   }
 
   @Test
-  void turnsOfOneSizeTellTheMeanOfAnEntry() {
+  void equalBatchSizesYieldMeanCostPerEntry() {
     for (int i = 0; i < 3; i++) {
       cost.add(10, 30 * MILLI);
     }
 
-    assertThat(cost.fits()).isEqualTo(16);
-    assertThat(Math.round(cost.of(100) / MILLI)).isEqualTo(300);
+    assertThat(cost.batchLimit()).isEqualTo(16);
+    assertThat(Math.round(cost.estimateNanos(100) / MILLI)).isEqualTo(300);
   }
 
   @Test
-  void turnsOfSeveralSizesTellBothParts() {
+  void variedBatchSizesSeparateFixedAndPerEntryCost() {
     for (long count : new long[] {1, 20, 5, 12}) {
       cost.add(count, (10 + 3 * count) * MILLI);
     }
 
-    assertThat(cost.fits()).isEqualTo(13);
-    assertThat(Math.round(cost.of(100) / MILLI)).as("eight batches").isEqualTo(380);
+    assertThat(cost.batchLimit()).isEqualTo(13);
+    assertThat(Math.round(cost.estimateNanos(100) / MILLI)).as("eight batches").isEqualTo(380);
   }
 }

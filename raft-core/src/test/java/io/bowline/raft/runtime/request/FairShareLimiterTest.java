@@ -29,14 +29,14 @@ class FairShareLimiterTest {
   private static final long SECOND = 1_000_000_000;
 
   private final AtomicLong now = new AtomicLong();
-  private final List<PendingRequest> taken = new ArrayList<>();
+  private final List<PendingRequest> admitted = new ArrayList<>();
   private final ReplyBuffer flooder = connection();
-  private final ReplyBuffer asker = connection();
+  private final ReplyBuffer lightCaller = connection();
   private AdmissionControl admission = new AdmissionControl(AdmissionControlTest.CONFIG, now::get);
   private Mailbox mailbox =
       new Mailbox(AdmissionControlTest.CONFIG, admission, () -> 0, () -> {}, () -> {});
 
-  private void node(int mailboxItems, int proposals, long bytes, int reads) {
+  private void configureLimits(int mailboxItems, int proposals, long bytes, int reads) {
     RuntimeConfig config =
         new RuntimeConfig(
             mailboxItems,
@@ -63,21 +63,22 @@ class FairShareLimiterTest {
 
   /** Submits proposals. Session 0 means no session. */
   private @Nullable Refusal propose(@Nullable ReplyBuffer connection, long session, int count) {
-    List<Written> calls =
-        Stream.generate(() -> new Written(connection, session)).limit(count).toList();
-    return noted(
+    List<NoOpProposal> calls =
+        Stream.generate(() -> new NoOpProposal(connection, session)).limit(count).toList();
+    return recordIfAdmitted(
         calls,
         mailbox.offer(new Mailbox.Proposals(calls, (long) count * calls.get(0).payloadBytes())));
   }
 
   private @Nullable Refusal read(@Nullable ReplyBuffer connection) {
-    List<Read> calls = List.of(new Read(connection));
-    return noted(calls, mailbox.offer(new Mailbox.Queries(calls)));
+    List<NoOpQuery> calls = List.of(new NoOpQuery(connection));
+    return recordIfAdmitted(calls, mailbox.offer(new Mailbox.Queries(calls)));
   }
 
-  private @Nullable Refusal noted(List<? extends PendingRequest> calls, @Nullable Refusal refusal) {
+  private @Nullable Refusal recordIfAdmitted(
+      List<? extends PendingRequest> calls, @Nullable Refusal refusal) {
     if (refusal == null) {
-      taken.addAll(calls);
+      admitted.addAll(calls);
     }
     return refusal;
   }
@@ -90,13 +91,14 @@ class FairShareLimiterTest {
     return ((Refusal.Overloaded) refusal).limit();
   }
 
-  private void endOldest(int count) {
+  private void completeOldest(int count) {
     for (int i = 0; i < count; i++) {
-      PendingRequest call = taken.remove(0);
+      PendingRequest call = admitted.remove(0);
       mailbox.poll();
-      boolean isOver = i % 2 == 0 ? call.isOverAtOnce() : !call.told() && call.settled();
+      boolean isOver =
+          i % 2 == 0 ? call.tryCompleteAndSettle() : !call.markNotified() && call.markSettled();
       assertThat(isOver).isTrue();
-      admission.giveBack(call);
+      admission.release(call);
     }
   }
 
@@ -104,130 +106,137 @@ class FairShareLimiterTest {
    * Asserts that a flood fills the limit, but leaves a fifth free after another caller has been
    * refused once.
    */
-  private void floodLeavesRoom(
-      String bound, int fit, Supplier<@Nullable Refusal> floods, Supplier<@Nullable Refusal> asks) {
-    assertThat(flood(floods)).isEqualTo(bound);
-    assertThat(taken).hasSize(fit);
-    assertThat(asks.get()).isNotNull();
+  private void assertFloodLeavesCapacity(
+      String bound,
+      int capacity,
+      Supplier<@Nullable Refusal> floodRequest,
+      Supplier<@Nullable Refusal> lightRequest) {
+    assertThat(flood(floodRequest)).isEqualTo(bound);
+    assertThat(admitted).hasSize(capacity);
+    assertThat(lightRequest.get()).isNotNull();
 
-    for (int i = 0; i < fit; i++) {
-      endOldest(1);
-      assertThat(flood(floods)).isEqualTo("fair share of " + bound);
+    for (int i = 0; i < capacity; i++) {
+      completeOldest(1);
+      assertThat(flood(floodRequest)).isEqualTo("fair share of " + bound);
     }
 
-    assertThat(taken).hasSize(fit * 4 / 5);
-    assertThat(asks.get()).isNull();
-    assertThat(asks.get()).isNull();
-    endOldest(taken.size());
+    assertThat(admitted).hasSize(capacity * 4 / 5);
+    assertThat(lightRequest.get()).isNull();
+    assertThat(lightRequest.get()).isNull();
+    completeOldest(admitted.size());
     assertThat(admission.chargedCallers()).isZero();
     assertThat(admission.pendingBytes()).isZero();
   }
 
   @Test
-  void proposalsOfAConnectionAreSharedWhateverItsSessions() {
-    node(MANY, 100, MANY, MANY);
+  void connectionIsOneCallerAcrossSessions() {
+    configureLimits(MANY, 100, MANY, MANY);
     AtomicLong sessions = new AtomicLong(1);
 
-    floodLeavesRoom(
+    assertFloodLeavesCapacity(
         "maxPendingProposals",
         100,
         () -> propose(flooder, sessions.incrementAndGet(), 1),
-        () -> propose(asker, 1, 1));
+        () -> propose(lightCaller, 1, 1));
   }
 
   @Test
-  void aSessionIsOneCallerWhateverItsConnections() {
-    node(MANY, 100, MANY, MANY);
+  void sessionIsOneCallerAcrossConnections() {
+    configureLimits(MANY, 100, MANY, MANY);
 
     assertThat(flood(() -> propose(connection(), 7, 1)))
         .isEqualTo("fair share of maxPendingProposals");
-    assertThat(propose(asker, 8, 1)).isNull();
+    assertThat(propose(lightCaller, 8, 1)).isNull();
   }
 
   @Test
-  void allThatThisNodeAsksWithoutASessionIsOneCaller() {
-    node(MANY, 100, MANY, MANY);
+  void localRequestsWithoutSessionAreOneCaller() {
+    configureLimits(MANY, 100, MANY, MANY);
 
-    floodLeavesRoom(
+    assertFloodLeavesCapacity(
         "maxPendingProposals", 100, () -> propose(null, 0, 1), () -> propose(null, 7, 1));
   }
 
   @Test
-  void readsAreShared() {
-    node(MANY, MANY, MANY, 100);
+  void readLimitIsSharedFairly() {
+    configureLimits(MANY, MANY, MANY, 100);
 
-    floodLeavesRoom("maxWaitingReads", 100, () -> read(flooder), () -> read(null));
+    assertFloodLeavesCapacity("maxWaitingReads", 100, () -> read(flooder), () -> read(null));
   }
 
   @Test
   void bytesAreSharedByProposalsAndReads() {
-    node(MANY, MANY, 100 * new Written(flooder, 7).heldBytes(), MANY);
+    configureLimits(MANY, MANY, 100 * new NoOpProposal(flooder, 7).heldBytes(), MANY);
 
-    floodLeavesRoom("maxUncommittedBytes", 100, () -> propose(flooder, 7, 1), () -> read(asker));
+    assertFloodLeavesCapacity(
+        "maxUncommittedBytes", 100, () -> propose(flooder, 7, 1), () -> read(lightCaller));
   }
 
   @Test
-  void theMailboxIsShared() {
-    node(100, MANY, MANY, MANY);
+  void mailboxLimitIsSharedFairly() {
+    configureLimits(100, MANY, MANY, MANY);
 
-    floodLeavesRoom("maxMailboxItems", 100, () -> propose(flooder, 7, 1), () -> read(asker));
+    assertFloodLeavesCapacity(
+        "maxMailboxItems", 100, () -> propose(flooder, 7, 1), () -> read(lightCaller));
   }
 
   @Test
-  void anEmptyMailboxTakesTheCallOfWhoHoldsOthers() {
-    node(1, MANY, MANY, MANY);
+  void emptyMailboxAdmitsCallerWithOutstandingRequests() {
+    configureLimits(1, MANY, MANY, MANY);
 
-    for (ReplyBuffer caller : List.of(flooder, asker, flooder, asker)) {
+    for (ReplyBuffer caller : List.of(flooder, lightCaller, flooder, lightCaller)) {
       assertThat(propose(caller, 0, 1)).isNull();
       mailbox.poll();
     }
   }
 
   @Test
-  void aProposalThatIsForgottenAtItsDeadlineCountsInNoShare() {
-    node(1, MANY, MANY, MANY);
+  void expiredProposalReleasesItsShare() {
+    configureLimits(1, MANY, MANY, MANY);
     assertThat(propose(flooder, 7, 1)).isNull();
     PendingProposals pending = new PendingProposals();
-    pending.add(new EntryId(1, 1), List.of((Proposal) taken.get(0)));
+    pending.add(new EntryId(1, 1), List.of((Proposal) admitted.get(0)));
     assertThat(admission.chargedCallers()).isPositive();
 
-    pending.expire(taken.get(0).deadlineNanos, new CompletionBatch(admission));
+    pending.expire(admitted.get(0).deadlineNanos, new CompletionBatch(admission));
 
     assertThat(admission.chargedCallers()).isZero();
   }
 
   @Test
-  void theTimeOfTheStateMachineIsShared() {
-    node(MANY, MANY, MANY, MANY);
-    admission.pace().begins(0);
-    admission.pace().applied(8, 8, 80_000_000); // 10 ms each; the backlog limit is 500 ms
+  void applyBacklogLimitIsSharedFairly() {
+    configureLimits(MANY, MANY, MANY, MANY);
+    admission.delayEstimator().onCallStarted(0);
+    admission
+        .delayEstimator()
+        .onApplied(8, 8, 80_000_000); // 10 ms each; the backlog limit is 500 ms
 
-    floodLeavesRoom(
-        "applyBacklogMillis", 50, () -> propose(flooder, 7, 1), () -> propose(asker, 8, 1));
+    assertFloodLeavesCapacity(
+        "applyBacklogMillis", 50, () -> propose(flooder, 7, 1), () -> propose(lightCaller, 8, 1));
   }
 
   @Test
-  void twoHundredThatFloodLeaveRoomForOneThatAsks() {
-    node(MANY, 2_000, MANY, MANY);
+  void manyFloodingCallersLeaveCapacityForLightCaller() {
+    configureLimits(MANY, 2_000, MANY, MANY);
     List<ReplyBuffer> flooders =
         Stream.generate(FairShareLimiterTest::connection).limit(200).toList();
 
     for (int round = 1; round <= 100; round++) {
-      endOldest(taken.size() / 20);
+      completeOldest(admitted.size() / 20);
       flooders.forEach(one -> flood(() -> propose(one, 0, 1)));
 
       assertThat(admission.pendingProposals()).isGreaterThanOrEqualTo(1_600);
       if (round > 40 && round % 10 == 0) {
-        assertThat(propose(asker, 0, 1)).isNull();
+        assertThat(propose(lightCaller, 0, 1)).isNull();
       }
     }
   }
 
   @Test
-  void aFirstBatchDoesNotTakeAllAndWhatIsRefusedHoldsNothing() {
-    node(MANY, 100, MANY, MANY);
-    propose(asker, 8, 60);
-    endOldest(60);
+  void firstBatchOverShareIsRefusedAndReleased() {
+    configureLimits(MANY, 100, MANY, MANY);
+    propose(lightCaller, 8, 60);
+    completeOldest(60);
 
     assertThat(propose(flooder, 7, 81))
         .isEqualTo(new Refusal.Overloaded("fair share of maxPendingProposals", 100, 0));
@@ -237,29 +246,29 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void whoIsAloneAgainHasTheWholeBound() {
-    node(MANY, 100, MANY, MANY);
-    propose(asker, 8, 60);
-    endOldest(60);
+  void callerRegainsFullLimitWhenOthersGoIdle() {
+    configureLimits(MANY, 100, MANY, MANY);
+    propose(lightCaller, 8, 60);
+    completeOldest(60);
 
     now.addAndGet(10 * SECOND + 1);
 
     assertThat(flood(() -> propose(flooder, 7, 1))).isEqualTo("maxPendingProposals");
-    assertThat(taken).hasSize(100);
+    assertThat(admitted).hasSize(100);
   }
 
   @Test
-  void nobodyIsCountedWhileTheNodeIsNotCrowded() {
-    node(MANY, 100, MANY, MANY);
+  void tracksNoCallersUnderLightLoad() {
+    configureLimits(MANY, 100, MANY, MANY);
 
     propose(flooder, 7, 49);
-    propose(asker, 8, 1);
+    propose(lightCaller, 8, 1);
 
     assertThat(admission.chargedCallers()).isZero();
   }
 
-  private static final class Written extends Proposal {
-    Written(@Nullable ReplyBuffer connection, long session) {
+  private static final class NoOpProposal extends Proposal {
+    NoOpProposal(@Nullable ReplyBuffer connection, long session) {
       super(
           EntryType.COMMAND,
           session == 0 ? null : new SessionHeader(session, new SessionKey(1, 2), 1, 1),
@@ -278,8 +287,8 @@ class FairShareLimiterTest {
     protected void unknown(String reason) {}
   }
 
-  private static final class Read extends Query {
-    Read(@Nullable ReplyBuffer connection) {
+  private static final class NoOpQuery extends Query {
+    NoOpQuery(@Nullable ReplyBuffer connection) {
       super(ReadMode.linearizable(), 0, 0, connection);
     }
 

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 /** Tests that connected clients receive each change of the committed member addresses once. */
 class MembershipPublisherTest {
   private static final GroupId GROUP = GroupId.of("g");
-  private static final FoundingId FOUNDING = new FoundingId(1, 2);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
 
-  private final MembershipPublisher news =
+  private final MembershipPublisher publisher =
       new MembershipPublisher(
           GROUP,
           new UserCodeGuard(
@@ -31,54 +31,54 @@ class MembershipPublisherTest {
 
   private void committed(long index, String... ids) {
     Stream<Member> members = Stream.of(ids).map(id -> Member.voter(NodeId.of(id), id));
-    news.committed(FOUNDING, index, Membership.of(members.toArray(Member[]::new)));
+    publisher.publish(BOOTSTRAP_ID, index, Membership.of(members.toArray(Member[]::new)));
   }
 
-  private static ClientReply told(long index, String... addresses) {
-    return new ClientReply.Members(FOUNDING, index, List.of(addresses));
+  private static ClientReply membersReply(long index, String... addresses) {
+    return new ClientReply.Members(BOOTSTRAP_ID, index, List.of(addresses));
   }
 
   @Test
-  void whoGreetsHearsTheNewestCommittedListAndLaterEachOtherOne() {
+  void subscriberReceivesLatestAddressesAndLaterChanges() {
     committed(0, "a");
     committed(5, "a", "b");
-    Connection client = new Connection().greet();
-    assertThat(client.heard).containsExactly(told(5, "a", "b"));
+    Connection client = new Connection().subscribe();
+    assertThat(client.received).containsExactly(membersReply(5, "a", "b"));
 
     committed(9, "b");
     committed(12, "b");
 
-    assertThat(client.heard).containsExactly(told(5, "a", "b"), told(9, "b"));
+    assertThat(client.received).containsExactly(membersReply(5, "a", "b"), membersReply(9, "b"));
   }
 
   @Test
-  void aConnectionThatHasEndedIsForgottenAlsoIfItEndedFirst() {
-    Connection late = new Connection().greet();
+  void connectionClosedBeforeOrAfterSubscribingReceivesNothing() {
+    Connection late = new Connection().subscribe();
     late.greetings.end();
     Connection early = new Connection();
     early.greetings.end();
-    early.greet();
+    early.subscribe();
 
     committed(0, "a");
 
-    assertThat(late.heard).isEmpty();
-    assertThat(early.heard).isEmpty();
+    assertThat(late.received).isEmpty();
+    assertThat(early.received).isEmpty();
   }
 
   private final class Connection implements ReplySink {
     final Greetings greetings = new Greetings();
-    final List<ClientReply> heard = new ArrayList<>();
+    final List<ClientReply> received = new ArrayList<>();
 
-    Connection greet() {
+    Connection subscribe() {
       ReplyBuffer buffer = new ReplyBuffer(this);
-      news.follow(greetings, buffer);
+      publisher.subscribe(greetings, buffer);
       buffer.flush();
       return this;
     }
 
     @Override
     public void reply(List<ClientReply> replies) {
-      heard.addAll(replies);
+      received.addAll(replies);
     }
 
     @Override

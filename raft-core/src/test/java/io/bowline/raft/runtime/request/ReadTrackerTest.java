@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReadTrackerTest {
   private final CompletionBatch outcomes =
       new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, () -> 0));
-  private final List<Refusal> told = new ArrayList<>();
+  private final List<Refusal> refusals = new ArrayList<>();
   private final ReadTracker reads =
       new ReadTracker(
           outcomes,
@@ -27,7 +27,7 @@ class ReadTrackerTest {
           ready -> {},
           () -> 0);
 
-  private Query until(long deadline) {
+  private Query queryWithDeadline(long deadline) {
     return new Query(ReadMode.linearizable(), 0, deadline, null) {
       @Override
       protected Answer run(long lastApplied) {
@@ -36,7 +36,7 @@ class ReadTrackerTest {
 
       @Override
       protected void refused(Refusal refusal) {
-        told.add(refusal);
+        refusals.add(refusal);
       }
     };
   }
@@ -44,7 +44,7 @@ class ReadTrackerTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void expiredReadsAreRefusedAndReleased(boolean confirmed) {
-    reads.add(List.of(until(20), until(10)));
+    reads.add(List.of(queryWithDeadline(20), queryWithDeadline(10)));
     reads.submit(0, input -> {});
     assertThat(reads.trackedBatches()).isOne();
     if (confirmed) {
@@ -56,7 +56,7 @@ class ReadTrackerTest {
     assertThat(reads.expire(21)).isEqualTo(DeadlineTimer.NEVER);
     assertThat(reads.trackedBatches()).isZero();
     outcomes.deliver(Runnable::run);
-    assertThat(told)
+    assertThat(refusals)
         .hasSize(2)
         .allMatch(
             late -> late.toString().contains(confirmed ? "the read was confirmed" : "no quorum"));

@@ -15,13 +15,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that each iteration answers a bounded number of reads, so that writes are not starved. */
 class WaitingReadsTest {
-  private final ManualEnvironment world = new ManualEnvironment();
-  private final ApplyDelayEstimator pace = new ApplyDelayEstimator(200 * ManualEnvironment.MILLI);
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final ApplyDelayEstimator estimator =
+      new ApplyDelayEstimator(200 * ManualEnvironment.MILLI);
   private final WaitingReads reads =
       new WaitingReads(
-          world,
-          pace,
-          new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, world::nanoTime)));
+          environment,
+          estimator,
+          new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, environment::nanoTime)));
   private int answered;
 
   private void add(int count, long millis, int bytes) {
@@ -32,7 +33,7 @@ class WaitingReadsTest {
             @Override
             protected Answer run(long lastApplied) {
               answered++;
-              world.pause(millis * ManualEnvironment.MILLI);
+              environment.pause(millis * ManualEnvironment.MILLI);
               return new Answer(() -> {}, bytes);
             }
 
@@ -43,27 +44,27 @@ class WaitingReadsTest {
           });
     }
     reads.add(new WaitingReads.Ready(queries, 5));
-    reads.takeIn();
+    reads.drainIncoming();
   }
 
   @ParameterizedTest
   @CsvSource({"0, 0, 2048", "0, 262144, 5", "60, 0, 1", "20, 0, 4", "2, 0, 32", "1, 0, 64"})
-  void aTurnEndsByNumberBytesOrTime(long millis, int bytes, int share) {
+  void iterationIsBoundedByCountBytesAndTime(long millis, int bytes, int share) {
     add(share + 1, millis, bytes);
     reads.answer(4);
     assertThat(answered).isZero();
 
     reads.answer(5);
     assertThat(answered).isEqualTo(share);
-    assertThat(reads.wantsTurn()).isTrue();
+    assertThat(reads.hasWork()).isTrue();
 
     reads.answer(5);
     assertThat(answered).isEqualTo(share + 1);
-    assertThat(reads.wantsTurn()).isFalse();
+    assertThat(reads.hasWork()).isFalse();
   }
 
   @Test
-  void aSlowReadBehindManyQuickOnesIsNoticedSoon() {
+  void detectsSlowReadsSoonAfterManyFastReads() {
     add(513, 0, 0);
     add(100, 60, 0);
 
@@ -75,12 +76,12 @@ class WaitingReadsTest {
   /** Four reads fit into one iteration; twenty do not. */
   @ParameterizedTest
   @ValueSource(ints = {4, 20})
-  void admissionLearnsWhatAReadTakes(int count) {
+  void readDurationsUpdateDelayEstimate(int count) {
     add(count, 10, 0);
 
     reads.answer(5);
 
-    assertThat(pace.refusal(0, 20, world.nanoTime())).isNull();
-    assertThat(pace.refusal(0, 21, world.nanoTime())).isNotNull();
+    assertThat(estimator.checkBacklog(0, 20, environment.nanoTime())).isNull();
+    assertThat(estimator.checkBacklog(0, 21, environment.nanoTime())).isNotNull();
   }
 }

@@ -24,9 +24,9 @@ import net.jqwik.api.constraints.Size;
  * Compares the eviction of named sessions with a list-based model, across snapshots and reloads.
  */
 class NamedSessionsProperties {
-  private static final int MOST = 6;
+  private static final int MAX_SESSIONS = 6;
   private static final GroupSettings SETTINGS =
-      new GroupSettings(TimeUnit.HOURS.toNanos(1), MOST, 4, 0, 1);
+      new GroupSettings(TimeUnit.HOURS.toNanos(1), MAX_SESSIONS, 4, 0, 1);
   private static final List<String> NAMES = List.of("", "client/a", "client/b", "client/c");
 
   private record Open(long id, String name) {}
@@ -39,12 +39,12 @@ class NamedSessionsProperties {
   private SessionTable table = new SessionTable(SETTINGS);
 
   @Property(tries = 300)
-  void theLeastUsedOfTheNameWithTheMostGoes(
+  void evictsLeastRecentlyUsedSessionOfClientWithMostSessions(
       @ForAll @Size(max = 80) List<@IntRange(max = 9) Integer> steps) throws IOException {
     model.clear();
     stored.clear();
     table = new SessionTable(SETTINGS);
-    table.keep(records);
+    table.persistTo(records);
     long index = 0;
     for (int step : steps) {
       if (step < NAMES.size()) {
@@ -71,22 +71,25 @@ class NamedSessionsProperties {
   }
 
   private void open(long index, String name) {
-    long most = NAMES.stream().mapToLong(this::count).max().orElseThrow();
-    boolean isRefused = model.size() == MOST && (name.isEmpty() || most == 0);
+    long maxCount = NAMES.stream().mapToLong(this::count).max().orElseThrow();
+    boolean isRefused = model.size() == MAX_SESSIONS && (name.isEmpty() || maxCount == 0);
 
     assertThat(table.open(index, new SessionOpening(SessionTableTest.key(index), name), 0) != null)
         .isEqualTo(isRefused);
     if (!isRefused) {
-      if (model.size() == MOST) {
+      if (model.size() == MAX_SESSIONS) {
         model.remove(
-            model.stream().filter(open -> count(open.name()) == most).findFirst().orElseThrow());
+            model.stream()
+                .filter(open -> count(open.name()) == maxCount)
+                .findFirst()
+                .orElseThrow());
       }
       model.add(new Open(index, name));
     }
   }
 
   private void reopen(boolean bySnapshot) throws IOException {
-    for (StateRecord record : records.take()) {
+    for (StateRecord record : records.drain()) {
       stored.compute(
           ByteBuffer.wrap(record.key()), (key, old) -> record.value() == null ? null : record);
     }
@@ -95,7 +98,7 @@ class NamedSessionsProperties {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       table.capture().writeTo(out);
       table = SessionTable.restore(SETTINGS, new ByteArrayInputStream(out.toByteArray()));
-      table.keep(records);
+      table.persistTo(records);
     } else {
       table = SessionTable.load(SETTINGS, List.copyOf(stored.values()), records);
     }

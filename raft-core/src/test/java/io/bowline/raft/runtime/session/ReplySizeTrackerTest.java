@@ -17,25 +17,25 @@ class ReplySizeTrackerTest {
       new AccessCountingList<>(List.of(one, other));
   private final ReplySizeTracker bytes = new ReplySizeTracker(sessions);
 
-  private void keeps(SessionState session, long kept) {
-    bytes.changing(session);
+  private void setReplyBytes(SessionState session, long kept) {
+    bytes.beforeChange(session);
     session.bytes = kept;
-    bytes.changed(session, ALLOWED);
+    bytes.afterChange(session, ALLOWED);
   }
 
   @Test
-  void theOrderIsKeptDownToHalfOfTheBound() {
-    keeps(one, 80);
-    keeps(other, 30);
-    assertThat(bytes.largestBut(null)).isSameAs(one);
-    sessions.looks = 0;
+  void keepsSortedIndexUntilBelowHalfOfLimit() {
+    setReplyBytes(one, 80);
+    setReplyBytes(other, 30);
+    assertThat(bytes.largestExcept(null)).isSameAs(one);
+    sessions.accesses = 0;
 
-    keeps(one, 20);
-    assertThat(bytes.largestBut(null)).isSameAs(other);
-    assertThat(sessions.looks).isZero();
+    setReplyBytes(one, 20);
+    assertThat(bytes.largestExcept(null)).isSameAs(other);
+    assertThat(sessions.accesses).isZero();
 
-    keeps(one, 0);
-    assertThat(bytes.largestBut(other)).isNull();
-    assertThat(sessions.looks).isPositive();
+    setReplyBytes(one, 0);
+    assertThat(bytes.largestExcept(other)).isNull();
+    assertThat(sessions.accesses).isPositive();
   }
 }

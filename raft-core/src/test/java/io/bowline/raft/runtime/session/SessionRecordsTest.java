@@ -50,7 +50,7 @@ class SessionRecordsTest {
   }
 
   @Property(tries = 200)
-  void aTableIsLoadedAsItWas(@ForAll Random random) throws IOException {
+  void reloadedTableEqualsOriginal(@ForAll Random random) throws IOException {
     stored.clear();
     SessionRecords changes = new SessionRecords();
     GroupSettings settings =
@@ -82,7 +82,7 @@ class SessionRecordsTest {
         }
       }
       if (random.nextInt(4) == 0) {
-        store(changes.take());
+        store(changes.drain());
         SessionRecords next = new SessionRecords();
         SessionTable loaded = SessionTable.load(settings, all(), next);
         assertThat(loaded.hash()).isEqualTo(table.hash());

@@ -35,7 +35,7 @@ class SessionSnapshotTest {
 
   @ParameterizedTest
   @CsvSource({"1, 1", "5, 5", "5, 1048580"})
-  void aReplyWithinTheWidestWindowIsRead(long lowestWanted, long sequence) throws IOException {
+  void readsReplyWithinMaximumWindow(long lowestWanted, long sequence) throws IOException {
     assertThat(read(session(lowestWanted, 1, sequence, 3)))
         .extracting(SessionSnapshot.Reply::sequence)
         .containsExactly(sequence);
@@ -53,7 +53,7 @@ class SessionSnapshotTest {
     "1, 1, 1, 1073741825, reply 1",
     "1, 1, 1, 1073741824, truncated"
   })
-  void aNumberThatCannotBeIsRefused(
+  void rejectsOutOfRangeFields(
       long lowestWanted, int count, long sequence, int length, String why) {
     assertThatThrownBy(() -> read(session(lowestWanted, count, sequence, length)))
         .isInstanceOf(IOException.class)
@@ -61,16 +61,16 @@ class SessionSnapshotTest {
   }
 
   @Test
-  void anEndAtAnyByteWithinASessionIsRefused() {
-    byte[] whole = session(1, 1, 1, 3);
-    for (int length = 1; length < whole.length; length++) {
-      byte[] cut = Arrays.copyOf(whole, length);
+  void rejectsTruncationAtAnyByte() {
+    byte[] intact = session(1, 1, 1, 3);
+    for (int length = 1; length < intact.length; length++) {
+      byte[] cut = Arrays.copyOf(intact, length);
       assertThatThrownBy(() -> read(cut)).isInstanceOf(EOFException.class);
     }
   }
 
   @Test
-  void aReplyThatDidNotEncodeStaysOne() throws IOException {
+  void unencodableReplyMarkerRoundTrips() throws IOException {
     byte[] bytes = Arrays.copyOf(session(1, 1, 1, -1), 64);
     ByteArrayOutputStream again = new ByteArrayOutputStream();
 

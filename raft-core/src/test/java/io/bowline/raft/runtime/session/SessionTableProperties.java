@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 class SessionTableProperties {
   private static final long LIFETIME = TimeUnit.SECONDS.toNanos(300);
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
-  private static final SessionKey GUESS = new SessionKey(0, 0);
+  private static final SessionKey WRONG_KEY = new SessionKey(0, 0);
 
   private static final GroupSettings WIDE = new GroupSettings(LIFETIME, 4, 6, 320, 0, 1);
   private static final GroupSettings TIGHT = new GroupSettings(LIFETIME, 3, 6, 48, 0, 1);
 
   @Property(tries = 3_000, edgeCases = EdgeCasesMode.NONE)
-  void everyVerdictIsTheOneOfANaiveModel(@ForAll("scripts") List<Step> script) {
+  void verdictsMatchReferenceModel(@ForAll("scripts") List<Step> script) {
     SessionTable table = new SessionTable(WIDE);
     Model model = new Model();
     long time = 0;
@@ -75,7 +75,7 @@ class SessionTableProperties {
   }
 
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
-  void replicasThatApplyTheSameHaveTheSameHash(@ForAll("scripts") List<Step> script) {
+  void sameOperationsProduceSameHash(@ForAll("scripts") List<Step> script) {
     SessionTable one = new SessionTable(TIGHT);
     SessionTable two = new SessionTable(TIGHT);
     Model ids = new Model();
@@ -104,13 +104,13 @@ class SessionTableProperties {
 
   /** A replica restored from a snapshot must behave like one that applied every entry. */
   @Property(tries = 1_000, edgeCases = EdgeCasesMode.NONE)
-  void aRestoredTableGoesOnAsTheCapturedOneDid(
+  void restoredTableBehavesLikeOriginal(
       @ForAll("scripts") List<Step> script, @ForAll("scripts") List<Step> later)
       throws IOException {
     SessionTable table = new SessionTable(WIDE);
-    Run first = new Run(List.of(), 0, 0);
+    ScriptRunner first = new ScriptRunner(List.of(), 0, 0);
     first.play(table, script);
-    Run second = new Run(first.opened, first.time, first.index);
+    ScriptRunner second = new ScriptRunner(first.opened, first.time, first.index);
     long hash = table.hash();
     int size = table.size();
     SessionSnapshot captured = table.capture();
@@ -132,17 +132,17 @@ class SessionTableProperties {
     int lowest = Math.min(step.lowestWanted(), step.sequence());
     int at = opened.size() - 1 - step.session();
     long id = at < 0 ? index + 1_000 : opened.get(at);
-    SessionKey key = step.guess() ? GUESS : SessionTableTest.key(id);
+    SessionKey key = step.wrongKey() ? WRONG_KEY : SessionTableTest.key(id);
     return new SessionHeader(id, key, step.sequence(), lowest);
   }
 
   /** Applies steps to a table, tracking the log index and the replicated time. */
-  private static final class Run {
+  private static final class ScriptRunner {
     private final List<Long> opened;
     private long time;
     private long index;
 
-    Run(List<Long> opened, long time, long index) {
+    ScriptRunner(List<Long> opened, long time, long index) {
       this.opened = new ArrayList<>(opened);
       this.time = time;
       this.index = index;
@@ -193,7 +193,7 @@ class SessionTableProperties {
             Arbitraries.integers().between(1, 24),
             elapsed,
             Arbitraries.integers().between(0, 24),
-            Arbitraries.integers().between(0, 15).map(guess -> guess == 0))
+            Arbitraries.integers().between(0, 15).map(wrongKey -> wrongKey == 0))
         .as(Step::new)
         .list()
         .ofMinSize(1)
@@ -218,7 +218,7 @@ class SessionTableProperties {
       int lowestWanted,
       int elapsed,
       int length,
-      boolean guess) {
+      boolean wrongKey) {
     Payload reply() {
       return Payload.of(new byte[length]);
     }
@@ -241,7 +241,7 @@ class SessionTableProperties {
       while (sessions.size() > settings.maxSessions()) {
         sessions.remove(0);
       }
-      evictLargestBut(null);
+      evictLargestExcept(null);
     }
 
     boolean open(long index, long time) {
@@ -298,7 +298,7 @@ class SessionTableProperties {
       assertThat(session.applied).as("applied at most once").doesNotContain(header.sequence());
       session.applied.add(header.sequence());
       session.replies.put(header.sequence(), new Verdict.Duplicate(index, reply));
-      evictLargestBut(session);
+      evictLargestExcept(session);
     }
 
     long bytes() {
@@ -306,7 +306,7 @@ class SessionTableProperties {
     }
 
     /** Evicts the largest sessions, breaking ties by least recent use. */
-    private void evictLargestBut(@Nullable Session inUse) {
+    private void evictLargestExcept(@Nullable Session inUse) {
       while (bytes() > settings.maxReplyBytes()) {
         Session largest =
             sessions.stream()

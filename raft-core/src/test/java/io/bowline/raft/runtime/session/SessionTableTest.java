@@ -48,7 +48,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void whatTheClientGaveUpIsNeverAppliedLater() {
+  void abandonedSequenceIsNeverApplied() {
     open(5, 0);
 
     assertThat(table.lookup(header(5, 9, 4), 0)).isEqualTo(Verdict.Plain.FRESH);
@@ -57,7 +57,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void lowestWantedMayJumpOverEverythingKept() {
+  void lowestWantedMaySkipAllCachedReplies() {
     open(5, 0);
     apply(header(5, 1, 1), 6, 0);
 
@@ -100,7 +100,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void floodOfSessionsEndsNoneThatWasUsedWithinTheLastMinute() {
+  void sessionFloodDoesNotEvictRecentlyUsedSessions() {
     table.settings(settings(60 * MINUTE, 3, 16));
     open(1, 0);
     open(2, 0);
@@ -116,14 +116,14 @@ public class SessionTableTest {
   }
 
   @Test
-  void anOpeningThatIsAskedAgainTakesNoOthersRoom() {
+  void retriedOpenReusesSession() {
     open(5, 0);
     apply(header(5, 1, 1), 6, 1);
     long size = table.size();
 
     for (int again = 7; again < 20; again++) {
       assertThat(table.open(again, new SessionOpening(key(5), ""), 2)).isNull();
-      assertThat(table.opened(key(5))).isEqualTo(5);
+      assertThat(table.sessionIdOf(key(5))).isEqualTo(5);
     }
 
     assertThat(table.size()).isEqualTo(size);
@@ -131,7 +131,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void whoDoesNotKnowTheKeyMovesNothing() {
+  void requestWithWrongKeyHasNoEffect() {
     open(5, 0);
     open(6, 1);
     apply(header(5, 1, 1), 7, 2);
@@ -150,7 +150,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void sessionsWithOtherKeysHaveOtherHashes() {
+  void hashDependsOnSessionKey() {
     SessionTable other = new SessionTable(settings(LIFETIME, 3, 16));
     open(5, 0);
     other.open(5, new SessionOpening(new SessionKey(5, 7), ""), 0);
@@ -159,7 +159,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void oneSessionKeepsASixteenthOfAllBytesAndGoesOnWhenItWantsLess() {
+  void sessionOverByteShareIsRefusedUntilRepliesAreAcknowledged() {
     table.settings(bytes(160));
     open(5, 0);
     apply(header(5, 1, 1), 6, new byte[9]);
@@ -172,7 +172,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void overAllBytesTheLargestSessionGoesAndOfEqualsTheLeastRecentlyUsed() {
+  void byteLimitEvictsLargestThenLeastRecentlyUsedSession() {
     table.settings(bytes(64));
     open(1, 0);
     open(2, 0);
@@ -189,7 +189,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void sessionInUseStaysHoweverMuchItKeeps() {
+  void byteLimitNeverEvictsSessionInUse() {
     table.settings(bytes(64));
     open(1, 0);
     open(2, 0);
@@ -202,7 +202,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void smallerBoundOfBytesTakesEffectAtOnce() {
+  void lowerByteLimitEvictsImmediately() {
     table.settings(bytes(1_600));
     open(1, 0);
     open(2, 0);
@@ -216,7 +216,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void smallerBoundsTakeEffectAtOnce() {
+  void lowerSessionLimitEvictsImmediately() {
     open(1, 0);
     open(2, 1);
     open(3, 2);
@@ -248,7 +248,7 @@ public class SessionTableTest {
 
   /** Capturing blocks the apply stage. The best of twenty runs is used, to exclude GC pauses. */
   @Test
-  void tenThousandSessionsOf64RepliesAreCapturedInAMoment() {
+  void capturesTenThousandSessionsWithinFiveMillis() {
     SessionTable large = new SessionTable(GroupSettings.defaults());
     for (int session = 1; session <= 10_000; session++) {
       large.open(session, new SessionOpening(key(session), ""), 0);
@@ -270,7 +270,7 @@ public class SessionTableTest {
 
   /** The marker is compared by identity, and a retry after a restore must get the same outcome. */
   @Test
-  void aReplyThatDidNotEncodeIsStillKnownAfterARestore() throws Exception {
+  void unencodableReplyMarkerSurvivesRestore() throws Exception {
     open(5, 0);
     table.lookup(header(5, 1, 1), 0);
     table.record(header(5, 1, 1), 6, SessionTable.UNENCODABLE);

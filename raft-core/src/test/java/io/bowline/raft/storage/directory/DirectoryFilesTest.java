@@ -34,16 +34,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests encoding and validation of the identity, peers and ballot files. */
 class DirectoryFilesTest {
   private static final Path FILE = Path.of("/file");
-  private static final Incarnation OWN = Fixture.SELF.incarnation();
+  private static final Incarnation OWN = StorageFixture.SELF.incarnation();
   private static final Membership RECORD = Snapshots.meta(1).founding();
   private static final Identity IDENTITY =
       new Identity(
-          Fixture.CLUSTER,
-          Fixture.GROUP,
-          Fixture.NODE,
+          StorageFixture.CLUSTER,
+          StorageFixture.GROUP,
+          StorageFixture.NODE,
           OWN,
           List.of(new Incarnation(1, 2), new Incarnation(3, 4)),
-          Fixture.INITIAL,
+          StorageFixture.INITIAL,
           Founding.complete(RECORD),
           new Identity.Starts(2, List.of(-1L, -2L)),
           new Identity.Past(
@@ -52,37 +52,37 @@ class DirectoryFilesTest {
   private static final TermVoteSlot SLOT =
       new TermVoteSlot(
           7,
-          Fixture.CLUSTER,
+          StorageFixture.CLUSTER,
           OWN,
-          new Ballot(3, Fixture.OTHER),
+          new Ballot(3, StorageFixture.OTHER),
           new LogRecoveryHints(11, 12, new EntryId(13, 2), 14, 15));
 
   /** Returns a copy with one int replaced and the trailing checksum recomputed. */
-  private static byte[] with(byte[] whole, int at, int value) {
-    byte[] bytes = whole.clone();
+  private static byte[] with(byte[] intact, int at, int value) {
+    byte[] bytes = intact.clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
     out.putInt(bytes.length - 4, Fields.checksum(out, 0, bytes.length - 4, new CRC32C()));
     return bytes;
   }
 
   /** Returns every truncation of the file, and a copy with a flipped bit for every byte. */
-  private static List<byte[]> spoilt(byte[] whole) {
+  private static List<byte[]> corruptions(byte[] intact) {
     List<byte[]> all = new ArrayList<>();
-    for (int at = 0; at < whole.length; at++) {
-      byte[] flipped = whole.clone();
+    for (int at = 0; at < intact.length; at++) {
+      byte[] flipped = intact.clone();
       flipped[at] ^= (byte) 0x80;
       all.add(flipped);
-      all.add(Arrays.copyOf(whole, at));
+      all.add(Arrays.copyOf(intact, at));
     }
     return all;
   }
 
-  private static Map<Incarnation, StartPair> starts(int count) {
-    Map<Incarnation, StartPair> starts = new LinkedHashMap<>();
+  private static Map<Incarnation, StartPair> bootIds(int count) {
+    Map<Incarnation, StartPair> bootIds = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
-      starts.put(new Incarnation(i, 9), new StartPair(i + 1, -i));
+      bootIds.put(new Incarnation(i, 9), new StartPair(i + 1, -i));
     }
-    return starts;
+    return bootIds;
   }
 
   private static Map<Incarnation, StartPair> peers(byte[] bytes) throws IOException {
@@ -102,23 +102,23 @@ class DirectoryFilesTest {
   }
 
   @Test
-  void allComesBack() throws IOException {
+  void allFilesRoundTrip() throws IOException {
     assertThat(IdentityFile.decode(FILE, IdentityFile.encode(IDENTITY))).isEqualTo(IDENTITY);
-    assertThat(peers(PeersFile.encode(OWN, starts(PeersFile.MOST))))
-        .isEqualTo(starts(PeersFile.MOST));
+    assertThat(peers(PeersFile.encode(OWN, bootIds(PeersFile.MAX_PEERS))))
+        .isEqualTo(bootIds(PeersFile.MAX_PEERS));
     assertThat(slot(slot(), 1)).isEqualTo(SLOT);
   }
 
   @Test
-  void aSpoiltFileIsRefusedAndASpoiltSlotIsNone() throws StorageException {
-    for (byte[] bytes : spoilt(IdentityFile.encode(IDENTITY))) {
+  void corruptFileIsRejectedAndCorruptSlotIsIgnored() throws StorageException {
+    for (byte[] bytes : corruptions(IdentityFile.encode(IDENTITY))) {
       assertThatThrownBy(() -> IdentityFile.decode(FILE, bytes))
           .isInstanceOf(StorageException.class);
     }
-    for (byte[] bytes : spoilt(PeersFile.encode(OWN, starts(2)))) {
+    for (byte[] bytes : corruptions(PeersFile.encode(OWN, bootIds(2)))) {
       assertThatThrownBy(() -> peers(bytes)).isInstanceOf(StorageException.class);
     }
-    for (byte[] bytes : spoilt(slot())) {
+    for (byte[] bytes : corruptions(slot())) {
       assertThat(slot(bytes, 1)).isNull();
     }
     assertThat(slot(slot(), 0)).as("slot in the wrong position").isNull();
@@ -142,7 +142,7 @@ class DirectoryFilesTest {
     "260, -1, negative",
     "260, 2, do not agree"
   })
-  void anIdentityThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
+  void invalidIdentityIsRejectedWithReason(int at, int value, String why) {
     assertThatThrownBy(
             () -> IdentityFile.decode(FILE, with(IdentityFile.encode(IDENTITY), at, value)))
         .isInstanceOf(StorageException.class)
@@ -158,22 +158,22 @@ class DirectoryFilesTest {
     "52, -1, duplicate or invalid",
     "64, 0, duplicate or invalid"
   })
-  void peersThatCannotBeAreRefusedWithTheReason(int at, int value, String why) {
-    assertThatThrownBy(() -> peers(with(PeersFile.encode(OWN, starts(2)), at, value)))
+  void invalidPeersFileIsRejectedWithReason(int at, int value, String why) {
+    assertThatThrownBy(() -> peers(with(PeersFile.encode(OWN, bootIds(2)), at, value)))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining(why);
   }
 
   @ParameterizedTest
   @CsvSource({"8, 3, version 3", "12, 1, flags 1", "20, -1, out of range", "92, -1, out of range"})
-  void aSlotThatCannotBeIsRefusedWithTheReason(int at, int value, String why) {
+  void invalidSlotIsRejectedWithReason(int at, int value, String why) {
     assertThatThrownBy(() -> slot(with(slot(), at, value), 1))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining(why);
   }
 
   @Test
-  void segmentsOfEarlierIncarnationsAreItsOwn() {
+  void identityOwnsEarlierIncarnations() {
     assertThat(IDENTITY.owns(new Incarnation(3, 4))).isTrue();
     assertThat(IDENTITY.owns(new Incarnation(4, 3))).isFalse();
   }

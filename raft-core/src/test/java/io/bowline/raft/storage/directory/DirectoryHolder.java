@@ -11,11 +11,15 @@ final class DirectoryHolder {
   private DirectoryHolder() {}
 
   public static void main(String[] arguments) throws Exception {
-    SegmentedStorage place =
+    SegmentedStorage provider =
         new SegmentedStorage(
             new FileDisk(), Path.of(arguments[0]), StorageOptions.defaults(), Runnable::run);
     try (RaftStorage storage =
-        place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, new SplittableRandom(7))) {
+        provider.resume(
+            StorageFixture.CLUSTER,
+            StorageFixture.GROUP,
+            StorageFixture.NODE,
+            new SplittableRandom(7))) {
       System.out.println("open " + storage.identity().current());
       while (System.in.read() >= 0) {
         // Wait for the test to close the pipe.

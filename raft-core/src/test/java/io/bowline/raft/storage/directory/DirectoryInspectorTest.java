@@ -27,7 +27,11 @@ class DirectoryInspectorTest {
   private RaftStorage bootstrap(Path directory) throws StorageException {
     return new SegmentedStorage(new FileDisk(), directory, StorageOptions.defaults(), Runnable::run)
         .bootstrap(
-            Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, new SplittableRandom(1));
+            StorageFixture.CLUSTER,
+            StorageFixture.GROUP,
+            StorageFixture.NODE,
+            StorageFixture.INITIAL,
+            new SplittableRandom(1));
   }
 
   private static Map<Path, FileTime> times(Path directory) throws IOException {
@@ -41,10 +45,10 @@ class DirectoryInspectorTest {
   }
 
   @Test
-  void theFoundingIsReadAndNothingIsChanged() throws Exception {
+  void readsBootstrapStateWithoutModifyingFiles() throws Exception {
     Path directory = temp.resolve("n1");
     RaftStorage storage = bootstrap(directory);
-    Founding written = Founding.written(Fixture.record(storage));
+    Founding written = Founding.written(StorageFixture.bootstrapRecord(storage));
     storage.saveFounding(written);
     assertThatThrownBy(() -> DirectoryInspector.identityOf(directory))
         .isInstanceOf(StorageException.class)
@@ -60,7 +64,7 @@ class DirectoryInspectorTest {
   }
 
   @Test
-  void whatIsNoneIsSaid() throws Exception {
+  void reportsMissingCorruptOrLinkedIdentity() throws Exception {
     assertThatThrownBy(() -> DirectoryInspector.identityOf(temp.resolve("none")))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("holds no storage");

@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.tryAppend;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.tryAppend;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
@@ -27,10 +27,10 @@ import org.junit.jupiter.api.Test;
  */
 class DiskErrorTest {
   /** Fails every file creation while {@code failure} is set. */
-  private static final class Failing extends ForwardingDisk {
+  private static final class FailingDisk extends ForwardingDisk {
     private @Nullable IOException failure;
 
-    Failing(Disk disk) {
+    FailingDisk(Disk disk) {
       super(disk);
     }
 
@@ -44,16 +44,16 @@ class DiskErrorTest {
   }
 
   @Test
-  void noSpaceAndNoQuotaAreWaitedOut() throws Exception {
-    for (String lack : List.of("No space left on device", "Disk quota exceeded")) {
-      Failing disk = new Failing(new CrashDisk());
-      RaftStorage storage = Fixture.bootstrap(disk, SMALL);
-      List<@Nullable IOException> room = new ArrayList<>();
-      storage.onRoom(room::add);
+  void appendWaitsWhileDiskOrQuotaIsFull() throws Exception {
+    for (String message : List.of("No space left on device", "Disk quota exceeded")) {
+      FailingDisk disk = new FailingDisk(new CrashDisk());
+      RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
+      List<@Nullable IOException> spaceEvents = new ArrayList<>();
+      storage.onRoom(spaceEvents::add);
       saveBallot(storage, 1);
-      disk.failure = new FileSystemException("x.ready", null, lack);
+      disk.failure = new FileSystemException("x.ready", null, message);
       append(storage, Entries.batch(1, 1, 1, 45_000)); // triggers preparation of the next segment
-      assertThat(room).hasSize(1);
+      assertThat(spaceEvents).hasSize(1);
 
       List<@Nullable IOException> done = new ArrayList<>();
       storage.append(List.of(Entries.batch(2, 1, 1, 45_000)), 0, done::add);
@@ -65,34 +65,34 @@ class DiskErrorTest {
   }
 
   @Test
-  void everyOtherErrorInPreparingPoisons() throws Exception {
+  void otherPreallocationErrorsAreFatal() throws Exception {
     for (IOException error :
         List.of(
             new IOException("Input/output error"),
             new FileSystemException("x.ready", null, "Read-only file system"),
             new ClosedChannelException())) {
-      Failing disk = new Failing(new CrashDisk());
-      RaftStorage storage = Fixture.bootstrap(disk, SMALL);
-      List<@Nullable IOException> room = new ArrayList<>();
-      storage.onRoom(room::add);
+      FailingDisk disk = new FailingDisk(new CrashDisk());
+      RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
+      List<@Nullable IOException> spaceEvents = new ArrayList<>();
+      storage.onRoom(spaceEvents::add);
       saveBallot(storage, 1);
       disk.failure = error;
       append(storage, Entries.batch(1, 1, 1, 45_000));
 
-      assertThat(room).as("reported space shortages").isEmpty();
-      IOException told = tryAppend(storage, Entries.batch(2, 1, 1, 10));
-      assertThat(told).isInstanceOf(StorageException.class).hasCause(error);
-      assertThat(((StorageException) told).retryable()).isFalse();
+      assertThat(spaceEvents).as("reported space shortages").isEmpty();
+      IOException reported = tryAppend(storage, Entries.batch(2, 1, 1, 10));
+      assertThat(reported).isInstanceOf(StorageException.class).hasCause(error);
+      assertThat(((StorageException) reported).retryable()).isFalse();
       storage.close();
     }
   }
 
   @Test
-  void aPoisonedLogIsNotRetryableWhateverTheCause() {
+  void writeAfterFatalErrorIsNeverRetryable() {
     Poison poison = new Poison();
     poison.by(new IOException("No space left on device"));
-    List<@Nullable IOException> told = new ArrayList<>();
-    assertThat(poison.refuses(told::add)).isTrue();
-    assertThat(((StorageException) told.get(0)).retryable()).isFalse();
+    List<@Nullable IOException> reported = new ArrayList<>();
+    assertThat(poison.refuses(reported::add)).isTrue();
+    assertThat(((StorageException) reported.get(0)).retryable()).isFalse();
   }
 }

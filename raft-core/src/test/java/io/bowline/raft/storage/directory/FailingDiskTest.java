@@ -1,15 +1,15 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.Fixture.SELF;
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.bootstrap;
-import static io.bowline.raft.storage.directory.Fixture.contents;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.tryAppend;
-import static io.bowline.raft.storage.directory.Fixture.trySaveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.SELF;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
+import static io.bowline.raft.storage.directory.StorageFixture.contents;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.tryAppend;
+import static io.bowline.raft.storage.directory.StorageFixture.trySaveBallot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,12 +33,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests failed writes, failed fsyncs and a full disk (durability D-e). */
 class FailingDiskTest {
   @Test
-  void afterAFailedForceNothingIsAcknowledgedAnyMore() throws Exception {
+  void failedFsyncFailsAllLaterWrites() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
-    disk.failForce(1);
+    disk.failFsync(1);
 
     assertThat(tryAppend(storage, Entries.batch(2, 1, 1, 30))).hasMessage("Input/output error");
     assertThat(tryAppend(storage, Entries.batch(2, 1, 1, 30)))
@@ -48,11 +48,11 @@ class FailingDiskTest {
   }
 
   @Test
-  void aFailedBallotPoisonsTheLogToo() throws Exception {
+  void failedTermAndVoteWriteFailsLaterWrites() throws Exception {
     for (int force = 1; force <= 2; force++) {
       CrashDisk disk = new CrashDisk();
       RaftStorage storage = bootstrap(disk);
-      disk.failForce(force);
+      disk.failFsync(force);
 
       assertThat(trySaveBallot(storage, new Ballot(1, SELF))).hasMessage("Input/output error");
       assertThat(trySaveBallot(storage, new Ballot(1, SELF))).isInstanceOf(StorageException.class);
@@ -78,7 +78,7 @@ class FailingDiskTest {
   }
 
   @Test
-  void aBootstrapThatWasBrokenOffMayFailOnAFullDiskAndBeginsAnewLater() throws Exception {
+  void bootstrapSucceedsAfterRepeatedFailuresOnFullDisk() throws Exception {
     for (int first = 0; first < 5; first++) {
       for (int second = 0; second < 5; second++) {
         CrashDisk disk = new CrashDisk();
@@ -93,13 +93,13 @@ class FailingDiskTest {
   }
 
   @Test
-  void aCloseThatCannotWriteItsHintsLeavesNoFileOpen() throws Exception {
+  void closeReleasesFilesWhenFinalWriteFails() throws Exception {
     CrashDisk disk = new CrashDisk();
     CountingDisk counting = new CountingDisk(disk);
     RaftStorage storage = bootstrap(counting);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
-    disk.failForce(1);
+    disk.failFsync(1);
 
     storage.close();
 
@@ -107,12 +107,12 @@ class FailingDiskTest {
   }
 
   @Test
-  void whatAFailedForceLeftInTheCacheIsMadeDurableBeforeItIsBelieved() throws Exception {
+  void recoveryRewritesCachedDataOfFailedFsync() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
-    disk.failForce(1);
+    disk.failFsync(1);
     tryAppend(storage, Entries.batch(2, 1, 1, 600));
 
     // Block 2 is only in the page cache, marked clean, so a later fsync would not write it.
@@ -127,7 +127,7 @@ class FailingDiskTest {
   }
 
   @Test
-  void everyForceOfARecoveryMayFail() throws Exception {
+  void failedFsyncDuringRecoveryLosesNothing() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
@@ -136,7 +136,7 @@ class FailingDiskTest {
     int refused = 0;
     for (int force = 1; force < 8; force++) {
       CrashDisk killed = disk.afterProcessCrash();
-      killed.failForce(force);
+      killed.failFsync(force);
       try {
         resume(killed);
       } catch (StorageException e) {
@@ -153,18 +153,18 @@ class FailingDiskTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  void aFullDiskWhileZerosAreWrittenIsNoFailedWrite(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void fullDiskDuringPreallocationIsNotFatal(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);
-    List<@Nullable IOException> room = new ArrayList<>();
-    storage.onRoom(room::add);
+    List<@Nullable IOException> spaceEvents = new ArrayList<>();
+    storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
 
     append(storage, Entries.batch(11, 1, 10, 3000)); // fits into the preallocated space
-    assertThat(room).hasSize(1);
-    assertThat(room.get(0)).hasMessageContaining("No space left");
+    assertThat(spaceEvents).hasSize(1);
+    assertThat(spaceEvents.get(0)).hasMessageContaining("No space left");
 
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(21, 1, 100, 3000)), 0, done::add);
@@ -175,53 +175,53 @@ class FailingDiskTest {
     disk.limitTo(Long.MAX_VALUE);
     storage.seekRoom();
     assertThat(done).containsExactly((IOException) null);
-    assertThat(room).hasSize(2).last().isNull();
+    assertThat(spaceEvents).hasSize(2).last().isNull();
     assertThat(contents(storage)).hasSize(120);
     assertThat(recovered(resume(disk.afterPowerCut(false)))).hasSize(120);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  void aFullDiskWhileTheNextSegmentIsMadeIsNoFailedWrite(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void fullDiskWhileCreatingNextSegmentIsNotFatal(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk, SMALL);
-    List<@Nullable IOException> room = new ArrayList<>();
-    storage.onRoom(room::add);
+    List<@Nullable IOException> spaceEvents = new ArrayList<>();
+    storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
     append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
-    assertThat(room).hasSize(1);
+    assertThat(spaceEvents).hasSize(1);
 
     storage.seekRoom();
-    assertThat(room).hasSize(1);
+    assertThat(spaceEvents).hasSize(1);
     disk.limitTo(Long.MAX_VALUE);
     storage.seekRoom();
-    assertThat(room).hasSize(2).last().isNull();
+    assertThat(spaceEvents).hasSize(2).last().isNull();
 
     append(storage, Entries.batch(16, 1, 10, 3000));
-    assertThat(disk.files()).contains(Fixture.segment(2));
+    assertThat(disk.files()).contains(StorageFixture.segment(2));
     assertThat(recovered(resume(disk.afterPowerCut(false), SMALL))).hasSize(25);
   }
 
   /** Otherwise a node that is waiting for disk space would never learn that it must halt. */
   @Test
-  void aForceThatFailsWhileRoomIsSoughtEndsTheWaitForRoomAndTheLog() throws Exception {
+  void failedFsyncWhileRetryingAllocationIsFatal() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, SMALL);
-    List<@Nullable IOException> room = new ArrayList<>();
-    storage.onRoom(room::add);
+    List<@Nullable IOException> spaceEvents = new ArrayList<>();
+    storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
     append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
-    assertThat(room).hasSize(1);
+    assertThat(spaceEvents).hasSize(1);
 
     disk.limitTo(Long.MAX_VALUE);
-    disk.failForce(1);
+    disk.failFsync(1);
     storage.seekRoom();
 
-    assertThat(room).hasSize(2).last().isNull();
+    assertThat(spaceEvents).hasSize(2).last().isNull();
     assertThat(trySaveBallot(storage, new Ballot(2, SELF))).isInstanceOf(StorageException.class);
     assertThat(tryAppend(storage, Entries.batch(16, 1, 1, 30)))
         .isInstanceOf(StorageException.class);
@@ -229,8 +229,8 @@ class FailingDiskTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  void aStorageThatIsClosedWhileAnAppendWaitsForRoomEndsIt(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void closeFailsAppendThatWaitsForSpace(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     disk.limitTo(disk.used());
@@ -247,7 +247,7 @@ class FailingDiskTest {
   }
 
   @Test
-  void aFullDiskAtTheStartIsSaid() throws Exception {
+  void startReportsFullDisk() throws Exception {
     CrashDisk disk = new CrashDisk();
     bootstrap(disk).close();
     disk.limitTo(disk.used() + 100);
@@ -264,8 +264,8 @@ class FailingDiskTest {
   }
 
   @Test
-  void largeGroupsAreWrittenOnceIfTheDiskSaysWhatRoomItHas() throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(4096);
+  void largeCommitsSkipPreallocationWhenFreeSpaceIsKnown() throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(4096);
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 100, 4000));
@@ -287,7 +287,7 @@ class FailingDiskTest {
   }
 
   @Test
-  void anIdleGroupOwnsLittle() throws Exception {
+  void idleGroupUsesLittleDiskSpace() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);

@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.Fixture.DIRECTORY;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.idle;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.segment;
+import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.idle;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
@@ -50,16 +50,21 @@ class GoldenFilesTest {
               "segment-open", segment(2)));
 
   /** Writes append, overwrite and sync blocks, then restarts to seal the segment. */
-  private static CrashDisk twoStarts() throws StorageException {
+  private static CrashDisk writeAndRestart() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RandomGenerator random = counter();
     RaftStorage storage =
-        Fixture.on(disk)
-            .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random);
-    storage.saveFounding(Founding.written(Fixture.record(storage)));
-    storage.saveFounding(Founding.complete(Fixture.record(storage)));
+        StorageFixture.on(disk)
+            .bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
+                random);
+    storage.saveFounding(Founding.written(StorageFixture.bootstrapRecord(storage)));
+    storage.saveFounding(Founding.complete(StorageFixture.bootstrapRecord(storage)));
     storage.remember(
-        Fixture.OTHER.incarnation(), new StartPair(3, 0x7766554433221100L), any -> false);
+        StorageFixture.OTHER.incarnation(), new StartPair(3, 0x7766554433221100L), any -> false);
     saveBallot(storage, 1);
     SessionKey key = new SessionKey(0x2122232425262728L, 0x3132333435363738L);
     SessionHeader header = new SessionHeader(3, key, 7, 5);
@@ -72,7 +77,7 @@ class GoldenFilesTest {
             .add(EntryType.SESSION_COMMAND, header, Payload.of(new byte[28]))
             .build();
     append(storage, first);
-    byte[] membership = Fixture.INITIAL.encode();
+    byte[] membership = StorageFixture.INITIAL.encode();
     EntryBatch second =
         EntryBatch.builder(new EntryId(5, 1), 1, membership.length, 2_000)
             .add(EntryType.MEMBERSHIP, membership)
@@ -82,7 +87,9 @@ class GoldenFilesTest {
     append(storage, 3, Entries.batch(4, 2, 2, 600));
     idle(storage);
     storage.close();
-    Fixture.on(disk).resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random).close();
+    StorageFixture.on(disk)
+        .resume(StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, random)
+        .close();
     return disk;
   }
 
@@ -92,8 +99,8 @@ class GoldenFilesTest {
   }
 
   @Test
-  void theFilesAreTheGoldenOnes() throws Exception {
-    CrashDisk disk = twoStarts();
+  void writtenFilesMatchGoldenFiles() throws Exception {
+    CrashDisk disk = writeAndRestart();
     for (Map.Entry<String, Path> file : FILES.entrySet()) {
       requireGolden(file.getKey(), disk.content(file.getValue()));
     }
@@ -110,18 +117,18 @@ class GoldenFilesTest {
   }
 
   @Test
-  void aSnapshotIsTheGoldenOneAndIsReadBack() throws Exception {
+  void snapshotMatchesGoldenFileAndIsReadable() throws Exception {
     CrashDisk disk = new CrashDisk();
     Snapshots.publish(Snapshots.on(disk), 7, 40, 24);
     requireGolden("snapshot", disk.content(Snapshots.file(7)));
 
-    disk.spoil(Snapshots.file(7), load(GOLDEN.resolve("snapshot.hex")));
+    disk.overwrite(Snapshots.file(7), load(GOLDEN.resolve("snapshot.hex")));
 
-    Snapshots.requireWhole(Snapshots.on(disk), new EntryId(7, 3), 40, 24);
+    Snapshots.assertIntact(Snapshots.on(disk), new EntryId(7, 3), 40, 24);
   }
 
   @Test
-  void aBackupIsTheGoldenOneAndIsRestored() throws Exception {
+  void backupMatchesGoldenFileAndRestores() throws Exception {
     requireGolden("backup", RestorationTest.backup());
 
     CrashDisk disk = new CrashDisk();
@@ -131,12 +138,12 @@ class GoldenFilesTest {
 
   @Test
   void theGoldenFilesAreReadBack() throws Exception {
-    CrashDisk disk = twoStarts();
+    CrashDisk disk = writeAndRestart();
     for (Map.Entry<String, Path> file : FILES.entrySet()) {
-      disk.spoil(file.getValue(), load(GOLDEN.resolve(file.getKey() + ".hex")));
+      disk.overwrite(file.getValue(), load(GOLDEN.resolve(file.getKey() + ".hex")));
     }
 
-    RaftStorage storage = Fixture.resume(disk.afterProcessCrash());
+    RaftStorage storage = StorageFixture.resume(disk.afterProcessCrash());
 
     assertThat(recovered(storage))
         .containsExactly("1@1:0", "2@1:5", "3@1:16", "4@2:600", "5@2:600");

@@ -24,26 +24,26 @@ class InspectorsTest {
 
   @BeforeEach
   void write() throws StorageException {
-    SegmentedStorage place =
-        new SegmentedStorage(new FileDisk(), directory, Fixture.SMALL, Runnable::run);
+    SegmentedStorage provider =
+        new SegmentedStorage(new FileDisk(), directory, StorageFixture.SMALL, Runnable::run);
     try (RaftStorage storage =
-        Fixture.founded(
-            place.bootstrap(
-                Fixture.CLUSTER,
-                Fixture.GROUP,
-                Fixture.NODE,
-                Fixture.INITIAL,
+        StorageFixture.completeBootstrap(
+            provider.bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
                 new SplittableRandom(1)))) {
-      Fixture.saveBallot(storage, 3);
+      StorageFixture.saveBallot(storage, 3);
       Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 5, 0, 10);
       storage.beginBehind(Snapshots.meta(5), failure -> assertThat(failure).isNull());
-      Fixture.append(storage, Entries.batch(6, 3, 2, 10));
-      Fixture.append(storage, 7, Entries.batch(8, 3, 1, 10));
+      StorageFixture.append(storage, Entries.batch(6, 3, 2, 10));
+      StorageFixture.append(storage, 7, Entries.batch(8, 3, 1, 10));
     }
   }
 
   @Test
-  void aLogBehindASnapshot() throws IOException {
+  void readsLogThatStartsAfterSnapshot() throws IOException {
     LogInspector inspector = new LogInspector(directory);
     LogInspector.Log log = inspector.read();
 
@@ -57,8 +57,8 @@ class InspectorsTest {
   }
 
   @Test
-  void damageBehindTheBeginningOfASnapshotIsFoundByWhoVerifies() throws IOException {
-    Path file = directory.resolve(Fixture.DIRECTORY.relativize(Snapshots.file(5)));
+  void onlyFullVerificationFindsCorruptionAfterFirstChunk() throws IOException {
+    Path file = directory.resolve(StorageFixture.DIRECTORY.relativize(Snapshots.file(5)));
     byte[] bytes = Files.readAllBytes(file);
     bytes[4096 + 65] ^= 1;
     Files.write(file, bytes);

@@ -44,15 +44,19 @@ class NewerFilesTest {
    */
   @BeforeEach
   void write() throws IOException {
-    Membership alone = Membership.of(Member.voter(Fixture.NODE, "localhost:1"));
+    Membership alone = Membership.of(Member.voter(StorageFixture.NODE, "localhost:1"));
     try (RaftStorage storage =
-        Fixture.on(disk, Fixture.SMALL)
+        StorageFixture.on(disk, StorageFixture.SMALL)
             .bootstrap(
-                Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, alone, new SplittableRandom(1))) {
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                alone,
+                new SplittableRandom(1))) {
       storage.saveFounding(
-          Founding.complete(alone.naming(Fixture.NODE, storage.identity().incarnation())));
-      Fixture.saveBallot(storage, 3);
-      Fixture.append(storage, Entries.batch(1, 3, 6, 10));
+          Founding.complete(alone.naming(StorageFixture.NODE, storage.identity().incarnation())));
+      StorageFixture.saveBallot(storage, 3);
+      StorageFixture.append(storage, Entries.batch(1, 3, 6, 10));
       Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 3, 0, 10);
       Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 5, 0, 10);
     }
@@ -71,8 +75,8 @@ class NewerFilesTest {
     "log/00000000000000000001.log, 508",
     SNAPSHOT + ", 60"
   })
-  void aHigherFormatVersion(String name, int checksum) throws IOException {
-    Path file = Fixture.DIRECTORY.resolve(name);
+  void newerFormatVersionIsRejected(String name, int checksum) throws IOException {
+    Path file = StorageFixture.DIRECTORY.resolve(name);
     ByteBuffer bytes = ByteBuffer.wrap(content(file)).order(ByteOrder.LITTLE_ENDIAN).putInt(8, 99);
     int at = checksum > 0 ? checksum : (checksum == -1 ? bytes.limit() : bytes.getInt(12)) - 4;
     bytes.putInt(at, Fields.checksum(bytes, 0, at, new CRC32C()));
@@ -81,8 +85,8 @@ class NewerFilesTest {
   }
 
   @Test
-  void aSnapshotNamesItsLevel() throws IOException {
-    Path file = Fixture.DIRECTORY.resolve(SNAPSHOT);
+  void newerSnapshotErrorNamesRequiredFeatureLevel() throws IOException {
+    Path file = StorageFixture.DIRECTORY.resolve(SNAPSHOT);
     ByteBuffer bytes = ByteBuffer.wrap(content(file)).order(ByteOrder.LITTLE_ENDIAN).putInt(64, 7);
     bytes.putInt(44, Fields.checksum(bytes, 64, bytes.getInt(40), new CRC32C()));
     bytes.putInt(60, Fields.checksum(bytes, 0, 60, new CRC32C()));
@@ -97,7 +101,7 @@ class NewerFilesTest {
     CrashDisk stopped = crashed ? afterCrash : disk;
     long written = stopped.written();
 
-    assertThatThrownBy(() -> Fixture.resume(stopped, Fixture.SMALL))
+    assertThatThrownBy(() -> StorageFixture.resume(stopped, StorageFixture.SMALL))
         .hasMessageContainingAll("index 7", "needs feature level 9");
     assertThat(stopped.written()).isEqualTo(written);
   }
@@ -105,18 +109,18 @@ class NewerFilesTest {
   @Test
   void uncommittedFeatureLevelDoesNotPreventTheStart() throws IOException {
     appendFeatureLevelRaise(6);
-    try (RaftStorage storage = Fixture.resume(disk, Fixture.SMALL)) {
+    try (RaftStorage storage = StorageFixture.resume(disk, StorageFixture.SMALL)) {
       assertThat(storage.log().last().index()).isEqualTo(8);
     }
   }
 
   /** Appends a raise at index 7 and another entry. Returns the disk as a crash would leave it. */
   private CrashDisk appendFeatureLevelRaise(long commitIndex) throws IOException {
-    try (RaftStorage storage = Fixture.resume(disk, Fixture.SMALL)) {
+    try (RaftStorage storage = StorageFixture.resume(disk, StorageFixture.SMALL)) {
       Membership old = storage.identity().list();
       byte[] raise = new Membership(old.members(), old.settings().withLevels(9, 1)).encode();
       long time = storage.log().lastTime();
-      Fixture.append(
+      StorageFixture.append(
           storage,
           EntryBatch.builder(new EntryId(7, 3), 1, raise.length, time)
               .add(EntryType.MEMBERSHIP, raise)
@@ -128,12 +132,12 @@ class NewerFilesTest {
   }
 
   @Test
-  void aVersionThatHasRottedIsDamage() {
-    byte[] rotted = content(Fixture.IDENTITY);
-    rotted[8] = 99;
-    disk.spoil(Fixture.IDENTITY, rotted);
+  void corruptVersionFieldIsNotReportedAsNewerFormat() {
+    byte[] corrupt = content(StorageFixture.IDENTITY);
+    corrupt[8] = 99;
+    disk.overwrite(StorageFixture.IDENTITY, corrupt);
 
-    assertThatThrownBy(() -> Fixture.resume(disk, Fixture.SMALL))
+    assertThatThrownBy(() -> StorageFixture.resume(disk, StorageFixture.SMALL))
         .isInstanceOf(IOException.class)
         .hasMessageNotContaining("feature level");
   }
@@ -144,15 +148,16 @@ class NewerFilesTest {
 
   private void requireRefused(Path file, byte[] newer, String level) throws IOException {
     byte[] known = content(file);
-    disk.spoil(file, newer.clone());
+    disk.overwrite(file, newer.clone());
 
-    assertThatThrownBy(() -> Fixture.resume(disk, Fixture.SMALL))
+    assertThatThrownBy(() -> StorageFixture.resume(disk, StorageFixture.SMALL))
         .hasMessageContainingAll(file.getFileName().toString(), level, "has level 1", "upgrade.md")
         .hasMessageNotContaining("damaged-log.md")
         .hasRootCauseInstanceOf(NewerFormatException.class);
 
     assertThat(disk.content(file)).isEqualTo(newer);
-    disk.spoil(file, known);
-    assertThat(Fixture.contents(Fixture.resume(disk, Fixture.SMALL))).hasSize(6);
+    disk.overwrite(file, known);
+    assertThat(StorageFixture.contents(StorageFixture.resume(disk, StorageFixture.SMALL)))
+        .hasSize(6);
   }
 }

@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.Fixture.DIRECTORY;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.bootstrap;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -57,16 +57,17 @@ class RenewalTest {
     return Renewal.renew(on, DIRECTORY, random);
   }
 
-  private void isRefused(Reason reason, String saying) {
+  private void assertRefused(Reason reason, String message) {
     int before = disk.operations();
     assertThatThrownBy(() -> renew(disk))
-        .hasMessageContaining(saying)
+        .hasMessageContaining(message)
         .isInstanceOfSatisfying(
             DirectoryRefusedException.class, no -> assertThat(no.reason()).isEqualTo(reason));
     assertThat(disk.operations()).as("writes").isEqualTo(before);
   }
 
-  private static void joinsWithItsLog(RaftStorage storage, Identity was) throws StorageException {
+  private static void assertJoiningWithLog(RaftStorage storage, Identity was)
+      throws StorageException {
     assertThat(storage.identity().incarnation()).isNotEqualTo(was.incarnation());
     assertThat(storage.identity().founding())
         .isEqualTo(Founding.rejoining(Objects.requireNonNull(was.founding().record())));
@@ -76,7 +77,7 @@ class RenewalTest {
   }
 
   @Test
-  void aFencedDirectoryJoinsWithItsLogAndWithoutItsVote() throws IOException {
+  void renewalOfFencedDirectoryKeepsLogAndDropsVote() throws IOException {
     RaftStorage copy = member();
     copy.fence("a copy");
     copy.close();
@@ -85,23 +86,23 @@ class RenewalTest {
 
     assertThat(renewed.was()).isEqualTo(copy.identity().incarnation());
     assertThat(renewed.last()).isEqualTo(new EntryId(3, 2));
-    joinsWithItsLog(resume(disk.afterPowerCut(false)), copy.identity());
+    assertJoiningWithLog(resume(disk.afterPowerCut(false)), copy.identity());
   }
 
   @Test
-  void soDoesOneThatHasLostBallotAndPeers() throws IOException {
+  void renewsDirectoryWithoutBallotAndPeersFiles() throws IOException {
     Identity was = stoppedMember();
-    disk.spoil(Fixture.BALLOT, new byte[8192]);
-    disk.lose(Fixture.BALLOT_COPY);
+    disk.overwrite(StorageFixture.BALLOT, new byte[8192]);
+    disk.lose(StorageFixture.BALLOT_COPY);
     disk.lose(DIRECTORY.resolve(PeersFile.NAME));
 
     renew(disk);
 
-    joinsWithItsLog(resume(disk), was);
+    assertJoiningWithLog(resume(disk), was);
   }
 
   @Test
-  void theTermIsNotBelowThatOfAnEntryWhichWasOverwritten() throws IOException {
+  void renewedTermCoversOverwrittenEntries() throws IOException {
     try (RaftStorage storage = member()) {
       append(storage, Entries.batch(3, 1, 1, 100));
     }
@@ -112,11 +113,12 @@ class RenewalTest {
   }
 
   @Test
-  void aKeptLogEntersItsOwnFoundingAndNoOther() throws IOException {
+  void renewedLogJoinsOnlyItsOwnBootstrapId() throws IOException {
     Identity was = stoppedMember();
     renew(disk);
     RaftStorage storage = resume(disk);
-    Membership other = Fixture.record(storage).naming(Fixture.NODE, new Incarnation(1, 1));
+    Membership other =
+        StorageFixture.bootstrapRecord(storage).naming(StorageFixture.NODE, new Incarnation(1, 1));
 
     assertThatThrownBy(() -> storage.saveFounding(Founding.complete(other)))
         .hasMessageContaining("the log belongs to bootstrap ID " + was.founding().id());
@@ -127,11 +129,16 @@ class RenewalTest {
   }
 
   @Test
-  void oneThatFoundedNothingJoinsAnyFounding() throws IOException {
+  void unbootstrappedReplicaCanJoinAnyGroupAfterRenewal() throws IOException {
     try (RaftStorage storage =
-        Fixture.on(disk)
-            .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random)) {
-      storage.saveFounding(Founding.written(Fixture.record(storage)));
+        StorageFixture.on(disk)
+            .bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
+                random)) {
+      storage.saveFounding(Founding.written(StorageFixture.bootstrapRecord(storage)));
     }
 
     renew(disk);
@@ -140,67 +147,74 @@ class RenewalTest {
   }
 
   @Test
-  void whatIsNotThereRunsOrIsDamagedIsRefused() throws IOException {
-    isRefused(Reason.NO_DIRECTORY, "holds no storage");
+  void refusesMissingRunningOrCorruptDirectory() throws IOException {
+    assertRefused(Reason.NO_DIRECTORY, "holds no storage");
     RaftStorage running = member();
-    isRefused(Reason.RUNNING, "stop its node first");
+    assertRefused(Reason.RUNNING, "stop its node first");
     running.close();
-    byte[] log = disk.content(Fixture.segment(1)).clone();
+    byte[] log = disk.content(StorageFixture.segment(1)).clone();
     log[512 + 128 + 50] ^= 1;
-    disk.spoil(Fixture.segment(1), log);
-    isRefused(Reason.DAMAGED, "index 1 is faulty");
+    disk.overwrite(StorageFixture.segment(1), log);
+    assertRefused(Reason.DAMAGED, "index 1 is faulty");
   }
 
   @Test
-  void entriesOfAnUnknownFoundingAreRefused() throws IOException {
+  void refusesEntriesWithoutBootstrapId() throws IOException {
     RaftStorage fresh =
-        Fixture.on(disk)
-            .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random);
-    byte[] older = disk.content(Fixture.IDENTITY).clone();
-    saveBallot(Fixture.founded(fresh), 1);
+        StorageFixture.on(disk)
+            .bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
+                random);
+    byte[] older = disk.content(StorageFixture.IDENTITY).clone();
+    saveBallot(StorageFixture.completeBootstrap(fresh), 1);
     append(fresh, Entries.batch(1, 1, 1, 100));
     fresh.close();
-    disk.spoil(Fixture.IDENTITY, older);
+    disk.overwrite(StorageFixture.IDENTITY, older);
 
-    isRefused(Reason.NOT_FOUNDED, "join with an empty directory");
+    assertRefused(Reason.NOT_FOUNDED, "join with an empty directory");
   }
 
   @Test
-  void theOnlyVoterIsRefusedByItsNewestMembership() throws IOException {
+  void refusesSoleVoterOfLatestMembership() throws IOException {
     try (RaftStorage storage = member()) {
-      Member self = Objects.requireNonNull(Fixture.record(storage).member(Fixture.NODE));
+      Member self =
+          Objects.requireNonNull(
+              StorageFixture.bootstrapRecord(storage).member(StorageFixture.NODE));
       append(storage, Entries.membership(4, 5, Membership.of(self)));
     }
 
-    isRefused(Reason.ONLY_VOTER, "bowline recover");
+    assertRefused(Reason.ONLY_VOTER, "bowline recover");
   }
 
   @Test
-  void aCrashAtAnyWriteLeavesTheOldOneOrTheNewOneOrOneThatAsksForItAgain() throws IOException {
+  void crashLeavesDirectoryUnchangedRenewedOrFenced() throws IOException {
     Identity was = stoppedMember();
-    CrashDisk whole = disk.afterProcessCrash();
-    renew(whole);
-    int asked = 0;
-    for (int cut = 0; cut < whole.operations(); cut++) {
+    CrashDisk uninterrupted = disk.afterProcessCrash();
+    renew(uninterrupted);
+    int fencedCount = 0;
+    for (int cut = 0; cut < uninterrupted.operations(); cut++) {
       CrashDisk cutOff = disk.afterProcessCrash();
       cutOff.cutBefore(cut);
       assertThatThrownBy(() -> renew(cutOff)).isInstanceOf(CrashDisk.PowerCut.class);
-      for (CrashDisk left : cutOff.someSurvivors(new Random(cut), 4)) {
+      for (CrashDisk left : cutOff.sampleCrashStates(new Random(cut), 4)) {
         try (RaftStorage storage = resume(left.copy())) {
           if (storage.identity().incarnation().equals(was.incarnation())) {
-            assertThat(storage.ballot()).isEqualTo(new Ballot(5, Fixture.SELF));
+            assertThat(storage.ballot()).isEqualTo(new Ballot(5, StorageFixture.SELF));
             assertThat(recovered(storage)).isEqualTo(LOG);
           } else {
-            joinsWithItsLog(storage, was);
+            assertJoiningWithLog(storage, was);
           }
         } catch (StorageException e) {
           assertThat(e).hasMessageContaining("`bowline renew` did not finish");
-          asked++;
+          fencedCount++;
         }
         renew(left);
-        joinsWithItsLog(resume(left.afterPowerCut(false)), was);
+        assertJoiningWithLog(resume(left.afterPowerCut(false)), was);
       }
     }
-    assertThat(asked).isPositive();
+    assertThat(fencedCount).isPositive();
   }
 }

@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.Fixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,9 +34,13 @@ import org.junit.jupiter.api.Test;
  * usable.
  */
 class RestorationTest {
-  static final Restoration.Wish WISH =
+  static final Restoration.Wish OPTIONS =
       new Restoration.Wish(
-          Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, "there:1", GroupSettings.defaults());
+          StorageFixture.CLUSTER,
+          StorageFixture.GROUP,
+          StorageFixture.NODE,
+          "there:1",
+          GroupSettings.defaults());
   private static final EntryId LAST = new EntryId(7, 3);
 
   private final CrashDisk disk = new CrashDisk();
@@ -60,12 +64,12 @@ class RestorationTest {
         new ByteArrayInputStream(backup),
         to,
         DIRECTORY,
-        WISH,
+        OPTIONS,
         new SplittableRandom(to.operations()));
   }
 
   static void requireRestored(CrashDisk on) throws IOException {
-    try (RaftStorage storage = Fixture.resume(on);
+    try (RaftStorage storage = StorageFixture.resume(on);
         SnapshotReader snapshot =
             Objects.requireNonNull(storage.snapshots()).open(LAST, Snapshots.FREE)) {
       assertThat(storage.identity().founding())
@@ -79,16 +83,16 @@ class RestorationTest {
     }
   }
 
-  private void isRefused(byte[] bad, String saying) {
+  private void assertRefused(byte[] bad, String pattern) {
     CrashDisk fresh = new CrashDisk();
     assertThatThrownBy(() -> restore(bad, fresh))
         .isInstanceOf(StorageException.class)
-        .hasMessageMatching(saying);
+        .hasMessageMatching(pattern);
     assertThat(fresh.used()).as("bytes left on disk").isZero();
   }
 
   @Test
-  void stateAndTimeGoOnInAnotherFoundingWithoutSessions() throws IOException {
+  void restoresStateAndTimeWithNewBootstrapIdAndNoSessions() throws IOException {
     Restoration.Result done = restore(backup, disk);
 
     assertThat(done.from())
@@ -98,11 +102,11 @@ class RestorationTest {
   }
 
   @Test
-  void aSnapshotThatIsLostBeforeTheFirstStartLeavesNoEmptyGroup() throws IOException {
+  void losingRestoredSnapshotDoesNotYieldEmptyGroup() throws IOException {
     restore(backup, disk);
-    disk.spoil(Snapshots.file(7), new byte[16_384]);
+    disk.overwrite(Snapshots.file(7), new byte[16_384]);
 
-    try (RaftStorage storage = Fixture.resume(disk)) {
+    try (RaftStorage storage = StorageFixture.resume(disk)) {
       assertThat(storage.log().before())
           .as("the log starts after the lost snapshot, so the node halts")
           .isEqualTo(LAST);
@@ -110,25 +114,25 @@ class RestorationTest {
   }
 
   @Test
-  void aFlippedByteIsRefusedWhereverItIs() {
+  void rejectsBackupWithFlippedBit() {
     for (int at = 0; at < backup.length; at += at < 200 || at > backup.length - 20 ? 1 : 13) {
       byte[] bad = backup.clone();
       bad[at] ^= 0x10;
-      isRefused(bad, ".*(header is damaged|fails its checksum).*");
+      assertRefused(bad, ".*(header is damaged|fails its checksum).*");
     }
   }
 
   @Test
-  void soIsOneThatIsCutShortOrGoesOn() {
+  void rejectsTruncatedOrExtendedBackup() {
     for (int length : new int[] {0, 23, 24, 4_120, backup.length - 4, backup.length - 1}) {
-      isRefused(Arrays.copyOf(backup, length), ".*cut short.*");
+      assertRefused(Arrays.copyOf(backup, length), ".*cut short.*");
     }
-    isRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
+    assertRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
   }
 
   /** Raises the snapshot's feature level and recomputes the three checksums that cover it. */
   @Test
-  void soIsOneOfAHigherFeatureLevel() {
+  void rejectsBackupWithHigherFeatureLevel() {
     ByteBuffer newer = ByteBuffer.wrap(backup.clone()).order(ByteOrder.LITTLE_ENDIAN);
     int chunk = 24;
     newer.putInt(chunk + 64, Membership.FEATURE_LEVEL + 1);
@@ -137,11 +141,11 @@ class RestorationTest {
     newer.putInt(chunk + 60, Fields.checksum(newer, chunk, 60, new CRC32C()));
     newer.putInt(backup.length - 4, Fields.checksum(newer, 0, backup.length - 4, new CRC32C()));
 
-    isRefused(newer.array(), ".*needs feature level 2.*");
+    assertRefused(newer.array(), ".*needs feature level 2.*");
   }
 
   @Test
-  void aDirectoryThatHoldsSomethingIsLeftAlone() throws IOException {
+  void refusesNonEmptyDirectory() throws IOException {
     restore(backup, disk);
     int before = disk.operations();
 
@@ -152,7 +156,7 @@ class RestorationTest {
   }
 
   @Test
-  void aFullDiskLeavesNothing() {
+  void restoreOnFullDiskLeavesNoFiles() {
     disk.limitTo(20_000);
 
     assertThatThrownBy(() -> restore(backup, disk)).isInstanceOf(StorageException.class);
@@ -160,15 +164,15 @@ class RestorationTest {
   }
 
   @Test
-  void afterAPowerCutAtAnyWriteItIsWholeOrDoesNotStartAndIsDoneAgain() throws IOException {
+  void powerCutLeavesRestoreCompleteOrRepeatable() throws IOException {
     restore(backup, disk);
     for (int cut = 0; cut < disk.operations(); cut++) {
-      CrashDisk struck = new CrashDisk();
-      struck.cutBefore(cut);
-      assertThatThrownBy(() -> restore(backup, struck)).isInstanceOf(CrashDisk.PowerCut.class);
-      for (CrashDisk left : List.of(struck.afterPowerCut(false), struck.afterPowerCut(true))) {
-        if (!Fixture.on(left).exists() || Fixture.on(left).owner().fenced()) {
-          assertThatThrownBy(() -> Fixture.resume(left))
+      CrashDisk crashed = new CrashDisk();
+      crashed.cutBefore(cut);
+      assertThatThrownBy(() -> restore(backup, crashed)).isInstanceOf(CrashDisk.PowerCut.class);
+      for (CrashDisk left : List.of(crashed.afterPowerCut(false), crashed.afterPowerCut(true))) {
+        if (!StorageFixture.on(left).exists() || StorageFixture.on(left).owner().fenced()) {
+          assertThatThrownBy(() -> StorageFixture.resume(left))
               .hasMessageMatching(".*(holds no storage|a restore was begun).*");
           restore(backup, left);
         }

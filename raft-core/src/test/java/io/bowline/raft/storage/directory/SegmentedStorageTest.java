@@ -48,7 +48,7 @@ class SegmentedStorageTest {
   }
 
   private RaftStorage bootstrap() throws StorageException {
-    return Fixture.founded(
+    return StorageFixture.completeBootstrap(
         provider().bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1)));
   }
 
@@ -64,7 +64,7 @@ class SegmentedStorageTest {
 
   private static void ballot(RaftStorage storage, long term) {
     List<@Nullable IOException> results = new ArrayList<>();
-    storage.saveBallot(new Ballot(term, Fixture.SELF), results::add);
+    storage.saveBallot(new Ballot(term, StorageFixture.SELF), results::add);
     assertThat(results).containsExactly((IOException) null);
   }
 
@@ -81,7 +81,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void whatWasAppendedIsReadBackAfterARestart() throws Exception {
+  void appendedEntriesSurviveRestart() throws Exception {
     try (RaftStorage storage = bootstrap()) {
       ballot(storage, 2);
       append(storage, Entries.batch(1, 1, 3, 10), Entries.batch(4, 2, 2, 100));
@@ -92,7 +92,7 @@ class SegmentedStorageTest {
 
     try (RaftStorage storage = resume()) {
       assertThat(storage.identity().startCounter()).isEqualTo(2);
-      assertThat(storage.ballot()).isEqualTo(new Ballot(2, Fixture.SELF));
+      assertThat(storage.ballot()).isEqualTo(new Ballot(2, StorageFixture.SELF));
       assertThat(storage.log().runs()).containsExactly(new TermRun(1, 1, 3), new TermRun(2, 4, 6));
       assertThat(Entries.texts(storage.read(1, 1 << 20))).hasSize(6).endsWith("6@2:5000");
       append(storage, Entries.batch(7, 2, 1, 1));
@@ -101,7 +101,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void zerosLieAheadOfSmallGroupsAndNotOfLargeOnes() throws Exception {
+  void preallocatesForSmallCommitsOnly() throws Exception {
     int small = 1000;
     int large = 200_000;
     try (RaftStorage storage = bootstrap()) {
@@ -164,11 +164,12 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void segmentsFollowOneAnother() throws Exception {
+  void logSpansMultipleSegments() throws Exception {
     StorageOptions small = StorageOptions.defaults().withSegmentBytes(64 << 10);
     SplittableRandom random = new SplittableRandom(3);
     try (RaftStorage storage =
-        Fixture.founded(provider(small).bootstrap(CLUSTER, GROUP, NODE, INITIAL, random))) {
+        StorageFixture.completeBootstrap(
+            provider(small).bootstrap(CLUSTER, GROUP, NODE, INITIAL, random))) {
       ballot(storage, 1);
       for (int i = 0; i < 100; i++) {
         append(storage, Entries.batch(1 + 10L * i, 1, 10, 1000));
@@ -189,7 +190,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void anEntryLargerThanAskedForIsReadAlone() throws Exception {
+  void entryLargerThanReadLimitIsReturnedAlone() throws Exception {
     try (RaftStorage storage = bootstrap()) {
       ballot(storage, 1);
       append(storage, Entries.batch(1, 1, 3, 12 << 20));
@@ -199,7 +200,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void aSecondHolderIsRefusedByName() throws Exception {
+  void secondOpenFailsAndNamesLockHolder() throws Exception {
     try (RaftStorage first = bootstrap()) {
       assertThat(first.identity().startCounter()).isEqualTo(1);
       assertThatThrownBy(this::resume)
@@ -209,7 +210,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void anotherOwnerIsRefused() throws Exception {
+  void rejectsWrongClusterGroupOrNode() throws Exception {
     bootstrap().close();
     SplittableRandom random = new SplittableRandom(1);
     assertThatThrownBy(() -> provider().resume(ClusterId.of("c2"), GROUP, NODE, random))

@@ -37,22 +37,27 @@ class StorageProperties {
       options =
           new StorageOptions(
               random.nextBoolean() ? 64 << 10 : 256 << 10, random.nextBoolean() ? 512 : 4096);
-      disk.inUnitsOf(random.nextBoolean() ? 1 : 4096);
+      disk.withWriteUnit(random.nextBoolean() ? 1 : 4096);
       storage =
-          Fixture.founded(
+          StorageFixture.completeBootstrap(
               provider()
                   .bootstrap(
-                      Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random));
-      Fixture.saveBallot(storage, term);
+                      StorageFixture.CLUSTER,
+                      StorageFixture.GROUP,
+                      StorageFixture.NODE,
+                      StorageFixture.INITIAL,
+                      random));
+      StorageFixture.saveBallot(storage, term);
     }
 
     private SegmentedStorage provider() {
-      return new SegmentedStorage(disk, Fixture.DIRECTORY, options, background::add);
+      return new SegmentedStorage(disk, StorageFixture.DIRECTORY, options, background::add);
     }
 
     private RaftStorage resume() throws StorageException {
       background.clear(); // background tasks die with the process
-      return provider().resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, random);
+      return provider()
+          .resume(StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, random);
     }
 
     void step() throws StorageException {
@@ -60,9 +65,9 @@ class StorageProperties {
       if (what < 60) {
         append(batches());
       } else if (what < 70) {
-        Fixture.saveBallot(storage, ++term);
+        StorageFixture.saveBallot(storage, ++term);
       } else if (what < 78) {
-        Fixture.idle(storage);
+        StorageFixture.idle(storage);
       } else if (what < 86) {
         Runnable task = background.poll();
         if (task != null) {
@@ -86,7 +91,7 @@ class StorageProperties {
       boolean overwrites = size > 0 && random.nextInt(5) == 0;
       long first = overwrites ? size - random.nextInt(Math.min(size, 8)) : size + 1L;
       if (overwrites) {
-        Fixture.saveBallot(storage, ++term);
+        StorageFixture.saveBallot(storage, ++term);
       }
       int count = 1 + random.nextInt(3);
       for (int i = 0; i < count; i++) {
@@ -106,7 +111,7 @@ class StorageProperties {
     }
 
     private void append(List<EntryBatch> batches) {
-      Fixture.append(storage, batches.toArray(new EntryBatch[0]));
+      StorageFixture.append(storage, batches.toArray(new EntryBatch[0]));
       acknowledged = after(batches);
     }
 
@@ -129,7 +134,7 @@ class StorageProperties {
 
     private void reopen(List<List<String>> allowed) throws StorageException {
       storage = resume();
-      List<String> found = Fixture.recovered(storage);
+      List<String> found = StorageFixture.recovered(storage);
       assertThat(allowed).contains(found);
       assertThat(storage.ballot().term()).isEqualTo(term);
       acknowledged = found;
@@ -150,7 +155,7 @@ class StorageProperties {
   }
 
   @Property(tries = 150)
-  void whatWasAcknowledgedIsThereWhateverHappens(@ForAll long seed) throws Exception {
+  void acknowledgedEntriesSurviveRandomOperationsAndCrashes(@ForAll long seed) throws Exception {
     Run run = new Run(seed);
     for (int i = 0; i < 80; i++) {
       run.step();

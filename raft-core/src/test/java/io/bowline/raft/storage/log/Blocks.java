@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -28,29 +28,29 @@ final class Blocks {
   }
 
   static List<BlockHeader> of(CrashDisk disk, long segment) throws IOException {
-    return of(disk.content(Fixture.segment(segment)));
+    return of(disk.content(StorageFixture.segment(segment)));
   }
 
   /** Overwrites a block header, with a valid checksum. */
   static void replace(CrashDisk disk, long segment, BlockHeader block) {
-    Path path = Fixture.segment(segment);
+    Path path = StorageFixture.segment(segment);
     byte[] bytes = disk.content(path).clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     block.encode(out.position((int) block.offset()));
-    disk.spoil(path, bytes);
+    disk.overwrite(path, bytes);
   }
 
   /** Flips one bit. */
   static void flip(CrashDisk disk, Path file, long at) {
     byte[] bytes = disk.content(file).clone();
     bytes[(int) at] ^= 0x10;
-    disk.spoil(file, bytes);
+    disk.overwrite(file, bytes);
   }
 
   /** Zeroes a range. */
   static void zero(CrashDisk disk, Path file, long from, long to) {
     byte[] bytes = disk.content(file).clone();
     java.util.Arrays.fill(bytes, (int) from, (int) Math.min(to, bytes.length), (byte) 0);
-    disk.spoil(file, bytes);
+    disk.overwrite(file, bytes);
   }
 }

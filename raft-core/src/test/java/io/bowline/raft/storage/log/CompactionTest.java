@@ -1,10 +1,10 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.segment;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +14,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class CompactionTest {
   /** Creates 300 entries in about seven segments, with snapshots at 100 and 200. */
   private static CrashDisk filled() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 3);
       for (int first = 1; first <= ENTRIES; first += 10) {
         append(storage, Entries.batch(first, 3, 10, 1_400));
@@ -63,16 +63,16 @@ class CompactionTest {
     return all;
   }
 
-  private static void requireFrom(RaftStorage storage, long mostFirst, long last)
+  private static void assertLogRange(RaftStorage storage, long maxFirst, long last)
       throws StorageException {
     List<Long> indexes = indexes(storage);
-    assertThat(indexes.get(0)).isLessThanOrEqualTo(mostFirst);
+    assertThat(indexes.get(0)).isLessThanOrEqualTo(maxFirst);
     assertThat(indexes.get(indexes.size() - 1)).isEqualTo(last);
     assertThat(storage.log().last()).isEqualTo(new EntryId(last, 3));
   }
 
   @Test
-  void whatASnapshotHoldsIsRemovedAndTheRestIsReadBack() throws Exception {
+  void compactionRemovesCoveredSegmentsAndKeepsTheRest() throws Exception {
     CrashDisk disk = filled();
     long used;
     try (RaftStorage storage = resume(disk, SMALL)) {
@@ -89,49 +89,49 @@ class CompactionTest {
     RaftStorage again = resume(disk.afterPowerCut(false), SMALL);
 
     assertThat(again.log().before().index()).isBetween(40L, 100L);
-    requireFrom(again, 101, 301);
+    assertLogRange(again, 101, 301);
     append(again, Entries.batch(302, 3, 1, 10));
     assertThat(again.read(302, 1).count()).isEqualTo(1);
   }
 
   @Test
-  void theLengthOfTheLogIsThatOfItsEntries() throws Exception {
-    long least = ENTRIES * 1_400L;
+  void logBytesTracksRetainedEntries() throws Exception {
+    long payloadBytes = ENTRIES * 1_400L;
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 3);
       for (int first = 1; first <= ENTRIES; first += 10) {
         append(storage, Entries.batch(first, 3, 10, 1_400));
       }
 
-      assertThat(storage.logBytes()).isBetween(least, 2 * least);
+      assertThat(storage.logBytes()).isBetween(payloadBytes, 2 * payloadBytes);
     }
     try (RaftStorage storage = resume(disk, SMALL)) {
-      assertThat(storage.logBytes()).isBetween(least, 2 * least);
+      assertThat(storage.logBytes()).isBetween(payloadBytes, 2 * payloadBytes);
       long before = storage.logBytes();
       storage.compact(100);
 
-      assertThat(storage.logBytes()).isBetween(least * 2 / 3, before - least / 6);
+      assertThat(storage.logBytes()).isBetween(payloadBytes * 2 / 3, before - payloadBytes / 6);
     }
   }
 
   @Test
-  void everySurvivorOfACompactionHoldsWhatNoSnapshotDoes() throws Exception {
+  void crashDuringCompactionKeepsEntriesAfterSnapshot() throws Exception {
     CrashDisk start = filled();
-    CrashDisk whole = start.afterProcessCrash();
-    compact(whole);
+    CrashDisk uninterrupted = start.afterProcessCrash();
+    compact(uninterrupted);
     int cases = 0;
-    for (int cut = 0; cut < whole.operations(); cut++) {
+    for (int cut = 0; cut < uninterrupted.operations(); cut++) {
       CrashDisk disk = start.afterProcessCrash();
       disk.cutBefore(cut);
       try {
         compact(disk);
         throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
-        for (CrashDisk after : disk.survivors()) {
+        for (CrashDisk after : disk.crashStates()) {
           cases++;
           RaftStorage storage = resume(after, SMALL);
-          requireFrom(storage, 101, Math.max(300, storage.log().last().index()));
+          assertLogRange(storage, 101, Math.max(300, storage.log().last().index()));
           assertThat(resume(after.afterPowerCut(false), SMALL).log().last())
               .isEqualTo(storage.log().last());
         }
@@ -149,53 +149,54 @@ class CompactionTest {
   }
 
   /** Fills the active segment and half of the next one, which is a recycled file. */
-  private static void appendToUsedFile(RaftStorage storage, int from) throws StorageException {
+  private static void appendToRecycledFile(RaftStorage storage, int from) throws StorageException {
     for (int first = from; first < from + 80; first += 20) {
       append(storage, Entries.batch(first, 3, 20, 1_400));
     }
   }
 
   @Test
-  void aRemovedFileIsWrittenAgainAndItsOldBlocksCountForNothing() throws Exception {
+  void staleBlocksInRecycledSegmentAreIgnored() throws Exception {
     CrashDisk disk = filled();
     RaftStorage storage = resume(disk, SMALL);
     append(storage, Entries.batch(301, 3, 1, 10));
     storage.compact(100);
     long used = disk.used();
-    appendToUsedFile(storage, 302);
+    appendToRecycledFile(storage, 302);
     assertThat(disk.used()).isLessThan(used + 80 * 1_400);
 
     RaftStorage again = resume(disk.afterPowerCut(false), SMALL);
 
     assertThat(again.report().tornBytes()).isZero();
-    requireFrom(again, 101, 381);
+    assertLogRange(again, 101, 381);
   }
 
   @Test
-  void noCrashMixesAFilesOldBlocksWithItsNewOnes() throws Exception {
+  void crashNeverRevivesStaleBlocksOfRecycledSegment() throws Exception {
     CrashDisk start = filled();
-    CrashDisk whole = start.afterProcessCrash();
+    CrashDisk uninterrupted = start.afterProcessCrash();
     long[] acknowledged = new long[1];
-    writeAgain(whole, acknowledged);
+    compactAndAppend(uninterrupted, acknowledged);
     Random random = new Random(1);
-    for (int cut = 0; cut < whole.operations(); cut++) {
+    for (int cut = 0; cut < uninterrupted.operations(); cut++) {
       CrashDisk disk = start.afterProcessCrash();
       disk.cutBefore(cut);
       acknowledged[0] = 300;
       try {
-        writeAgain(disk, acknowledged);
+        compactAndAppend(disk, acknowledged);
         throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
-        for (CrashDisk after : disk.someSurvivors(random, 8)) {
+        for (CrashDisk after : disk.sampleCrashStates(random, 8)) {
           RaftStorage storage = resume(after, SMALL);
           assertThat(storage.log().last().index()).isGreaterThanOrEqualTo(acknowledged[0]);
-          requireFrom(storage, 101, storage.log().last().index());
+          assertLogRange(storage, 101, storage.log().last().index());
         }
       }
     }
   }
 
-  private static void writeAgain(CrashDisk disk, long[] acknowledged) throws StorageException {
+  private static void compactAndAppend(CrashDisk disk, long[] acknowledged)
+      throws StorageException {
     RaftStorage storage = resume(disk, SMALL);
     append(storage, Entries.batch(301, 3, 1, 10));
     storage.compact(100);
@@ -207,23 +208,23 @@ class CompactionTest {
 
   /** Simulates a power cut after a leader's snapshot was published but before the log was reset. */
   @Test
-  void aLogThatEndsBelowASnapshotBeginsAnewBehindItWhateverCrashComes() throws Exception {
+  void logEndingBeforeSnapshotIsResetDespiteCrashes() throws Exception {
     CrashDisk start = filled();
     try (RaftStorage storage = resume(start, SMALL)) {
       Snapshots.publish(snapshots(storage), 500, 20, 30);
     }
-    CrashDisk whole = start.afterProcessCrash();
-    resume(whole, SMALL);
+    CrashDisk uninterrupted = start.afterProcessCrash();
+    resume(uninterrupted, SMALL);
     int cases = 0;
-    for (int cut = 0; cut <= whole.operations(); cut++) {
+    for (int cut = 0; cut <= uninterrupted.operations(); cut++) {
       CrashDisk disk = start.afterProcessCrash();
       disk.cutBefore(cut);
       try {
         resume(disk, SMALL);
       } catch (CrashDisk.PowerCut e) {
-        assertThat(cut).isLessThan(whole.operations());
+        assertThat(cut).isLessThan(uninterrupted.operations());
       }
-      for (CrashDisk after : disk.survivors()) {
+      for (CrashDisk after : disk.crashStates()) {
         cases++;
         RaftStorage storage = resume(after, SMALL);
         assertThat(storage.log().last()).isEqualTo(new EntryId(500, 3));
@@ -239,7 +240,7 @@ class CompactionTest {
   @Test
   void aLogWithAnotherTermAtTheSnapshotsIndexIsDropped() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 2, 20, 10));
       Snapshots.publish(snapshots(storage), 10, 20, 30);
@@ -250,9 +251,9 @@ class CompactionTest {
 
   /** The compacted segment ends at 50, and the next one starts by overwriting 41 to 50. */
   @Test
-  void anOverwriteMayReachBehindTheFirstFile() throws Exception {
+  void overwriteOfCompactedSegmentIsRecovered() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 1, 50, 1_000));
       append(storage, Entries.batch(41, 3, 15, 1_000));
@@ -266,14 +267,14 @@ class CompactionTest {
     RaftStorage again = resume(disk, SMALL);
 
     assertThat(again.log().before()).isEqualTo(new EntryId(40, 1));
-    requireFrom(again, 41, 115);
+    assertLogRange(again, 41, 115);
   }
 
   @Test
-  void aMissingFileIsDamageOnlyBehindTheSnapshot() throws Exception {
+  void missingSegmentIsToleratedOnlyIfSnapshotCoversIt() throws Exception {
     CrashDisk disk = filled();
     disk.lose(segment(2));
-    requireFrom(resume(disk.copy(), SMALL), 201, 300);
+    assertLogRange(resume(disk.copy(), SMALL), 201, 300);
 
     disk.lose(segment(6));
     assertThatThrownBy(() -> resume(disk, SMALL))
@@ -282,9 +283,9 @@ class CompactionTest {
   }
 
   @Test
-  void aSnapshotOfALaterTermThanTheBallotsIsFenced() throws Exception {
+  void snapshotAboveStoredTermPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = Fixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 2);
       Snapshots.publish(snapshots(storage), 10, 20, 30);
     }
@@ -298,20 +299,20 @@ class CompactionTest {
    * (durability D-i).
    */
   @Test
-  void aSpoiltFooterCostsNothingWhereASnapshotHoldsAllOfItsFile() throws Exception {
-    CrashDisk spoilt = new CrashDisk();
-    try (RaftStorage first = Fixture.bootstrap(spoilt)) {
-      Fixture.saveBallot(first, 3);
-      Fixture.append(first, Entries.batch(1, 3, 5, 10));
-      Fixture.idle(first);
+  void corruptFooterIsToleratedIfSnapshotCoversSegment() throws Exception {
+    CrashDisk corrupt = new CrashDisk();
+    try (RaftStorage first = StorageFixture.bootstrap(corrupt)) {
+      StorageFixture.saveBallot(first, 3);
+      StorageFixture.append(first, Entries.batch(1, 3, 5, 10));
+      StorageFixture.idle(first);
     }
     // writes the footer after the header, entry block and sync block
-    Fixture.resume(spoilt).close();
-    Blocks.flip(spoilt, Fixture.segment(1), 3 * 512 + 30);
-    assertThatThrownBy(() -> Fixture.resume(spoilt)).hasMessageContaining("no footer");
+    StorageFixture.resume(corrupt).close();
+    Blocks.flip(corrupt, StorageFixture.segment(1), 3 * 512 + 30);
+    assertThatThrownBy(() -> StorageFixture.resume(corrupt)).hasMessageContaining("no footer");
 
-    Snapshots.publish(Snapshots.on(spoilt), 5, 0, 1);
+    Snapshots.publish(Snapshots.on(corrupt), 5, 0, 1);
 
-    assertThat(Fixture.resume(spoilt).log().before()).isEqualTo(new EntryId(5, 3));
+    assertThat(StorageFixture.resume(corrupt).log().before()).isEqualTo(new EntryId(5, 3));
   }
 }

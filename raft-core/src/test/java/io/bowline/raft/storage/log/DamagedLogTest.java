@@ -1,13 +1,13 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.bootstrap;
-import static io.bowline.raft.storage.directory.Fixture.idle;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.segment;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
+import static io.bowline.raft.storage.directory.StorageFixture.idle;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  * location, indexes and remedy, and change nothing.
  */
 class DamagedLogTest {
-  private static final String WAY_OUT = "Ways out: docs/operations/damaged-log.md";
+  private static final String RUNBOOK = "Ways out: docs/operations/damaged-log.md";
 
   /** Five blocks in an open segment: 1..4, 5, overwritten 3..4, 5..7, 8. */
   private static CrashDisk fiveBlocks() throws StorageException {
@@ -60,14 +60,14 @@ class DamagedLogTest {
     int before = disk.operations();
     assertThatThrownBy(() -> resume(disk))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining(WAY_OUT)
+        .hasMessageContaining(RUNBOOK)
         .message()
         .contains(parts);
     assertThat(disk.operations()).as("mutating disk operations").isEqualTo(before);
   }
 
   @Test
-  void aTornBlockThatALaterOneProvesDurableIsDamage() throws Exception {
+  void tornBlockKnownToBeDurablePreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
     BlockHeader fourth = Blocks.of(disk, 1).get(3);
     Blocks.zero(disk, segment(1), fourth.offset() + 512, fourth.end());
@@ -81,7 +81,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aBitInAPayloadMakesExactlyThatIndexFaulty() throws Exception {
+  void payloadBitFlipIsReportedForThatIndex() throws Exception {
     CrashDisk disk = fiveBlocks();
     BlockHeader fourth = Blocks.of(disk, 1).get(3);
     long secondFrame = fourth.offset() + BlockHeader.HEADER_BYTES + 340;
@@ -92,7 +92,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aBitInASealedSegmentsPayloadIsDamage() throws Exception {
+  void payloadBitFlipInSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
     BlockHeader second = Blocks.of(disk, 1).get(1);
     Blocks.flip(disk, segment(1), second.offset() + BlockHeader.HEADER_BYTES + 40);
@@ -101,7 +101,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aBitInASealedSegmentsBlockHeaderMakesItsIndexesFaulty() throws Exception {
+  void corruptBlockHeaderIsReportedForAllItsIndexes() throws Exception {
     CrashDisk disk = threeSegments();
     BlockHeader second = Blocks.of(disk, 1).get(1);
     Blocks.flip(disk, segment(1), second.offset() + 30);
@@ -111,18 +111,18 @@ class DamagedLogTest {
   }
 
   @Test
-  void everyBitOfADurableBlockIsNoticed() throws Exception {
-    CrashDisk whole = fiveBlocks();
-    BlockHeader third = Blocks.of(whole, 1).get(2);
+  void bitFlipInAnyByteOfDurableBlockIsDetected() throws Exception {
+    CrashDisk intact = fiveBlocks();
+    BlockHeader third = Blocks.of(intact, 1).get(2);
     for (long at = third.offset(); at < third.end(); at++) {
-      CrashDisk disk = whole.copy();
+      CrashDisk disk = intact.copy();
       Blocks.flip(disk, segment(1), at);
       assertRefused(disk, segment(1).toString());
     }
   }
 
   @Test
-  void aHugeLengthInADurableBlockIsDamage() throws Exception {
+  void hugeLengthInDurableBlockPreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
     BlockHeader third = Blocks.of(disk, 1).get(2);
     BlockHeader huge =
@@ -132,7 +132,7 @@ class DamagedLogTest {
             third.offset(),
             third.number(),
             third.durableBlock(),
-            third.firstOfBlockBefore(),
+            third.previousBlockFirstIndex(),
             third.previous(),
             third.first(),
             third.last(),
@@ -146,7 +146,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aZeroedPageInTheMiddleIsDamage() throws Exception {
+  void zeroedPageInMiddleOfLogPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
@@ -162,7 +162,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aMissingSealedSegmentIsDamage() throws Exception {
+  void missingSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
     disk.lose(segment(2));
     assertRefused(disk, segment(2).toString(), "the file is missing", "are faulty");
@@ -173,7 +173,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aNewestSegmentThatWasProvenDurableIsDamage() throws Exception {
+  void missingDurableLastSegmentPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage storage = bootstrap(disk, SMALL)) {
       saveBallot(storage, 1);
@@ -186,7 +186,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aDirectoryWithoutAnySegmentIsDamage() throws Exception {
+  void emptyLogDirectoryPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
     bootstrap(disk).close();
     disk.lose(segment(1));
@@ -195,11 +195,11 @@ class DamagedLogTest {
   }
 
   @Test
-  void exchangedSegmentsAreRefusedWithNames() throws Exception {
+  void swappedSegmentsAreRejected() throws Exception {
     CrashDisk disk = threeSegments();
     byte[] first = disk.content(segment(1));
-    disk.spoil(segment(1), disk.content(segment(2)));
-    disk.spoil(segment(2), first);
+    disk.overwrite(segment(1), disk.content(segment(2)));
+    disk.overwrite(segment(2), first);
 
     assertRefused(disk, segment(1) + " holds segment 2", "exchanged");
   }
@@ -208,27 +208,37 @@ class DamagedLogTest {
   void aSegmentOfAnotherClusterOrIncarnationIsRefused() throws Exception {
     CrashDisk other = new CrashDisk();
     SplittableRandom random = new SplittableRandom(9);
-    Fixture.on(other)
-        .bootstrap(ClusterId.of("c2"), Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random)
+    StorageFixture.on(other)
+        .bootstrap(
+            ClusterId.of("c2"),
+            StorageFixture.GROUP,
+            StorageFixture.NODE,
+            StorageFixture.INITIAL,
+            random)
         .close();
     CrashDisk disk = fiveBlocks();
-    disk.spoil(segment(1), other.content(segment(1)));
+    disk.overwrite(segment(1), other.content(segment(1)));
     assertThatThrownBy(() -> resume(disk)).hasMessageContaining("belongs to cluster 'c2'");
 
     CrashDisk sameNames = new CrashDisk();
-    Fixture.on(sameNames)
-        .bootstrap(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, Fixture.INITIAL, random)
+    StorageFixture.on(sameNames)
+        .bootstrap(
+            StorageFixture.CLUSTER,
+            StorageFixture.GROUP,
+            StorageFixture.NODE,
+            StorageFixture.INITIAL,
+            random)
         .close();
-    disk.spoil(segment(1), sameNames.content(segment(1)));
+    disk.overwrite(segment(1), sameNames.content(segment(1)));
     assertRefused(disk, "belongs to incarnation");
   }
 
   @Test
-  void aSlotThatIsBadInOneCopyIsReadFromTheOther() throws Exception {
-    for (Path file : List.of(Fixture.BALLOT, Fixture.BALLOT_COPY)) {
-      for (int place = 0; place < 2; place++) {
+  void corruptVoteSlotIsReadFromOtherCopy() throws Exception {
+    for (Path file : List.of(StorageFixture.BALLOT, StorageFixture.BALLOT_COPY)) {
+      for (int slot = 0; slot < 2; slot++) {
         CrashDisk disk = fiveBlocks();
-        Blocks.flip(disk, file, place * 4096L + 41);
+        Blocks.flip(disk, file, slot * 4096L + 41);
 
         RaftStorage storage = resume(disk);
 
@@ -239,79 +249,80 @@ class DamagedLogTest {
   }
 
   @Test
-  void aSlotThatIsBadInBothCopiesFencesTheNode() throws Exception {
-    for (int place = 0; place < 2; place++) {
+  void voteSlotCorruptInBothCopiesPreventsStart() throws Exception {
+    for (int slot = 0; slot < 2; slot++) {
       CrashDisk disk = fiveBlocks();
-      Blocks.flip(disk, Fixture.BALLOT, place * 4096L + 41);
-      Blocks.flip(disk, Fixture.BALLOT_COPY, place * 4096L + 41);
+      Blocks.flip(disk, StorageFixture.BALLOT, slot * 4096L + 41);
+      Blocks.flip(disk, StorageFixture.BALLOT_COPY, slot * 4096L + 41);
 
-      assertRefused(disk, "slot " + place + " at byte " + place * 4096, "fenced");
+      assertRefused(disk, "slot " + slot + " at byte " + slot * 4096, "fenced");
     }
   }
 
   @Test
-  void noBallotAtAllFencesTheNode() throws Exception {
+  void missingTermAndVoteFilesPreventStart() throws Exception {
     CrashDisk disk = fiveBlocks();
-    disk.lose(Fixture.BALLOT);
-    disk.lose(Fixture.BALLOT_COPY);
+    disk.lose(StorageFixture.BALLOT);
+    disk.lose(StorageFixture.BALLOT_COPY);
 
     assertRefused(disk, "fenced");
   }
 
   @Test
-  void aBallotFileThatIsGoneIsMadeAgainFromItsCopy() throws Exception {
-    for (Path file : List.of(Fixture.BALLOT, Fixture.BALLOT_COPY)) {
+  void missingTermAndVoteFileIsRecreatedFromCopy() throws Exception {
+    for (Path file : List.of(StorageFixture.BALLOT, StorageFixture.BALLOT_COPY)) {
       CrashDisk disk = fiveBlocks();
       disk.lose(file);
 
       assertThat(resume(disk).ballot().term()).isEqualTo(2);
 
       CrashDisk cut = disk.afterPowerCut(false);
-      cut.lose(file.equals(Fixture.BALLOT) ? Fixture.BALLOT_COPY : Fixture.BALLOT);
+      cut.lose(
+          file.equals(StorageFixture.BALLOT) ? StorageFixture.BALLOT_COPY : StorageFixture.BALLOT);
       assertThat(resume(cut).ballot().term()).isEqualTo(2);
     }
   }
 
   @Test
-  void anOlderBallotThanTheLogsTermFencesTheNode() throws Exception {
+  void storedTermBelowLogTermPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
-    byte[] older = disk.content(Fixture.BALLOT).clone();
+    byte[] older = disk.content(StorageFixture.BALLOT).clone();
     saveBallot(storage, 7);
     append(storage, Entries.batch(1, 7, 1, 30));
     CrashDisk cut = disk.afterPowerCut(false);
-    cut.spoil(Fixture.BALLOT, older);
-    cut.spoil(Fixture.BALLOT_COPY, older);
+    cut.overwrite(StorageFixture.BALLOT, older);
+    cut.overwrite(StorageFixture.BALLOT_COPY, older);
 
     assertRefused(cut, "holds an entry of term 7, but the stored term is 1", "fenced");
   }
 
   @Test
-  void anIdentityThatCannotBeReadRefusesToStart() throws Exception {
-    CrashDisk whole = fiveBlocks();
-    Path identity = Fixture.IDENTITY;
-    int length = whole.content(identity).length;
+  void corruptIdentityPreventsStart() throws Exception {
+    CrashDisk intact = fiveBlocks();
+    Path identity = StorageFixture.IDENTITY;
+    int length = intact.content(identity).length;
     for (int at = 0; at < length; at++) {
-      CrashDisk disk = whole.copy();
+      CrashDisk disk = intact.copy();
       Blocks.flip(disk, identity, at);
       assertRefused(disk, identity.toString());
-      disk.spoil(identity, Arrays.copyOf(whole.content(identity), at));
+      disk.overwrite(identity, Arrays.copyOf(intact.content(identity), at));
       assertRefused(disk, identity.toString());
     }
   }
 
   @Test
-  void aDirectoryWithoutAnIdentityIsNotBootstrappedOver() throws Exception {
+  void bootstrapRefusesLogWithoutIdentity() throws Exception {
     CrashDisk disk = fiveBlocks();
-    disk.lose(Fixture.IDENTITY);
+    disk.lose(StorageFixture.IDENTITY);
 
     assertThatThrownBy(() -> bootstrap(disk)).hasMessageContaining("no identity");
     assertThatThrownBy(() -> resume(disk)).hasMessageContaining("holds no storage");
   }
 
   @Test
-  void anOverwritingBlockThatRotsMakesWhatItOverwroteFaulty() throws Exception {
+  void corruptOverwriteBlockDoesNotReviveOldEntries() throws Exception {
     CrashDisk disk = fiveBlocks();
     BlockHeader overwriting = Blocks.of(disk, 1).get(2);
     Blocks.flip(disk, segment(1), overwriting.offset() + 9);
@@ -321,7 +332,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aSyncBlockMakesRotInTheLastEntryVisible() throws Exception {
+  void syncBlockExposesCorruptionOfLastEntry() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
@@ -341,7 +352,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aLastSegmentWhoseHeaderRotsIsDamageIfABlockInItProvesOthers() throws Exception {
+  void corruptHeaderOfLastSegmentWithDurableBlocksPreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
     Blocks.flip(disk, segment(1), 100);
 
@@ -349,7 +360,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aSealedSegmentWithoutItsFooterIsDamage() throws Exception {
+  void corruptFooterOfSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
     BlockHeader last = Blocks.of(disk, 1).get(Blocks.of(disk, 1).size() - 1);
     Blocks.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
@@ -358,7 +369,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aSealedSegmentsHeaderThatRotsIsDamage() throws Exception {
+  void corruptHeaderOfSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
     Blocks.flip(disk, segment(2), 100);
 

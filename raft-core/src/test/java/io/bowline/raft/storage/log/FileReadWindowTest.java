@@ -20,7 +20,7 @@ class FileReadWindowTest {
 
   private long read;
 
-  private FileReadWindow onto(byte[] content) throws IOException {
+  private FileReadWindow windowOver(byte[] content) throws IOException {
     DiskFile file = new CrashDisk().create(Path.of("/file"));
     file.write(ByteBuffer.wrap(content), 0);
     return new FileReadWindow(
@@ -34,42 +34,42 @@ class FileReadWindowTest {
         });
   }
 
-  private static void shows(FileReadWindow window, byte[] content, int offset, int length)
+  private static void assertLoads(FileReadWindow window, byte[] content, int offset, int length)
       throws IOException {
     assertThat(window.load(offset, length)).isTrue();
-    assertThat(window.view().slice(window.at(offset), length))
+    assertThat(window.view().slice(window.positionOf(offset), length))
         .isEqualTo(ByteBuffer.wrap(content, offset, length));
-    assertThat(window.bytes()[window.at(offset)]).isEqualTo(content[offset]);
+    assertThat(window.bytes()[window.positionOf(offset)]).isEqualTo(content[offset]);
   }
 
   @Test
-  void forwardOverItsEdgesLargerThanItselfAndBack() throws IOException {
+  void loadsOverlappingOversizedAndEarlierRanges() throws IOException {
     byte[] content = Snapshots.content(1, 4 * MIB);
-    FileReadWindow window = onto(content);
+    FileReadWindow window = windowOver(content);
 
-    shows(window, content, 0, 10);
-    shows(window, content, MIB - 10, 10);
+    assertLoads(window, content, 0, 10);
+    assertLoads(window, content, MIB - 10, 10);
     assertThat(read).isEqualTo(MIB);
-    shows(window, content, MIB - 10, 11);
-    shows(window, content, MIB, 2 * MIB);
+    assertLoads(window, content, MIB - 10, 11);
+    assertLoads(window, content, MIB, 2 * MIB);
     assertThat(window.load(3 * MIB, MIB + 1)).isFalse();
     assertThat(read).isEqualTo(3 * MIB);
-    shows(window, content, 3 * MIB, MIB);
-    shows(window, content, 5, 10);
+    assertLoads(window, content, 3 * MIB, MIB);
+    assertLoads(window, content, 5, 10);
   }
 
   @Test
-  void theEndOfWhatIsNotZeroIsFoundAtEachPlace() throws IOException {
+  void findsLastNonZeroByteAtAnyOffset() throws IOException {
     for (int last = 0; last < 40; last++) {
       byte[] content = new byte[40];
       content[last] = 1;
-      FileReadWindow window = onto(content);
+      FileReadWindow window = windowOver(content);
       for (int from = 0; from <= content.length; from++) {
         assertThat(window.endOfContent(from)).isEqualTo(Math.max(from, last + 1));
       }
     }
     byte[] large = new byte[3 * MIB];
     large[MIB + 77] = 1;
-    assertThat(onto(large).endOfContent(3)).isEqualTo(MIB + 78);
+    assertThat(windowOver(large).endOfContent(3)).isEqualTo(MIB + 78);
   }
 }

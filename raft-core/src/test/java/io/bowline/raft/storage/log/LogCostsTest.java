@@ -13,8 +13,8 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -56,29 +56,29 @@ class LogCostsTest {
         }
       };
 
-  private final SegmentedStorage place =
+  private final SegmentedStorage provider =
       new SegmentedStorage(
           disk,
-          Fixture.DIRECTORY,
+          StorageFixture.DIRECTORY,
           StorageOptions.defaults().withSegmentBytes(1024 * KIB),
           background::add);
   private RaftStorage storage =
-      Fixture.founded(
-          place.bootstrap(
-              Fixture.CLUSTER,
-              Fixture.GROUP,
-              Fixture.NODE,
-              Fixture.INITIAL,
+      StorageFixture.completeBootstrap(
+          provider.bootstrap(
+              StorageFixture.CLUSTER,
+              StorageFixture.GROUP,
+              StorageFixture.NODE,
+              StorageFixture.INITIAL,
               new SplittableRandom(1)));
 
   LogCostsTest() throws StorageException {
-    Fixture.saveBallot(storage, 1);
+    StorageFixture.saveBallot(storage, 1);
   }
 
   /** Appends a block of exactly this size; returns the bytes written in the foreground. */
   private long append(int kibibytes) {
     long before = files.written();
-    Fixture.append(
+    StorageFixture.append(
         storage,
         Entries.batch(
             ++last, 1, 1, kibibytes * KIB - BlockHeader.HEADER_BYTES - Frame.HEADER_BYTES));
@@ -91,8 +91,8 @@ class LogCostsTest {
     }
   }
 
-  private List<String> ready() {
-    return files.list(Fixture.LOG).stream()
+  private List<String> preparedFiles() {
+    return files.list(StorageFixture.LOG).stream()
         .filter(name -> name.endsWith(NextSegmentPreparer.READY))
         .toList();
   }
@@ -103,12 +103,17 @@ class LogCostsTest {
       throws StorageException {
     int half = 400 / blocks;
     for (int first = 1; first <= 800; first += 2 * half) {
-      Fixture.append(
+      StorageFixture.append(
           storage, Entries.batch(first, 1, half, KIB), Entries.batch(first + half, 1, half, KIB));
     }
     if (restarted) {
       storage.close();
-      storage = place.resume(Fixture.CLUSTER, Fixture.GROUP, Fixture.NODE, new SplittableRandom(2));
+      storage =
+          provider.resume(
+              StorageFixture.CLUSTER,
+              StorageFixture.GROUP,
+              StorageFixture.NODE,
+              new SplittableRandom(2));
     }
 
     for (int index = 1; index <= 800; index += 47) {
@@ -121,10 +126,10 @@ class LogCostsTest {
   }
 
   @Test
-  void entriesWithRestsBetweenThemAreReadAtOnce() throws StorageException {
+  void entriesSeparatedBySyncBlocksNeedOneRead() throws StorageException {
     for (int i = 0; i < 20; i++) {
       append(1);
-      Fixture.idle(storage);
+      StorageFixture.idle(storage);
     }
     reads = 0;
 
@@ -133,7 +138,7 @@ class LogCostsTest {
   }
 
   @Test
-  void forSmallGroupsTheBackgroundMakesAllRoomInFewTasks() {
+  void smallCommitsArePreallocatedByFewBackgroundTasks() {
     int tasks = 0;
     for (int i = 0; i < 600; i++) {
       assertThat(append(4))
@@ -141,17 +146,17 @@ class LogCostsTest {
           .isLessThanOrEqualTo(5 * KIB);
       tasks += background.size();
       runBackground();
-      assertThat(ready())
+      assertThat(preparedFiles())
           .as("the next segment is prepared once the current one is half full")
           .hasSize(i % 255 < 127 ? 0 : 1);
     }
 
     assertThat(tasks).isBetween(8, 16);
-    assertThat(files.content(Fixture.segment(2))).hasSize(1024 * KIB);
+    assertThat(files.content(StorageFixture.segment(2))).hasSize(1024 * KIB);
   }
 
   @Test
-  void aBackgroundThatIsLateIsAskedOnce() {
+  void atMostOnePreallocationTaskIsQueued() {
     for (int i = 0; i < 100; i++) {
       append(4);
     }
@@ -160,7 +165,7 @@ class LogCostsTest {
   }
 
   @Test
-  void largeGroupsAreWrittenOnceAndSmallOnesGetTheirZerosBack() {
+  void preallocationStopsForLargeCommitsAndResumesForSmallOnes() {
     for (int i = 0; i < 10; i++) {
       append(100);
       runBackground();
@@ -180,7 +185,7 @@ class LogCostsTest {
   }
 
   @Test
-  void aFewCompactedFilesAreKeptToBeWrittenAgainUntilTheEnd() {
+  void compactedFilesArePooledUntilClose() {
     for (int i = 0; i < 8; i++) {
       append(1_000);
     }
@@ -190,20 +195,20 @@ class LogCostsTest {
     runBackground();
     assertThat(storage.beginsBehind()).isEqualTo(6);
     assertThat(storage.logBytes()).isEqualTo(2 * (1_000 * KIB + 512));
-    assertThat(ready()).hasSize(4);
+    assertThat(preparedFiles()).hasSize(4);
     append(1_000);
-    assertThat(ready()).hasSize(3);
+    assertThat(preparedFiles()).hasSize(3);
 
     storage.close();
     runBackground();
-    assertThat(ready()).isEmpty();
+    assertThat(preparedFiles()).isEmpty();
   }
 
   @Test
-  void aGroupThatIsLargerThanTheBufferIsWrittenInWholeUnits() throws StorageException {
+  void commitLargerThanBufferUsesAlignedWrites() throws StorageException {
     List<Long> ends = new ArrayList<>();
     Disk paged =
-        new ForwardingDisk(new CrashDisk().inUnitsOf(4 * KIB)) {
+        new ForwardingDisk(new CrashDisk().withWriteUnit(4 * KIB)) {
           @Override
           protected DiskFile wrap(DiskFile file) {
             return new ForwardingDiskFile(file) {
@@ -215,11 +220,11 @@ class LogCostsTest {
             };
           }
         };
-    RaftStorage log = Fixture.bootstrap(paged);
-    Fixture.saveBallot(log, 1);
+    RaftStorage log = StorageFixture.bootstrap(paged);
+    StorageFixture.saveBallot(log, 1);
     ends.clear();
 
-    Fixture.append(
+    StorageFixture.append(
         log,
         IntStream.rangeClosed(1, 3_000)
             .mapToObj(again -> Entries.batch(1, 1, 1, 10))

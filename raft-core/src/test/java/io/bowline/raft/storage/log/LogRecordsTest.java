@@ -7,7 +7,7 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -58,9 +58,9 @@ class LogRecordsTest {
       new SegmentFooter(-5, OFFSET, 4, 9, new EntryId(22, 3), 6, 21, -7);
   private static final SegmentHeader HEADER =
       new SegmentHeader(
-          Fixture.CLUSTER,
-          Fixture.GROUP,
-          Fixture.NODE,
+          StorageFixture.CLUSTER,
+          StorageFixture.GROUP,
+          StorageFixture.NODE,
           new Incarnation(-1, -2),
           4,
           512,
@@ -78,7 +78,7 @@ class LogRecordsTest {
     return out.limit(AT + 128);
   }
 
-  private static ByteBuffer mended(ByteBuffer record) {
+  private static ByteBuffer withValidChecksum(ByteBuffer record) {
     return record.putInt(AT + 124, Fields.checksum(record, AT, 124, new CRC32C()));
   }
 
@@ -95,7 +95,7 @@ class LogRecordsTest {
   }
 
   @Test
-  void eachComesBackAsItWas() throws StorageException {
+  void headersAndFooterRoundTrip() throws StorageException {
     assertThat(block(bytes(BLOCK::encode))).isEqualTo(BLOCK);
     assertThat(block(bytes(SYNC::encode))).isEqualTo(SYNC);
     assertThat(footer(bytes(FOOTER::encode))).isEqualTo(FOOTER);
@@ -103,7 +103,7 @@ class LogRecordsTest {
   }
 
   @Test
-  void aFooterFillsItsSectorAndNoMore() {
+  void footerFillsExactlyOneSector() {
     ByteBuffer out = Fields.buffer(1024).position(AT);
 
     FOOTER.encode(out);
@@ -112,7 +112,7 @@ class LogRecordsTest {
   }
 
   @Test
-  void oneWithAFlippedBitOrWithoutItsEndIsNone() throws StorageException {
+  void corruptOrTruncatedRecordIsRejected() throws StorageException {
     for (int at = AT; at < AT + 128; at++) {
       assertThat(block(flipped(bytes(BLOCK::encode), at))).isNull();
       assertThat(block(bytes(BLOCK::encode).limit(at))).isNull();
@@ -126,10 +126,10 @@ class LogRecordsTest {
   }
 
   @Test
-  void oneOfAnotherKindOrPlaceIsNoneThoughItsChecksumIsRight() throws StorageException {
+  void wrongMagicOrOffsetIsRejectedDespiteValidChecksum() throws StorageException {
     for (int field : new int[] {0, 16}) {
-      assertThat(block(mended(flipped(bytes(BLOCK::encode), AT + field)))).isNull();
-      assertThat(footer(mended(flipped(bytes(FOOTER::encode), AT + field)))).isNull();
+      assertThat(block(withValidChecksum(flipped(bytes(BLOCK::encode), AT + field)))).isNull();
+      assertThat(footer(withValidChecksum(flipped(bytes(FOOTER::encode), AT + field)))).isNull();
     }
     ByteBuffer header = flipped(HEADER.encode(), 0);
     assertThat(
@@ -138,13 +138,15 @@ class LogRecordsTest {
   }
 
   @Test
-  void oneWithANumberOutOfRangeIsNone() throws StorageException {
+  void outOfRangeFieldIsRejected() throws StorageException {
     for (long number : new long[] {-1, Fields.MOST + 1}) {
       for (int field : new int[] {24, 32, 40, 48, 56, 64, 72, 80, 96}) {
-        assertThat(block(mended(bytes(BLOCK::encode).putLong(AT + field, number)))).isNull();
+        assertThat(block(withValidChecksum(bytes(BLOCK::encode).putLong(AT + field, number))))
+            .isNull();
       }
       for (int field = 24; field <= 64; field += Long.BYTES) {
-        assertThat(footer(mended(bytes(FOOTER::encode).putLong(AT + field, number)))).isNull();
+        assertThat(footer(withValidChecksum(bytes(FOOTER::encode).putLong(AT + field, number))))
+            .isNull();
       }
     }
   }
@@ -165,7 +167,7 @@ class LogRecordsTest {
     "SYNC, 8, 19, 20, 19, 0, 40, bytes",
     "SYNC, 8, 19, 20, 20, 0, 0, it moves the end"
   })
-  void aBlockWhoseFieldsContradictOneAnotherIsNone(
+  void inconsistentBlockHeaderIsRejected(
       BlockHeader.Kind kind,
       long durable,
       long previous,
@@ -195,9 +197,10 @@ class LogRecordsTest {
   }
 
   @Test
-  void aKindOrAFlagThatIsNotKnownAsksForANewerVersion() {
+  void unknownKindOrFlagRequiresNewerVersion() {
     for (int field : new int[] {4, 5}) {
-      assertThatThrownBy(() -> block(mended(bytes(BLOCK::encode).put(AT + field, (byte) 9))))
+      assertThatThrownBy(
+              () -> block(withValidChecksum(bytes(BLOCK::encode).put(AT + field, (byte) 9))))
           .hasMessageContaining("newer version");
     }
   }

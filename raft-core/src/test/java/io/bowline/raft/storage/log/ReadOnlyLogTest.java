@@ -10,7 +10,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,28 +25,28 @@ class ReadOnlyLogTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"7", "6", "3", "1", "7 8", "7 7", "7 4", "4 5 6", "7 9 9 8"})
-  void itShowsWhatAStartRecovers(String firsts) throws IOException {
+  void viewMatchesRecoveredLog(String firsts) throws IOException {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = Fixture.bootstrap(disk);
-    Fixture.saveBallot(storage, 9);
-    Fixture.append(storage, Entries.batch(1, 1, 6, 10));
+    RaftStorage storage = StorageFixture.bootstrap(disk);
+    StorageFixture.saveBallot(storage, 9);
+    StorageFixture.append(storage, Entries.batch(1, 1, 6, 10));
     List<EntryBatch> group = new ArrayList<>();
     for (String first : firsts.split(" ", -1)) {
       group.add(Entries.batch(Long.parseLong(first), 2 + group.size(), 2, 10));
     }
-    Fixture.append(storage, group.toArray(EntryBatch[]::new));
-    showsWhatAStartRecovers(disk.afterProcessCrash(), storage.identity());
+    StorageFixture.append(storage, group.toArray(EntryBatch[]::new));
+    assertViewMatchesRecovery(disk.afterProcessCrash(), storage.identity());
 
-    Fixture.idle(storage);
-    showsWhatAStartRecovers(disk.afterProcessCrash(), storage.identity());
+    StorageFixture.idle(storage);
+    assertViewMatchesRecovery(disk.afterProcessCrash(), storage.identity());
   }
 
-  private static void showsWhatAStartRecovers(CrashDisk left, Identity owner) throws IOException {
-    List<String> expected = Fixture.recovered(Fixture.resume(left.copy()));
+  private static void assertViewMatchesRecovery(CrashDisk left, Identity owner) throws IOException {
+    List<String> expected = StorageFixture.recovered(StorageFixture.resume(left.copy()));
     int operations = left.operations();
     CountingDisk disk = new CountingDisk(left);
     LogDirectory files =
-        new LogDirectory(disk, Fixture.LOG, StorageOptions.defaults(), Runnable::run);
+        new LogDirectory(disk, StorageFixture.LOG, StorageOptions.defaults(), Runnable::run);
     files.read(owner, 0, 0, 9, EntryId.ZERO, 0);
     try (ReadOnlyLog view = files.view()) {
       assertThat(view.firstIndex()).isOne();

@@ -1,18 +1,18 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.bootstrap;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecoveryCrashTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  void aCleanLogIsRecoveredThroughCrashes(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void recoveryOfCleanLogSurvivesCrashes(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     try (RaftStorage storage = bootstrap(disk)) {
       saveBallot(storage, 1);
       append(storage, Entries.batch(1, 1, 3, 100));
@@ -37,8 +37,8 @@ class RecoveryCrashTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
   @Tag("slow")
-  void aKilledProcessesLogIsRecoveredThroughCrashes(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void recoveryAfterProcessKillSurvivesCrashes(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 3, 100));
@@ -51,22 +51,22 @@ class RecoveryCrashTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
   @Tag("slow")
-  void aTornTailIsRecoveredThroughCrashes(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void recoveryOfTornTailSurvivesCrashes(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 3, 100));
     append(storage, Entries.batch(4, 1, 1, 2000));
     CrashDisk cut = disk.afterPowerCut(false);
     BlockHeader last = Blocks.of(cut, 1).get(1);
-    Blocks.zero(cut, Fixture.segment(1), last.offset() + 1024, last.end());
+    Blocks.zero(cut, StorageFixture.segment(1), last.offset() + 1024, last.end());
     crashEverywhere(cut, true);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  void aSegmentThatWasJustBegunIsRecoveredThroughCrashes(int writeUnit) throws Exception {
-    CrashDisk disk = new CrashDisk().inUnitsOf(writeUnit);
+  void recoveryAfterSegmentRollSurvivesCrashes(int writeUnit) throws Exception {
+    CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk, SMALL);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 60, 1000));
@@ -75,17 +75,17 @@ class RecoveryCrashTest {
   }
 
   private static void crashEverywhere(CrashDisk start, boolean twice) throws StorageException {
-    CrashDisk whole = start.afterProcessCrash();
-    List<String> expected = recovered(resume(whole, SMALL));
-    for (int first = 0; first < whole.operations(); first++) {
-      for (CrashDisk once : survivors(start.afterProcessCrash(), first, true)) {
+    CrashDisk uninterrupted = start.afterProcessCrash();
+    List<String> expected = recovered(resume(uninterrupted, SMALL));
+    for (int first = 0; first < uninterrupted.operations(); first++) {
+      for (CrashDisk once : crashStates(start.afterProcessCrash(), first, true)) {
         assertRecovers(once, expected);
       }
     }
-    for (int first = 0; twice && first < whole.operations(); first++) {
-      for (CrashDisk once : survivors(start.afterProcessCrash(), first, false)) {
-        for (int second = 0; second < whole.operations(); second++) {
-          for (CrashDisk again : survivors(once.copy(), second, false)) {
+    for (int first = 0; twice && first < uninterrupted.operations(); first++) {
+      for (CrashDisk once : crashStates(start.afterProcessCrash(), first, false)) {
+        for (int second = 0; second < uninterrupted.operations(); second++) {
+          for (CrashDisk again : crashStates(once.copy(), second, false)) {
             assertRecovers(again, expected);
           }
         }
@@ -94,7 +94,7 @@ class RecoveryCrashTest {
   }
 
   /** Returns possible disk states after recovery crashes before the given operation. */
-  private static List<CrashDisk> survivors(CrashDisk disk, int operation, boolean subsets)
+  private static List<CrashDisk> crashStates(CrashDisk disk, int operation, boolean subsets)
       throws StorageException {
     disk.cutBefore(operation);
     try {

@@ -9,7 +9,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 /** Tests eviction, reference counting and interrupt handling in the segment file cache. */
 class SegmentFileCacheTest {
   /** A hook that runs during a read. */
-  private interface Meanwhile {
-    void happens(int bytes) throws IOException;
+  private interface ReadHook {
+    void run(int bytes) throws IOException;
   }
 
   private static final byte[] CONTENT = Snapshots.content(1, 40_000);
 
   private final CountingDisk disk = new CountingDisk(new CrashDisk());
-  private Meanwhile meanwhile = bytes -> {};
+  private ReadHook duringRead = bytes -> {};
   private int opened;
   private final SegmentFileCache files =
       new SegmentFileCache(
@@ -40,7 +40,7 @@ class SegmentFileCacheTest {
               return new ForwardingDiskFile(file) {
                 @Override
                 public int read(ByteBuffer target, long position) throws IOException {
-                  meanwhile.happens(target.remaining());
+                  duringRead.run(target.remaining());
                   return super.read(target, position);
                 }
               };
@@ -49,23 +49,23 @@ class SegmentFileCacheTest {
 
   @BeforeEach
   void write() throws IOException {
-    for (int i = 0; i <= SegmentFileCache.MOST; i++) {
-      WholeFile.write(disk, Fixture.segment(i), CONTENT);
+    for (int i = 0; i <= SegmentFileCache.MAX_OPEN_FILES; i++) {
+      WholeFile.write(disk, StorageFixture.segment(i), CONTENT);
     }
   }
 
   private void read(int segment) throws IOException {
     ByteBuffer target = ByteBuffer.allocate(32_100).position(100);
-    files.read(Fixture.segment(segment), target, 7);
+    files.read(StorageFixture.segment(segment), target, 7);
     assertThat(target.flip().position(100)).isEqualTo(ByteBuffer.wrap(CONTENT, 7, 32_000));
   }
 
   @Test
-  void theOldestThatNobodyReadsMakesPlace() throws IOException {
-    meanwhile =
+  void evictsLeastRecentlyUsedIdleFile() throws IOException {
+    duringRead =
         bytes -> {
-          meanwhile = any -> {};
-          for (int i = 1; i <= SegmentFileCache.MOST; i++) {
+          duringRead = any -> {};
+          for (int i = 1; i <= SegmentFileCache.MAX_OPEN_FILES; i++) {
             read(i);
           }
         };
@@ -74,17 +74,18 @@ class SegmentFileCacheTest {
     read(0);
     read(2);
 
-    assertThat(opened).isEqualTo(SegmentFileCache.MOST + 1);
-    assertThat(disk.most()).isEqualTo(SegmentFileCache.MOST);
+    assertThat(opened).isEqualTo(SegmentFileCache.MAX_OPEN_FILES + 1);
+    assertThat(disk.peakOpen()).isEqualTo(SegmentFileCache.MAX_OPEN_FILES);
   }
 
   @Test
-  void aFileThatGoesOrIsClosedMeanwhileIsClosedByItsReader() throws IOException {
-    for (Meanwhile ends :
-        List.<Meanwhile>of(bytes -> files.forget(Fixture.segment(0)), bytes -> files.close())) {
-      meanwhile =
+  void fileEvictedDuringReadIsClosedByReader() throws IOException {
+    for (ReadHook ends :
+        List.<ReadHook>of(
+            bytes -> files.evict(StorageFixture.segment(0)), bytes -> files.close())) {
+      duringRead =
           bytes -> {
-            ends.happens(bytes);
+            ends.run(bytes);
             assertThat(disk.open()).isOne();
           };
       read(0);
@@ -94,9 +95,9 @@ class SegmentFileCacheTest {
   }
 
   @Test
-  void aReadThatIsInterruptedGoesOnInShorterPieces() throws IOException {
+  void interruptedReadContinuesWithSmallerReads() throws IOException {
     List<Integer> pieces = new ArrayList<>();
-    meanwhile =
+    duringRead =
         bytes -> {
           pieces.add(bytes);
           if (pieces.size() % 60 != 0) {
@@ -111,8 +112,8 @@ class SegmentFileCacheTest {
   }
 
   @Test
-  void aReadThatNeverGetsOnIsGivenUp() {
-    meanwhile =
+  void readWithoutProgressEventuallyFails() {
+    duringRead =
         bytes -> {
           throw new ClosedChannelException();
         };

@@ -48,28 +48,29 @@ class SparseLogIndexTest {
   }
 
   @Test
-  void blocksThatFollowOneAnotherAreReadAsOnePart() {
+  void adjacentBlocksFormOneRange() {
     add(one, 512, 1, 100);
     add(one, 1024, 3, 100);
 
-    assertThat(index.find(3, 1)).containsExactly(new SparseLogIndex.Part(one, 512, 1536, 0, 4));
+    assertThat(index.find(3, 1))
+        .containsExactly(new SparseLogIndex.FileRange(one, 512, 1536, 0, 4));
   }
 
   @Test
-  void anotherPlaceOrFileIsAnotherPart() {
+  void gapOrNewSegmentStartsNewRange() {
     add(one, 512, 1, 100);
     add(one, 2048, 3, 100);
     add(two, 2560, 5, 100);
 
     assertThat(index.find(1, 1 << 20))
         .containsExactly(
-            new SparseLogIndex.Part(one, 512, 1024, 0, 2),
-            new SparseLogIndex.Part(one, 2048, 2560, 0, 4),
-            new SparseLogIndex.Part(two, 2560, 3072, 0, 6));
+            new SparseLogIndex.FileRange(one, 512, 1024, 0, 2),
+            new SparseLogIndex.FileRange(one, 2048, 2560, 0, 4),
+            new SparseLogIndex.FileRange(two, 2560, 3072, 0, 6));
   }
 
   @Test
-  void onlySoMuchIsReadAsIsAskedFor() {
+  void lookupIsLimitedToRequestedBytes() {
     for (int block = 0; block < 5; block++) {
       add(one, 512 + block * 66_048L, 1 + 2 * block, SparseLogIndex.ANCHOR_BYTES);
     }
@@ -82,7 +83,7 @@ class SparseLogIndexTest {
   }
 
   @Test
-  void onlyABlockThatIsLongerThanAnAnchorsReachCostsWorkForEachFrame() {
+  void framesAreVisitedOnlyInBlocksLongerThanAnchorSpacing() {
     List<Integer> walked = new ArrayList<>();
     for (int bytes : List.of(100, SparseLogIndex.ANCHOR_BYTES, SparseLogIndex.ANCHOR_BYTES + 1)) {
       BlockHeader block =

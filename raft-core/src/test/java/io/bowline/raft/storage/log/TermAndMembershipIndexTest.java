@@ -21,10 +21,10 @@ class TermAndMembershipIndexTest {
   private static final EntryId BEFORE = new EntryId(7, 3);
   private static final long TIME_BEFORE = 50;
 
-  private final TermAndMembershipIndex outline = new TermAndMembershipIndex(BEFORE, TIME_BEFORE);
-  private final AppendValidator rules =
+  private final TermAndMembershipIndex termIndex = new TermAndMembershipIndex(BEFORE, TIME_BEFORE);
+  private final AppendValidator validator =
       new AppendValidator(
-          outline, new EntryReader(new SparseLogIndex(), new SegmentFileCache(new FileDisk())));
+          termIndex, new EntryReader(new SparseLogIndex(), new SegmentFileCache(new FileDisk())));
 
   private static EntryBatch entry(long index, long term, long time) {
     return EntryBatch.builder(new EntryId(index, term), 1, 0, time)
@@ -33,32 +33,33 @@ class TermAndMembershipIndexTest {
   }
 
   @Test
-  void withoutEntriesItEndsWithWhatStandsBefore() {
-    assertThat(outline.shape()).isEqualTo(new LogShape(BEFORE, List.of(), List.of(), TIME_BEFORE));
-    assertThat(outline.termAt(7)).isEqualTo(3);
-    assertThatThrownBy(() -> outline.termAt(6)).isInstanceOf(IndexOutOfBoundsException.class);
+  void emptyLogEndsAtSnapshotEntry() {
+    assertThat(termIndex.shape())
+        .isEqualTo(new LogShape(BEFORE, List.of(), List.of(), TIME_BEFORE));
+    assertThat(termIndex.termAt(7)).isEqualTo(3);
+    assertThatThrownBy(() -> termIndex.termAt(6)).isInstanceOf(IndexOutOfBoundsException.class);
   }
 
   @Test
-  void anOverwriteOfItsFirstEntryLeavesWhatStandsBefore() {
-    outline.append(entry(8, 3, 50));
-    outline.append(entry(9, 4, 60));
+  void overwritingFirstEntryKeepsSnapshotEntry() {
+    termIndex.append(entry(8, 3, 50));
+    termIndex.append(entry(9, 4, 60));
 
-    outline.append(entry(8, 5, 70));
+    termIndex.append(entry(8, 5, 70));
 
-    assertThat(outline.shape())
+    assertThat(termIndex.shape())
         .isEqualTo(new LogShape(BEFORE, List.of(new TermRun(5, 8, 8)), List.of(), 70));
   }
 
   @Test
-  void itsFirstEntryFollowsWhatStandsBefore() throws StorageException {
-    rules.require(List.of(entry(8, 3, TIME_BEFORE)));
+  void firstEntryMustFollowSnapshotEntry() throws StorageException {
+    validator.validate(List.of(entry(8, 3, TIME_BEFORE)));
 
-    assertThatThrownBy(() -> rules.require(List.of(entry(7, 3, TIME_BEFORE))))
+    assertThatThrownBy(() -> validator.validate(List.of(entry(7, 3, TIME_BEFORE))))
         .hasMessageContaining("leaves a gap");
-    assertThatThrownBy(() -> rules.require(List.of(entry(8, 2, TIME_BEFORE))))
+    assertThatThrownBy(() -> validator.validate(List.of(entry(8, 2, TIME_BEFORE))))
         .hasMessageContaining("decreases");
-    assertThatThrownBy(() -> rules.require(List.of(entry(8, 3, TIME_BEFORE - 1))))
+    assertThatThrownBy(() -> validator.validate(List.of(entry(8, 3, TIME_BEFORE - 1))))
         .hasMessageContaining("decreases");
   }
 }

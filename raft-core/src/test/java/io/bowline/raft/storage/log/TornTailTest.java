@@ -1,12 +1,12 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.Fixture.SMALL;
-import static io.bowline.raft.storage.directory.Fixture.append;
-import static io.bowline.raft.storage.directory.Fixture.bootstrap;
-import static io.bowline.raft.storage.directory.Fixture.recovered;
-import static io.bowline.raft.storage.directory.Fixture.resume;
-import static io.bowline.raft.storage.directory.Fixture.saveBallot;
-import static io.bowline.raft.storage.directory.Fixture.segment;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.append;
+import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
+import static io.bowline.raft.storage.directory.StorageFixture.recovered;
+import static io.bowline.raft.storage.directory.StorageFixture.resume;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static io.bowline.raft.storage.directory.StorageFixture.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
@@ -45,28 +45,28 @@ class TornTailTest {
 
   @Test
   void theLastBlockCutAtAnyByteIsDropped() throws Exception {
-    CrashDisk whole = threeBlocks(450);
-    BlockHeader last = Blocks.of(whole, 1).get(2);
+    CrashDisk intact = threeBlocks(450);
+    BlockHeader last = Blocks.of(intact, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
-      CrashDisk disk = whole.copy();
+      CrashDisk disk = intact.copy();
       Blocks.zero(disk, segment(1), cut, last.end());
       assertTheTailWasDropped(disk);
     }
   }
 
   @Test
-  void aFileThatEndsInTheLastBlockIsCutThere() throws Exception {
-    CrashDisk whole = threeBlocks(450);
-    BlockHeader last = Blocks.of(whole, 1).get(2);
+  void lastBlockOfTruncatedFileIsDropped() throws Exception {
+    CrashDisk intact = threeBlocks(450);
+    BlockHeader last = Blocks.of(intact, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
-      CrashDisk disk = whole.copy();
-      disk.spoil(segment(1), Arrays.copyOf(disk.content(segment(1)), (int) cut));
+      CrashDisk disk = intact.copy();
+      disk.overwrite(segment(1), Arrays.copyOf(disk.content(segment(1)), (int) cut));
       assertTheTailWasDropped(disk);
     }
   }
 
   @Test
-  void aBlockWithAWholeHeaderAndHalfAPayloadIsDropped() throws Exception {
+  void blockWithIntactHeaderAndPartialPayloadIsDropped() throws Exception {
     CrashDisk disk = threeBlocks(4000);
     BlockHeader last = Blocks.of(disk, 1).get(2);
     Blocks.zero(disk, segment(1), last.offset() + 2048, last.end());
@@ -79,7 +79,7 @@ class TornTailTest {
   }
 
   @Test
-  void lengthsThatCannotBeAreDroppedAndAllocateNothing() throws Exception {
+  void lastBlockWithInvalidLengthIsDropped() throws Exception {
     for (int length : List.of(Integer.MAX_VALUE, -1, Integer.MIN_VALUE, 1 << 20)) {
       CrashDisk disk = threeBlocks(100);
       BlockHeader last = Blocks.of(disk, 1).get(2);
@@ -95,7 +95,7 @@ class TornTailTest {
         block.offset(),
         block.number(),
         block.durableBlock(),
-        block.firstOfBlockBefore(),
+        block.previousBlockFirstIndex(),
         block.previous(),
         block.first(),
         block.last(),
@@ -106,10 +106,10 @@ class TornTailTest {
   }
 
   @Test
-  void zerosBehindTheTailAreACleanEnd() throws Exception {
+  void trailingZerosAreNotATornTail() throws Exception {
     CrashDisk disk = threeBlocks(30);
     byte[] bytes = disk.content(segment(1));
-    disk.spoil(segment(1), Arrays.copyOf(bytes, bytes.length + (1 << 20)));
+    disk.overwrite(segment(1), Arrays.copyOf(bytes, bytes.length + (1 << 20)));
 
     RaftStorage storage = resume(disk);
 
@@ -118,14 +118,14 @@ class TornTailTest {
   }
 
   @Test
-  void blocksOfAnOlderEpochBehindTheTailAreIgnored() throws Exception {
+  void trailingBlocksOfOlderEpochAreIgnored() throws Exception {
     CrashDisk disk = threeBlocks(30);
     BlockHeader last = Blocks.of(disk, 1).get(2);
     byte[] bytes = disk.content(segment(1)).clone();
     byte[] header = Arrays.copyOfRange(bytes, (int) last.offset(), (int) last.offset() + 512);
     int at = (int) last.offset() + 512;
     System.arraycopy(header, 0, bytes, at, 512);
-    disk.spoil(segment(1), bytes);
+    disk.overwrite(segment(1), bytes);
     BlockHeader old =
         new BlockHeader(
             BlockHeader.Kind.APPEND,
@@ -147,7 +147,7 @@ class TornTailTest {
   }
 
   @Test
-  void aNewestSegmentWhoseNameWasLostIsATornTailIfNothingProvesItsBlocks() throws Exception {
+  void lostLastSegmentIsToleratedIfNotKnownDurable() throws Exception {
     CrashDisk disk = threeBlocks(30);
     RaftStorage storage = resume(disk);
     assertThat(storage.log().last().index()).isEqualTo(4);
@@ -175,7 +175,7 @@ class TornTailTest {
   }
 
   @Test
-  void aShorterLogOverADurableLongerOneIsNoDamage() throws Exception {
+  void overwriteThatShortensLogIsNotCorruption() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 3);
@@ -188,7 +188,7 @@ class TornTailTest {
   }
 
   @Test
-  void whatWasBelievedAfterAKillSurvivesTheNextPowerCut() throws Exception {
+  void entriesRecoveredAfterKillSurvivePowerCut() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);

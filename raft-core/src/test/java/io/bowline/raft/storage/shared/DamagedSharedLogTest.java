@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,25 +22,25 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests recovery of a shared log from torn writes and corruption (docs/design/durability.md). */
-class DamagedSharedLogTest extends SharedLogUnderTest {
+class DamagedSharedLogTest extends SharedLogTestBase {
   private static final int ENTRIES = 30;
 
   /**
    * An intact log of three segments. Its last block, with the last entry, is not yet recorded as
    * durable.
    */
-  private Path whole = Path.of("");
+  private Path intact = Path.of("");
 
   private RaftStorage written;
 
   @BeforeEach
   void write() throws IOException {
-    whole = temp.resolve("host");
-    written = make(open(whole), A);
+    intact = temp.resolve("host");
+    written = createReplica(open(intact), A);
     for (long index = 1; index <= ENTRIES; index++) {
       append(written, index, 1, 1, 3_000);
     }
-    assertThat(segments(whole)).hasSize(3);
+    assertThat(segments(intact)).hasSize(3);
   }
 
   /** Returns the offsets of a segment's blocks. */
@@ -52,14 +52,14 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
         .toList();
   }
 
-  private interface Harm {
-    void to(Path segment, List<Integer> blocks) throws IOException;
+  private interface Corruption {
+    void apply(Path segment, List<Integer> blocks) throws IOException;
   }
 
-  private Path harmed(int segment, Harm harm) throws IOException {
-    Path copy = copyOf(whole);
+  private Path corruptedCopy(int segment, Corruption corruption) throws IOException {
+    Path copy = copyOf(intact);
     Path file = segments(copy).get(segment);
-    harm.to(file, blocks(file));
+    corruption.apply(file, blocks(file));
     return copy;
   }
 
@@ -73,7 +73,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
     return blocks.get(blocks.size() - 1);
   }
 
-  private void starts(Path directory, int entries) throws IOException {
+  private void assertStarts(Path directory, int entries) throws IOException {
     try (SharedLog log = open(directory)) {
       RaftStorage storage = resume(log, A);
       assertThat(entries(storage)).hasSize(entries);
@@ -84,12 +84,12 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
     }
   }
 
-  private void refuses(Path directory, String... words) throws IOException {
+  private void assertRefused(Path directory, String... fragments) throws IOException {
     Map<Path, Long> before = new TreeMap<>();
     segments(directory).forEach(file -> before.put(file, file.toFile().length()));
 
     assertThatThrownBy(() -> open(directory))
-        .hasMessageContainingAll(words)
+        .hasMessageContainingAll(fragments)
         .hasMessageContaining("damaged-log.md");
     assertThat(segments(directory))
         .allMatch(file -> Long.valueOf(file.toFile().length()).equals(before.get(file)))
@@ -97,12 +97,12 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void case1TheLastBlockIsCutAtEachByte() throws IOException {
+  void truncatedLastBlockIsDropped() throws IOException {
     int length = BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES + Frame.HEADER_BYTES + 3_000;
     for (int cut = 0; cut < length; cut += cut < 120 ? 1 : 97) { // each byte of the three headers
       int kept = cut;
-      starts(
-          harmed(
+      assertStarts(
+          corruptedCopy(
               2,
               (file, blocks) ->
                   Files.write(file, Arrays.copyOf(Files.readAllBytes(file), last(blocks) + kept))),
@@ -111,7 +111,7 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   private Path withHalfAPayload(int fromEnd) throws IOException {
-    return harmed(
+    return corruptedCopy(
         2,
         (file, blocks) ->
             change(
@@ -123,14 +123,14 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void cases2And3HalfAPayloadIsATornTailUnlessItIsProved() throws IOException {
-    starts(withHalfAPayload(1), ENTRIES - 1);
-    done(written::idle);
-    refuses(withHalfAPayload(2), "is corrupt", "were durable");
+  void partialPayloadIsDroppedUnlessKnownDurable() throws IOException {
+    assertStarts(withHalfAPayload(1), ENTRIES - 1);
+    assertCompletes(written::idle);
+    assertRefused(withHalfAPayload(2), "is corrupt", "were durable");
   }
 
   @Test
-  void cases4To7And21AnyHarmBeforeTheLastBlockIsRefused() throws IOException {
+  void corruptionBeforeLastBlockPreventsStart() throws IOException {
     for (int segment = 0; segment < 3; segment++) {
       for (int offset :
           new int[] {
@@ -141,26 +141,26 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
             BlockHeader.HEADER_BYTES + 4,
             BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES
           }) {
-        refuses(
-            harmed(
+        assertRefused(
+            corruptedCopy(
                 segment,
                 (file, blocks) ->
                     change(file, bytes -> bytes[blocks.get(0) + offset] ^= (byte) 0x80)),
             "at byte 4096 is corrupt");
       }
-      refuses(
-          harmed(
+      assertRefused(
+          corruptedCopy(
               segment,
               (file, blocks) ->
                   change(
                       file, bytes -> Arrays.fill(bytes, blocks.get(1), blocks.get(2), (byte) 0))),
           "at byte 8192");
-      refuses(
-          harmed(segment, (file, blocks) -> change(file, bytes -> bytes[20] ^= 1)),
+      assertRefused(
+          corruptedCopy(segment, (file, blocks) -> change(file, bytes -> bytes[20] ^= 1)),
           "its header is not intact");
     }
-    refuses(
-        harmed(
+    assertRefused(
+        corruptedCopy(
             1,
             (file, blocks) ->
                 Files.write(file, Arrays.copyOf(Files.readAllBytes(file), last(blocks)))),
@@ -168,14 +168,14 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void cases8And9ZerosAndOlderBlocksBehindTheTailAreNone() throws IOException {
-    starts(
-        harmed(
+  void trailingZerosAndStaleBlocksAreIgnored() throws IOException {
+    assertStarts(
+        corruptedCopy(
             2, (file, blocks) -> Files.write(file, new byte[1 << 20], StandardOpenOption.APPEND)),
         ENTRIES);
-    byte[] older = Files.readAllBytes(segments(whole).get(1));
-    starts(
-        harmed(
+    byte[] older = Files.readAllBytes(segments(intact).get(1));
+    assertStarts(
+        corruptedCopy(
             2,
             (file, blocks) -> {
               byte[] recycled = older.clone();
@@ -187,26 +187,26 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void cases10And11ASegmentIsMissing() throws IOException {
+  void missingSegmentPreventsStart() throws IOException {
     for (int segment = 0; segment < 3; segment++) {
-      refuses(
-          harmed(segment, (file, blocks) -> Files.delete(file)),
+      assertRefused(
+          corruptedCopy(segment, (file, blocks) -> Files.delete(file)),
           "it is missing",
           "segments 1 to 3");
     }
   }
 
   @Test
-  void cases12And13ASegmentIsAnotherOne() throws IOException {
-    refuses(
-        harmed(
+  void renamedOrForeignSegmentPreventsStart() throws IOException {
+    assertRefused(
+        corruptedCopy(
             0,
             (file, blocks) ->
-                Files.copy(segments(whole).get(1), file, StandardCopyOption.REPLACE_EXISTING)),
+                Files.copy(segments(intact).get(1), file, StandardCopyOption.REPLACE_EXISTING)),
         "under another name");
     open(temp.resolve("other"));
-    refuses(
-        harmed(
+    assertRefused(
+        corruptedCopy(
             0,
             (file, blocks) ->
                 Files.copy(
@@ -217,11 +217,12 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void cases14And15AVoteNeverPassesForATornTail() throws IOException {
-    done(completion -> written.saveBallot(new Ballot(2, Fixture.SELF), completion));
+  void corruptVoteIsNeverDroppedAsTornTail() throws IOException {
+    assertCompletes(
+        completion -> written.saveBallot(new Ballot(2, StorageFixture.SELF), completion));
 
-    refuses(
-        harmed(
+    assertRefused(
+        corruptedCopy(
             2,
             (file, blocks) ->
                 change(
@@ -229,30 +230,31 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
                     bytes -> bytes[blocks.get(blocks.size() - 2) + BlockHeader.HEADER_BYTES] ^= 1)),
         "were durable");
     Path withoutProof =
-        harmed(2, (file, blocks) -> change(file, bytes -> bytes[last(blocks)] ^= 1));
-    assertThat(resume(open(withoutProof), A).ballot()).isEqualTo(new Ballot(2, Fixture.SELF));
+        corruptedCopy(2, (file, blocks) -> change(file, bytes -> bytes[last(blocks)] ^= 1));
+    assertThat(resume(open(withoutProof), A).ballot())
+        .isEqualTo(new Ballot(2, StorageFixture.SELF));
   }
 
   @Test
-  void anIdentityThatIsLostSpoiltOrOlderThanTheLogIsRefused() throws IOException {
-    refuses(
-        harmed(0, (file, blocks) -> Files.delete(file.resolveSibling("../identity"))),
+  void missingCorruptOrStaleManifestPreventsStart() throws IOException {
+    assertRefused(
+        corruptedCopy(0, (file, blocks) -> Files.delete(file.resolveSibling("../identity"))),
         "missing or older");
-    refuses(
-        harmed(
+    assertRefused(
+        corruptedCopy(
             0,
             (file, blocks) -> change(file.resolveSibling("../identity"), bytes -> bytes[30] ^= 1)),
         "checksum");
-    Path later = copyOf(whole);
-    starts(later, ENTRIES);
+    Path later = copyOf(intact);
+    assertStarts(later, ENTRIES);
     Files.copy(
-        whole.resolve("identity"), later.resolve("identity"), StandardCopyOption.REPLACE_EXISTING);
-    refuses(later, "missing or older");
+        intact.resolve("identity"), later.resolve("identity"), StandardCopyOption.REPLACE_EXISTING);
+    assertRefused(later, "missing or older");
   }
 
   @Test
-  void aCloseInOrderProvesTheLastBlock() throws IOException {
-    Path closed = copyOf(whole);
+  void cleanCloseRecordsLastBlockAsDurable() throws IOException {
+    Path closed = copyOf(intact);
     try (SharedLog log = open(closed)) {
       append(resume(log, A), ENTRIES + 1, 1, 1, 5);
     }
@@ -260,6 +262,6 @@ class DamagedSharedLogTest extends SharedLogUnderTest {
     int block = last(blocks(newest));
     change(newest, bytes -> bytes[block] ^= 1);
 
-    refuses(closed, "were durable");
+    assertRefused(closed, "were durable");
   }
 }

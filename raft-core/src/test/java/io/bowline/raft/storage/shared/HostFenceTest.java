@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,21 +17,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A restored copy of a host directory is fenced as a whole, and can then hold new replicas. */
-class HostFenceTest extends SharedLogUnderTest {
+class HostFenceTest extends SharedLogTestBase {
   private static final GroupId C = GroupId.of("c");
 
   @Test
   void fenceCoversOpenAndClosedReplicas() throws IOException {
     SharedLog log = open(temp);
-    RaftStorage running = make(log, B);
+    RaftStorage running = createReplica(log, B);
     List<IOException> failures = new ArrayList<>();
     running.onFailure(failures::add);
-    make(log, C).close();
+    createReplica(log, C).close();
 
-    make(log, A).fence("restored copy");
+    createReplica(log, A).fence("restored copy");
 
     assertThat(failures).singleElement().asString().contains("restored copy");
-    assertThat(Fixture.trySaveBallot(running, new Ballot(2, null))).hasMessageContaining("fenced");
+    assertThat(StorageFixture.trySaveBallot(running, new Ballot(2, null)))
+        .hasMessageContaining("fenced");
     SharedLog restarted = open(copyOf(temp));
     for (GroupId group : List.of(A, B, C)) {
       assertThatThrownBy(() -> resume(restarted, group)).hasMessageContaining("fenced");
@@ -42,12 +43,12 @@ class HostFenceTest extends SharedLogUnderTest {
   @ValueSource(booleans = {false, true})
   void replacementDoesNotInheritTheFencedPrefix(boolean restart) throws IOException {
     SharedLog log = open(temp);
-    RaftStorage copy = make(log, A);
+    RaftStorage copy = createReplica(log, A);
     copy.fence("restored copy");
     copy.close();
     log.destroy(A);
 
-    RaftStorage replacement = make(restart ? open(copyOf(temp)) : log, A);
+    RaftStorage replacement = createReplica(restart ? open(copyOf(temp)) : log, A);
 
     assertThat(prefix(replacement)).isNotEqualTo(prefix(copy));
   }
@@ -55,22 +56,22 @@ class HostFenceTest extends SharedLogUnderTest {
   @Test
   void newReplicasSurviveALateFenceAndShareAPrefixAcrossRestarts() throws IOException {
     SharedLog log = open(temp);
-    RaftStorage copy = make(log, A);
+    RaftStorage copy = createReplica(log, A);
     copy.fence("reported by n2");
-    RaftStorage fresh = make(log, B);
+    RaftStorage fresh = createReplica(log, B);
 
     copy.fence("reported by n3");
 
     append(fresh, 1, 1, 1, 10);
     SharedLog restarted = open(copyOf(temp));
-    assertThat(prefix(make(restarted, C))).isEqualTo(prefix(resume(restarted, B)));
+    assertThat(prefix(createReplica(restarted, C))).isEqualTo(prefix(resume(restarted, B)));
   }
 
   @Test
   void restartRemovesLeftoverSnapshotsOfALaterPrefix() throws IOException {
     SharedLog log = open(temp);
-    make(log, A).fence("restored copy");
-    RaftStorage fresh = make(log, B);
+    createReplica(log, A).fence("restored copy");
+    RaftStorage fresh = createReplica(log, B);
     fresh.close();
     log.destroy(B);
     log.close();

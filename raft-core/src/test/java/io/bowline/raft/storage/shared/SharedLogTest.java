@@ -15,7 +15,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests that groups in a shared log share writes and fsyncs while their data stays separate. */
-class SharedLogTest extends SharedLogUnderTest {
+class SharedLogTest extends SharedLogTestBase {
   private static final Path MEMORY = Path.of("/data/host");
 
   private Path directory() {
@@ -34,38 +34,38 @@ class SharedLogTest extends SharedLogUnderTest {
   }
 
   @Test
-  void aGroupAtRestKeepsNoSegmentAndLosesNothing() throws IOException {
+  void idleGroupDoesNotBlockCleaningAndKeepsItsData() throws IOException {
     SharedLog log = open(directory());
-    RaftStorage resting = make(log, A);
-    append(resting, 1, 1, 3, 100);
-    resting.remember(Fixture.OTHER.incarnation(), new StartPair(4, 5), any -> true);
-    RaftStorage busy = make(log, B);
+    RaftStorage idle = createReplica(log, A);
+    append(idle, 1, 1, 3, 100);
+    idle.remember(StorageFixture.OTHER.incarnation(), new StartPair(4, 5), any -> true);
+    RaftStorage busy = createReplica(log, B);
     for (long index = 1; index <= 400; index++) {
       append(busy, index, 1, 1, 3_000);
       busy.compact(index - 10);
       assertThat(log.bytes()).isLessThanOrEqualTo(2 * log.liveBytes() + 3 * SEGMENT);
     }
     assertThat(segments(directory())).hasSizeLessThan(6);
-    assertThat(entries(resting)).containsExactly("1@1:100", "2@1:100", "3@1:100");
+    assertThat(entries(idle)).containsExactly("1@1:100", "2@1:100", "3@1:100");
 
     SharedLog again = open(copyOf(directory()));
     RaftStorage found = resume(again, A);
-    assertThat(entries(found)).isEqualTo(entries(resting));
-    assertThat(found.ballot()).isEqualTo(new Ballot(1, Fixture.OTHER));
-    assertThat(found.remembered()).isEqualTo(resting.remembered());
+    assertThat(entries(found)).isEqualTo(entries(idle));
+    assertThat(found.ballot()).isEqualTo(new Ballot(1, StorageFixture.OTHER));
+    assertThat(found.remembered()).isEqualTo(idle.remembered());
     assertThat(entries(resume(again, B))).hasSize(10).endsWith("400@1:3000");
   }
 
   @Test
-  void whatWasDestroyedNeverComesBackToItsSuccessor() throws IOException {
+  void recreatedGroupDoesNotSeeDestroyedEntries() throws IOException {
     SharedLog log = open(directory());
-    RaftStorage first = make(log, A);
+    RaftStorage first = createReplica(log, A);
     append(first, 1, 1, 5, 100);
     assertThatThrownBy(() -> log.destroy(A)).hasMessageContaining("close it first");
     first.close();
     log.destroy(A);
     assertThat(open(copyOf(directory())).groups()).isEmpty();
-    append(make(log, A), 1, 1, 2, 7);
+    append(createReplica(log, A), 1, 1, 2, 7);
 
     RaftStorage found = resume(open(copyOf(directory())), A);
     assertThat(found.identity().incarnation()).isNotEqualTo(first.identity().incarnation());
@@ -92,22 +92,22 @@ class SharedLogTest extends SharedLogUnderTest {
               }
             },
             MEMORY);
-    List<RaftStorage> groups = List.of(make(log, A), make(log, B));
-    List<String> told = new ArrayList<>();
+    List<RaftStorage> groups = List.of(createReplica(log, A), createReplica(log, B));
+    List<String> completions = new ArrayList<>();
     throwsNow.set(true);
 
     List<EntryBatch> entries = List.of(Entries.batch(1, 1, 1, 10));
-    Completion tells = failure -> told.add("" + failure);
-    assertThatThrownBy(() -> groups.get(0).append(entries, 0, tells))
+    Completion callback = failure -> completions.add("" + failure);
+    assertThatThrownBy(() -> groups.get(0).append(entries, 0, callback))
         .isInstanceOf(NoClassDefFoundError.class);
-    groups.get(1).append(entries, 0, tells);
+    groups.get(1).append(entries, 0, callback);
 
-    assertThat(told).hasSize(2).allMatch(failure -> failure.contains("harm"));
+    assertThat(completions).hasSize(2).allMatch(failure -> failure.contains("harm"));
   }
 
   @Test
-  void writesThatWaitShareABlockAndItsForce() throws IOException {
-    List<Runnable> forcing = new ArrayList<>();
+  void queuedWritesShareOneFsync() throws IOException {
+    List<Runnable> pendingFsyncs = new ArrayList<>();
     AtomicBoolean holds = new AtomicBoolean();
     SharedLog log =
         open(
@@ -117,9 +117,9 @@ class SharedLogTest extends SharedLogUnderTest {
                 return new ForwardingDiskFile(file) {
                   @Override
                   public void force(Completion done) {
-                    forcing.add(() -> file.force(done));
+                    pendingFsyncs.add(() -> file.force(done));
                     if (!holds.get()) {
-                      forcing.remove(0).run();
+                      pendingFsyncs.remove(0).run();
                     }
                   }
                 };
@@ -128,28 +128,28 @@ class SharedLogTest extends SharedLogUnderTest {
             MEMORY);
     List<RaftStorage> groups = new ArrayList<>();
     for (int number = 0; number < 20; number++) {
-      groups.add(make(log, GroupId.of("g" + number)));
+      groups.add(createReplica(log, GroupId.of("g" + number)));
     }
     holds.set(true);
-    AtomicInteger told = new AtomicInteger();
+    AtomicInteger completions = new AtomicInteger();
     groups.forEach(
         group ->
             group.append(
-                List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> told.incrementAndGet()));
+                List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> completions.incrementAndGet()));
 
-    forcing.remove(0).run();
-    assertThat(told).hasValue(1);
-    forcing.remove(0).run();
-    assertThat(told).hasValue(20);
-    assertThat(forcing).isEmpty();
+    pendingFsyncs.remove(0).run();
+    assertThat(completions).hasValue(1);
+    pendingFsyncs.remove(0).run();
+    assertThat(completions).hasValue(20);
+    assertThat(pendingFsyncs).isEmpty();
   }
 
   @Test
-  void theStartOfAnotherHostDirectoryIsOneWriteForAllGroups() throws IOException {
+  void peerHostBootIdIsWrittenOnceForAllGroups() throws IOException {
     CrashDisk disk = new CrashDisk();
     SharedLog log = open(disk, MEMORY);
-    RaftStorage a = make(log, A);
-    RaftStorage b = make(log, B);
+    RaftStorage a = createReplica(log, A);
+    RaftStorage b = createReplica(log, B);
     a.remember(new Incarnation(9, 1), new StartPair(1, 1), any -> true);
     b.remember(new Incarnation(9, 3), new StartPair(1, 1), any -> true);
     a.remember(new Incarnation(9, 1), new StartPair(2, 7), any -> true);
@@ -163,11 +163,11 @@ class SharedLogTest extends SharedLogUnderTest {
 
   /** Covers entries that the cleaner copies to positions after later entries and overwrites. */
   @Test
-  void randomLivesOfThreeGroupsEqualTheirModel() throws IOException {
+  void randomOperationsOnThreeGroupsMatchModel() throws IOException {
     SharedLog log = open(directory());
     List<Model> models = new ArrayList<>();
     for (String name : List.of("a", "b", "c")) {
-      models.add(new Model(GroupId.of(name), make(log, GroupId.of(name))));
+      models.add(new Model(GroupId.of(name), createReplica(log, GroupId.of(name))));
     }
     Path place = directory();
     for (int step = 1; step <= 1_000; step++) {
@@ -212,12 +212,12 @@ class SharedLogTest extends SharedLogUnderTest {
       } else if (what == 1 && !entries.isEmpty()) {
         entries.subList(random.nextInt(entries.size()), entries.size()).clear();
         term++;
-        done(completion -> storage.saveBallot(new Ballot(term, null), completion));
+        assertCompletes(completion -> storage.saveBallot(new Ballot(term, null), completion));
       }
       EntryBatch batch =
           Entries.batch(
               before + entries.size() + 1, term, 1 + random.nextInt(4), random.nextInt(1, 900));
-      done(completion -> storage.append(List.of(batch), 0, completion));
+      assertCompletes(completion -> storage.append(List.of(batch), 0, completion));
       entries.addAll(Entries.texts(batch));
       lastTerm = term;
     }

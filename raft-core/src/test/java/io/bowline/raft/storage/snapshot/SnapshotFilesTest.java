@@ -30,24 +30,24 @@ class SnapshotFilesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 262_079, 262_080, 262_081, 900_000})
-  void whatWasWrittenComesBack(int bytes) throws Exception {
+  void snapshotRoundTrips(int bytes) throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 7, bytes, bytes);
 
     assertThat(files.kept()).containsExactly(new EntryId(7, 3));
-    Snapshots.requireWhole(Snapshots.on(disk), new EntryId(7, 3), bytes, bytes);
+    Snapshots.assertIntact(Snapshots.on(disk), new EntryId(7, 3), bytes, bytes);
   }
 
   @Test
-  void itGoesPastThePageCacheOfARealDisk(@TempDir Path directory) throws Exception {
+  void snapshotRoundTripsOnRealDisk(@TempDir Path directory) throws Exception {
     SnapshotFiles files = new SnapshotFiles(new FileDisk(), directory.resolve("snapshots"), 0);
     Snapshots.publish(files, 7, 100, 1_000_000);
 
-    Snapshots.requireWhole(files, new EntryId(7, 3), 100, 1_000_000);
+    Snapshots.assertIntact(files, new EntryId(7, 3), 100, 1_000_000);
   }
 
   @Test
-  void theNewestTwoAreKeptAndWhatIsBeingRead() throws Exception {
+  void retainsNewestTwoAndOpenSnapshots() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);
     SnapshotReader sent = files.open(new EntryId(1, 3), FREE);
@@ -64,7 +64,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void oneThatWasGivenUpLeavesNothing() throws Exception {
+  void abandonedSnapshotLeavesNoFile() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     SnapshotWriter writer = files.create(Snapshots.meta(3), FREE);
     writer.state(0).write(new byte[300_000]);
@@ -80,7 +80,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void aFullDiskLeavesNothingAndTheNextOneFindsRoom() throws Exception {
+  void fullDiskLeavesNoPartialFileAndRetrySucceeds() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);
     long used = disk.used();
@@ -97,7 +97,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void aPartThatHasEndedTakesNothingMore() throws Exception {
+  void endedSectionRejectsWrites() throws Exception {
     SnapshotWriter writer = Snapshots.on(disk).create(Snapshots.meta(3), FREE);
     OutputStream sessions = writer.sessions();
     OutputStream state = writer.state(0);
@@ -109,38 +109,38 @@ class SnapshotFilesTest {
 
   /** Flips a bit in every non-zero byte, and truncates the file at every chunk boundary. */
   @Test
-  void nothingThatRottedPassesForWhole() throws Exception {
+  void anyBitFlipOrTruncationIsDetected() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 7, 30, 50);
-    byte[] whole = disk.content(Snapshots.file(7));
+    byte[] intact = disk.content(Snapshots.file(7));
     Set<Integer> used = new HashSet<>();
-    for (int at = 0; at < whole.length; at++) {
-      if (whole[at] != 0) {
+    for (int at = 0; at < intact.length; at++) {
+      if (intact[at] != 0) {
         used.add(at);
       }
     }
     assertThat(used).hasSizeGreaterThan(300);
     for (int at : used) {
-      byte[] rotten = whole.clone();
-      rotten[at] ^= 4;
-      requireDamaged(rotten);
+      byte[] corrupt = intact.clone();
+      corrupt[at] ^= 4;
+      requireDamaged(corrupt);
     }
-    for (int length = 0; length < whole.length; length += SnapshotChunkHeader.ALIGNMENT) {
-      requireDamaged(Arrays.copyOf(whole, length));
+    for (int length = 0; length < intact.length; length += SnapshotChunkHeader.ALIGNMENT) {
+      requireDamaged(Arrays.copyOf(intact, length));
     }
-    requireDamaged(Arrays.copyOf(whole, whole.length + SnapshotChunkHeader.ALIGNMENT));
+    requireDamaged(Arrays.copyOf(intact, intact.length + SnapshotChunkHeader.ALIGNMENT));
   }
 
   private void requireDamaged(byte[] content) throws IOException {
-    disk.spoil(Snapshots.file(7), content);
+    disk.overwrite(Snapshots.file(7), content);
     SnapshotFiles files = Snapshots.on(disk);
     assertThatIOException()
-        .isThrownBy(() -> Snapshots.requireWhole(files, new EntryId(7, 3), 30, 50))
+        .isThrownBy(() -> Snapshots.assertIntact(files, new EntryId(7, 3), 30, 50))
         .withMessageContaining("is corrupt");
   }
 
   @Test
-  void theChunksOfAnotherSnapshotAreNone() throws Exception {
+  void chunksOfAnotherSnapshotAreRejected() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 7, 30, 50);
     Snapshots.publish(files, 8, 30, 50);
@@ -154,7 +154,7 @@ class SnapshotFilesTest {
 
   /** A corrupt snapshot must not cause the previous one to be deleted (durability P6). */
   @Test
-  void aDamagedOneCountsForNothingAndGoesWhenThereIsAnother() throws Exception {
+  void corruptSnapshotIsIgnoredAndDeletedOnceReplaced() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);
     Snapshots.publish(files, 2, 10, 10);
@@ -168,13 +168,13 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void itIsReadBackBeforeItCounts() throws Exception {
+  void snapshotIsVerifiedBeforePublishing() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);
     SnapshotWriter writer = files.create(Snapshots.meta(2), FREE);
     writer.state(0).write(new byte[10]);
     Path temp = Snapshots.DIRECTORY.resolve("new.tmp");
-    disk.spoil(temp, new byte[5]);
+    disk.overwrite(temp, new byte[5]);
 
     assertThatThrownBy(writer::publish).isInstanceOf(StorageException.class);
 
@@ -184,20 +184,20 @@ class SnapshotFilesTest {
 
   /** Cuts the power before each operation, with every subset of unsynced changes surviving. */
   @Test
-  void everySurvivorOfACrashHasTheNewestThatWasPublished() throws Exception {
-    CrashDisk whole = new CrashDisk();
-    publishFour(whole, new int[1]);
+  void publishedSnapshotSurvivesCrashAtAnyPoint() throws Exception {
+    CrashDisk intact = new CrashDisk();
+    publishFour(intact, new int[1]);
     int cases = 0;
-    for (int cut = 0; cut <= whole.operations(); cut++) {
+    for (int cut = 0; cut <= intact.operations(); cut++) {
       CrashDisk cutOff = new CrashDisk();
       cutOff.cutBefore(cut);
       int[] published = new int[1];
       try {
         publishFour(cutOff, published);
       } catch (CrashDisk.PowerCut e) {
-        assertThat(cut).isLessThan(whole.operations());
+        assertThat(cut).isLessThan(intact.operations());
       }
-      for (CrashDisk after : cutOff.survivors()) {
+      for (CrashDisk after : cutOff.crashStates()) {
         cases++;
         requireNewest(after, published[0]);
       }
@@ -221,7 +221,7 @@ class SnapshotFilesTest {
       assertThat(kept.get(0).index()).isBetween((long) published, published + 1L);
     }
     for (EntryId last : kept) {
-      Snapshots.requireWhole(files, last, 20, 30);
+      Snapshots.assertIntact(files, last, 20, 30);
     }
     CrashDisk again = disk.afterPowerCut(false); // opening made the snapshots durable
     assertThat(Snapshots.on(again).kept()).isEqualTo(kept);

@@ -39,7 +39,7 @@ class SnapshotMetadataCodecTest {
   }
 
   @Test
-  void numbersAtTheEdgesOfTheirRangesAreRead() throws IOException {
+  void boundaryValuesAreAccepted() throws IOException {
     assertThat(decode(1, 1, 0, 0, 0).last()).isEqualTo(new EntryId(1, 1));
     assertThat(decode(7, 2, 0, 7, 2).membership().id()).isEqualTo(new EntryId(7, 2));
   }
@@ -56,14 +56,14 @@ class SnapshotMetadataCodecTest {
     "1, 1, 0, 0, -1",
     "1, 1, 0, 0, 2"
   })
-  void numbersBeyondThemAreRefused(long index, long term, long time, long changed, long changedIn) {
+  void outOfRangeValuesAreRejected(long index, long term, long time, long changed, long changedIn) {
     assertThatThrownBy(() -> decode(index, term, time, changed, changedIn))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("invalid snapshot metadata");
   }
 
   @Test
-  void anotherFeatureLevelOrAnEarlyEndIsRefused() {
+  void unsupportedFeatureLevelOrTruncationIsRejected() {
     for (int level : new int[] {0, Membership.FEATURE_LEVEL + 1}) {
       assertThatThrownBy(() -> SnapshotMetadataCodec.decode(META.id(), meta().putInt(0, level)))
           .hasMessageContaining("needs feature level " + level);
@@ -89,7 +89,7 @@ class SnapshotMetadataCodecTest {
 
   @ParameterizedTest
   @CsvSource({"0, 4096", "4032, 4096", "4033, 8192", "262080, 262144"})
-  void aChunkEndsWithItsLastPage(int payload, int padded) throws IOException {
+  void chunkIsPaddedToPageBoundary(int payload, int padded) throws IOException {
     assertThat(chunk(payload, 48, SnapshotCompression.MOST_CODE, 64 + payload).end())
         .isEqualTo(POSITION + padded);
   }
@@ -109,7 +109,7 @@ class SnapshotMetadataCodecTest {
     "8, 1, 73, checksum",
     "8, 1, 63, the file ends at byte 8255"
   })
-  void aChunkThatCannotBeIsRefused(int field, int value, int found, String why) {
+  void invalidChunkIsRejected(int field, int value, int found, String why) {
     assertThatThrownBy(() -> chunk(10, field, value, found))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(why);

@@ -55,16 +55,16 @@ class SnapshotReceiverTest {
     return Snapshots.on(on);
   }
 
-  private long sendFrom(SnapshotFiles intake, long offset, int chunks) throws IOException {
+  private long sendFrom(SnapshotFiles receiver, long offset, int chunks) throws IOException {
     long at = offset;
     for (int i = 0; i < chunks && at < sent.bytes(); i++) {
-      at = intake.store(chunk(at), FREE);
+      at = receiver.store(chunk(at), FREE);
     }
     return at;
   }
 
   @Test
-  void allOfItIsPublishedWhenItIsWhole() throws IOException {
+  void snapshotIsPublishedOnceFullyReceived() throws IOException {
     SnapshotFiles files = files(disk);
 
     assertThat(sendFrom(files, 0, 2)).isLessThan(sent.bytes());
@@ -73,12 +73,12 @@ class SnapshotReceiverTest {
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta()); // idempotent
 
-    Snapshots.requireWhole(files, LAST, 50_000, STATE);
+    Snapshots.assertIntact(files, LAST, 50_000, STATE);
     assertThat(disk.files()).containsExactly(Snapshots.file(7));
   }
 
   @Test
-  void whatHasComeStaysOverARestartAsFarAsItIsWhole() throws IOException {
+  void transferResumesFromIntactPrefixAfterRestart() throws IOException {
     long at = sendFrom(files(disk), 0, 3);
     byte[] partial = disk.content(TEMP).clone();
     partial[partial.length / 2] ^= 1;
@@ -86,34 +86,34 @@ class SnapshotReceiverTest {
     SnapshotFiles again = files(disk);
     assertThat(again.store(chunk(0), FREE)).isEqualTo(at);
     again.close();
-    disk.spoil(TEMP, partial);
-    long whole = files(disk).store(chunk(at), FREE);
+    disk.overwrite(TEMP, partial);
+    long intactBytes = files(disk).store(chunk(at), FREE);
 
-    assertThat(whole).isPositive().isLessThan(at);
+    assertThat(intactBytes).isPositive().isLessThan(at);
   }
 
   @Test
-  void whatHasComeOfAnotherOneIsOfNoUse() throws IOException {
-    SnapshotFiles intake = files(disk);
-    sendFrom(intake, 0, 3);
+  void differentSnapshotRestartsTransfer() throws IOException {
+    SnapshotFiles receiver = files(disk);
+    sendFrom(receiver, 0, 3);
     Snapshots.publish(Snapshots.on(sender), 8, 50_000, STATE);
     SnapshotReader other = Snapshots.on(sender).open(new EntryId(8, 3), FREE);
 
     SnapshotId id = other.meta().id();
-    assertThat(intake.store(chunk(id, 4096, other.chunk(4096)), FREE)).isZero();
-    assertThat(intake.store(chunk(id, 0, other.chunk(0)), FREE)).isEqualTo(4096);
+    assertThat(receiver.store(chunk(id, 4096, other.chunk(4096)), FREE)).isZero();
+    assertThat(receiver.store(chunk(id, 0, other.chunk(0)), FREE)).isEqualTo(4096);
   }
 
   @Test
-  void aChunkThatIsNotWholeComesAgain() throws IOException {
-    SnapshotFiles intake = files(disk);
+  void corruptChunkIsRequestedAgain() throws IOException {
+    SnapshotFiles receiver = files(disk);
     byte[] bytes = bytes(sent.chunk(0));
     bytes[70] ^= 1;
 
-    assertThat(intake.store(chunk(sent.meta().id(), 0, Payload.of(bytes)), FREE)).isZero();
-    assertThat(intake.store(chunk(0), FREE)).isEqualTo(4096);
+    assertThat(receiver.store(chunk(sent.meta().id(), 0, Payload.of(bytes)), FREE)).isZero();
+    assertThat(receiver.store(chunk(0), FREE)).isEqualTo(4096);
     Payload half = Payload.of(Arrays.copyOf(bytes(sent.chunk(4096)), 4096));
-    assertThat(intake.store(chunk(sent.meta().id(), 4096, half), FREE)).isEqualTo(4096);
+    assertThat(receiver.store(chunk(sent.meta().id(), 4096, half), FREE)).isEqualTo(4096);
   }
 
   /**
@@ -121,27 +121,27 @@ class SnapshotReceiverTest {
    * chunk.
    */
   @Test
-  void whatRottedMeanwhileIsNotPublished() throws IOException {
+  void snapshotCorruptedOnDiskIsNotPublished() throws IOException {
     SnapshotFiles files = files(disk);
     sendFrom(files, 0, 100);
-    byte[] rotten = disk.content(TEMP).clone();
-    rotten[rotten.length - 10_000] ^= 1;
-    disk.spoil(TEMP, rotten);
+    byte[] corrupt = disk.content(TEMP).clone();
+    corrupt[corrupt.length - 10_000] ^= 1;
+    disk.overwrite(TEMP, corrupt);
 
     assertThat(files.complete(sent.meta().id(), FREE)).isNull();
-    long whole = files.store(chunk(0), FREE);
-    assertThat(whole).isPositive().isLessThan(sent.bytes());
-    assertThat(sendFrom(files, whole, 100)).isEqualTo(sent.bytes());
+    long intactBytes = files.store(chunk(0), FREE);
+    assertThat(intactBytes).isPositive().isLessThan(sent.bytes());
+    assertThat(sendFrom(files, intactBytes, 100)).isEqualTo(sent.bytes());
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
     assertThat(files.kept()).containsExactly(LAST);
   }
 
   /** A power cut can persist a file's length without its content. */
   @Test
-  void whatIsWrongAsAWholeComesAgainFromTheBeginning() throws IOException {
+  void fileWithWrongLengthRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
     sendFrom(files, 0, 100);
-    disk.spoil(TEMP, Arrays.copyOf(disk.content(TEMP), (int) sent.bytes() + 4096));
+    disk.overwrite(TEMP, Arrays.copyOf(disk.content(TEMP), (int) sent.bytes() + 4096));
 
     assertThat(files.complete(sent.meta().id(), FREE)).isNull();
     assertThat(sendFrom(files, files.store(chunk(0), FREE), 100)).isEqualTo(sent.bytes());
@@ -149,7 +149,7 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  void aFullDiskTakesNoneAndKeepsItsRoom() throws IOException {
+  void transferIsRefusedWithoutEnoughFreeSpace() throws IOException {
     disk.limitTo(400_000);
     SnapshotFiles files = new SnapshotFiles(disk, Snapshots.DIRECTORY, 100_000);
 
@@ -160,7 +160,7 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  void whatALeaderBeganToSendGoesWithTheNextOwnOne() throws IOException {
+  void newerLocalSnapshotDiscardsPartialTransfer() throws IOException {
     SnapshotFiles files = files(disk);
     sendFrom(files, 0, 3);
 
@@ -173,10 +173,10 @@ class SnapshotReceiverTest {
 
   /** A second fsync could succeed without writing anything (durability D-e). */
   @Test
-  void whatCouldNotBeForcedComesAgainFromTheBeginning() throws IOException {
+  void failedFsyncRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
     sendFrom(files, 0, 100);
-    disk.failForce(1);
+    disk.failFsync(1);
 
     assertThat(files.complete(sent.meta().id(), FREE)).isNull();
     assertThat(files.complete(sent.meta().id(), FREE)).isNull();
@@ -184,15 +184,15 @@ class SnapshotReceiverTest {
     assertThat(files.store(chunk(0), FREE)).isEqualTo(4096);
     sendFrom(files, 4096, 100);
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
-    Snapshots.requireWhole(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
+    Snapshots.assertIntact(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
   }
 
   /** Readable data may exist only in the page cache (durability D-h). */
   @Test
-  void whatAnEarlierProcessCouldNotForceIsWrittenAnew() throws IOException {
+  void restartRewritesChunksAfterFailedFsync() throws IOException {
     SnapshotFiles files = files(disk);
     long at = sendFrom(files, 0, 100);
-    disk.failForce(1);
+    disk.failFsync(1);
     files.complete(sent.meta().id(), FREE);
 
     CrashDisk after = disk.afterProcessCrash();
@@ -200,20 +200,20 @@ class SnapshotReceiverTest {
     assertThat(next.store(chunk(at), FREE)).isEqualTo(at);
     assertThat(next.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
 
-    Snapshots.requireWhole(files(after.afterPowerCut(false)), LAST, 50_000, STATE);
+    Snapshots.assertIntact(files(after.afterPowerCut(false)), LAST, 50_000, STATE);
   }
 
   @Test
-  void aWriteThatFailsLeavesNoFileOpenAndTheRestComesLater() throws IOException {
+  void failedWriteClosesFileAndTransferResumes() throws IOException {
     CountingDisk counted = new CountingDisk(disk);
-    SnapshotFiles intake = Snapshots.on(counted);
-    long at = sendFrom(intake, 0, 1);
+    SnapshotFiles receiver = Snapshots.on(counted);
+    long at = sendFrom(receiver, 0, 1);
     disk.limitTo(disk.used());
 
-    assertThatThrownBy(() -> intake.store(chunk(at), FREE))
+    assertThatThrownBy(() -> receiver.store(chunk(at), FREE))
         .hasMessageContaining("cannot store the leader's snapshot");
     assertThat(counted.open()).isZero();
     disk.limitTo(Long.MAX_VALUE);
-    assertThat(sendFrom(intake, at, 100)).isEqualTo(sent.bytes());
+    assertThat(sendFrom(receiver, at, 100)).isEqualTo(sent.bytes());
   }
 }

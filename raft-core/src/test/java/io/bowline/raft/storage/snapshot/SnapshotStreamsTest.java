@@ -25,7 +25,7 @@ class SnapshotStreamsTest {
   SnapshotStreamsTest() throws IOException {}
 
   @Test
-  void bytesComeBackOneByOneAndEachPartEndsAtItsEnd() throws IOException {
+  void streamsRoundTripAndStopAtSectionEnd() throws IOException {
     try (SnapshotWriter writer = files.create(Snapshots.meta(5), Snapshots.FREE)) {
       OutputStream sessions = writer.sessions();
       sessions.write(200);
@@ -78,7 +78,7 @@ class SnapshotStreamsTest {
   }
 
   @Test
-  void aProcessReadsEachSnapshotWholeOnce() throws IOException {
+  void snapshotIsVerifiedOncePerProcess() throws IOException {
     Snapshots.publish(files, 5, 0, 1);
     SnapshotFiles later = Snapshots.on(disk);
     List<Integer> read = new ArrayList<>();
@@ -92,7 +92,7 @@ class SnapshotStreamsTest {
   }
 
   @Test
-  void aStateThatHasGrownAsksForRoomWhileItIsWritten() throws IOException {
+  void largeSnapshotRechecksFreeSpaceWhileWriting() throws IOException {
     AtomicInteger asked = new AtomicInteger();
     Disk filling =
         new ForwardingDisk(disk) {

@@ -9,7 +9,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.directory.Fixture;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -34,9 +34,9 @@ public final class Snapshots {
 
   public static SnapshotMeta meta(long index) {
     Membership founding =
-        Fixture.INITIAL
-            .naming(Fixture.NODE, Fixture.SELF.incarnation())
-            .naming(Fixture.OTHER.id(), Fixture.OTHER.incarnation());
+        StorageFixture.INITIAL
+            .naming(StorageFixture.NODE, StorageFixture.SELF.incarnation())
+            .naming(StorageFixture.OTHER.id(), StorageFixture.OTHER.incarnation());
     return new SnapshotMeta(
         new SnapshotId(0x1112131415161718L, index),
         new EntryId(index, 3),
@@ -70,7 +70,7 @@ public final class Snapshots {
   }
 
   /** Asserts that the snapshot contains exactly what {@link #publish} wrote. */
-  public static void requireWhole(SnapshotFiles files, EntryId last, int sessions, int state)
+  public static void assertIntact(SnapshotFiles files, EntryId last, int sessions, int state)
       throws IOException {
     try (SnapshotReader reader = files.open(last, FREE)) {
       assertThat(reader.meta()).isEqualTo(meta(last.index()));

@@ -31,22 +31,22 @@ import picocli.CommandLine.ScopeType;
         "Exit code: 0 done, 1 refused, 2 wrong usage, 3 outcome unknown, 4 no node " + "responded.")
 final class AdminCommand extends ChangeCommands {
   @Command(description = "Prints the status of each node.")
-  int status(@Mixin Watch watch) throws InterruptedException {
-    return watch.each(remote, survey -> StatusTables.status(remote, survey));
+  int status(@Mixin WatchOption watch) throws InterruptedException {
+    return watch.run(remote, survey -> StatusTables.status(remote, survey));
   }
 
   @Command(description = "Prints the members as their leader sees them.")
-  int members(@Mixin Watch watch) throws InterruptedException {
-    return watch.each(remote, survey -> StatusTables.members(remote, survey));
+  int members(@Mixin WatchOption watch) throws InterruptedException {
+    return watch.run(remote, survey -> StatusTables.members(remote, survey));
   }
 
   @Command(description = "Prints new events until Ctrl-C.")
   @SuppressWarnings("try") // the resource works in the background and is only closed here
-  int events(@Mixin Watch watch) throws InterruptedException {
+  int events(@Mixin WatchOption watch) throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
       Survey first = remote.survey(admin);
       if (first.hosts().isEmpty()) {
-        return remote.tell(Errand.silence(first));
+        return remote.printOutcome(AdminRequestRunner.noResponse(first));
       }
       try (Follower follower =
           new Follower(
@@ -55,11 +55,11 @@ final class AdminCommand extends ChangeCommands {
               () -> remote.survey(admin),
               event ->
                   Terminal.println(
-                      remote.isJson() ? LiveView.json(event) : StatusTables.event(event)))) {
-        Thread.sleep(watch.span().toMillis());
+                      remote.isJson() ? LiveView.json(event) : StatusTables.formatEvent(event)))) {
+        Thread.sleep(watch.duration().toMillis());
       }
     }
-    return Remote.DONE;
+    return ConnectionOptions.DONE;
   }
 
   @Command(description = "Serves a live view of all groups on localhost until Ctrl-C.")
@@ -70,16 +70,17 @@ final class AdminCommand extends ChangeCommands {
               defaultValue = "7480",
               description = "HTTP port; 0 picks a free one. Default: 7480.")
           int port,
-      @Mixin Watch watch)
+      @Mixin WatchOption watch)
       throws InterruptedException {
     List<String> unused = remote.nodes();
     try (GrpcAdmin admin = remote.connect();
         LiveView view = new LiveView(admin, remote.group, () -> remote.survey(admin), port)) {
-      new Facts().add("open", view.uri()).printLine(remote.isJson());
-      Thread.sleep(watch.span().toMillis());
-      return Remote.DONE;
+      new ResultFields().add("open", view.uri()).printLine(remote.isJson());
+      Thread.sleep(watch.duration().toMillis());
+      return ConnectionOptions.DONE;
     } catch (IOException e) {
-      return remote.tell(Errand.refused("PORT_TAKEN", e.getMessage() + ": choose another --port"));
+      return remote.printOutcome(
+          AdminRequestRunner.refused("PORT_TAKEN", e.getMessage() + ": choose another --port"));
     }
   }
 
@@ -88,7 +89,7 @@ final class AdminCommand extends ChangeCommands {
           "Transfers leadership to voter ID, or by default to the first voter that is ready.")
   int transfer(@Parameters(paramLabel = "ID", arity = "0..1", defaultValue = "") String id)
       throws InterruptedException {
-    return remote.tell(ask(group -> AdminRequest.newBuilder().setTransfer(id)));
+    return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setTransfer(id)));
   }
 
   @Command(
@@ -101,69 +102,74 @@ final class AdminCommand extends ChangeCommands {
     try (GrpcAdmin admin = remote.connect()) {
       Survey survey = remote.survey(admin);
       if (survey.hosts().isEmpty()) {
-        return remote.tell(Errand.silence(survey));
+        return remote.printOutcome(AdminRequestRunner.noResponse(survey));
       }
-      int worst = Remote.DONE;
+      int exitCode = ConnectionOptions.DONE;
       for (GroupView led :
           survey.hosts().get(0).getGroupsList().stream().filter(GroupView::hasMayFail).toList()) {
         remote.group = led.getGroup();
-        Errand errand = new Errand(remote, admin, Duration.ofSeconds(withinSeconds));
-        worst =
+        AdminRequestRunner runner =
+            new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds));
+        exitCode =
             Math.max(
-                worst,
-                remote.tell(
-                    errand.run(group -> AdminRequest.newBuilder().setTransfer(""), part -> {})));
+                exitCode,
+                remote.printOutcome(
+                    runner.run(group -> AdminRequest.newBuilder().setTransfer(""), part -> {})));
       }
       String message = survey.hosts().get(0).getNode() + " leads no group";
-      return worst == Remote.DONE
-          ? remote.tell(
+      return exitCode == ConnectionOptions.DONE
+          ? remote.printOutcome(
               AdminOutcome.newBuilder().setKind(AdminOutcome.Kind.DONE).setMessage(message).build())
-          : worst;
+          : exitCode;
     }
   }
 
   @Command(
       description = "Takes a snapshot on the leader, or with --only on the first node in --nodes.")
   int snapshot() throws InterruptedException {
-    return remote.tell(ask(group -> AdminRequest.newBuilder().setSnapshot(true)));
+    return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setSnapshot(true)));
   }
 
   @Command(description = "Writes a backup to a new file, which appears only when it is complete.")
   int backup(@Parameters(paramLabel = "FILE") Path file) throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
-      return remote.tell(
+      return remote.printOutcome(
           new BackupDownload(file)
-              .by(new Errand(remote, admin, Duration.ofSeconds(withinSeconds))));
+              .run(new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds))));
     }
   }
 
   @Command(description = "Restores a backup as the new group --group on the first node in --nodes.")
-  int restore(@Parameters(paramLabel = "FILE") Path file, @Mixin NewGroup made) {
+  int restore(@Parameters(paramLabel = "FILE") Path file, @Mixin RestoreOptions newGroup) {
     String address = remote.nodes().get(0);
     if (remote.group.isEmpty()) {
-      throw remote.misuse("--group is required: specify the ID of the new group");
+      throw remote.usageError("--group is required: specify the ID of the new group");
     }
-    String twice = made.doneBefore(file, remote.group);
-    if (twice != null) {
-      return remote.tell(Errand.refused("NOT_RESTORED", twice));
+    String duplicateError = newGroup.duplicateRestoreError(file, remote.group);
+    if (duplicateError != null) {
+      return remote.printOutcome(AdminRequestRunner.refused("NOT_RESTORED", duplicateError));
     } else if (!Files.isReadable(file)) {
-      throw remote.misuse(file + " cannot be read: specify a backup file");
+      throw remote.usageError(file + " cannot be read: specify a backup file");
     }
     try (GrpcAdmin admin = remote.connect()) {
-      Survey there = Survey.only(admin, List.of(address), "", Duration.ofSeconds(5));
+      Survey survey = Survey.only(admin, List.of(address), "", Duration.ofSeconds(5));
       AdminOutcome outcome =
-          there.hosts().isEmpty() ? Errand.silence(there) : send(admin, address, made, file);
+          survey.hosts().isEmpty()
+              ? AdminRequestRunner.noResponse(survey)
+              : uploadBackup(admin, address, newGroup, file);
       if (outcome.getKind() == AdminOutcome.Kind.DONE) {
-        made.note(file, remote.group, address, remote::progress);
+        newGroup.writeReceipt(file, remote.group, address, remote::printProgress);
       }
-      return remote.tell(outcome);
+      return remote.printOutcome(outcome);
     }
   }
 
-  private AdminOutcome send(GrpcAdmin admin, String address, NewGroup made, Path file) {
+  private AdminOutcome uploadBackup(
+      GrpcAdmin admin, String address, RestoreOptions newGroup, Path file) {
     try (InputStream backup = ProgressBar.wrap(Files.newInputStream(file), "restore")) {
       return admin
-          .restore(address, made.request(remote.group), Duration.ofSeconds(withinSeconds), backup)
+          .restore(
+              address, newGroup.request(remote.group), Duration.ofSeconds(withinSeconds), backup)
           .getOutcome();
     } catch (IOException e) {
       return AdminOutcome.newBuilder()

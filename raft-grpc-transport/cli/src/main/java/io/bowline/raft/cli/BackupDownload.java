@@ -21,36 +21,38 @@ final class BackupDownload {
     this.file = file.toAbsolutePath();
   }
 
-  AdminOutcome by(Errand errand) throws InterruptedException {
+  AdminOutcome run(AdminRequestRunner runner) throws InterruptedException {
     if (Files.exists(file)) {
-      return Errand.refused("SINK_FAILED", file + " already exists: specify a new file");
+      return AdminRequestRunner.refused(
+          "SINK_FAILED", file + " already exists: specify a new file");
     }
     try {
       Path directory = Objects.requireNonNull(file.getParent());
-      Path part =
+      Path tempFile =
           Files.createTempFile(
               directory, file.getFileName() + ".", ".part"); // readable only by its owner
       try {
-        AdminOutcome outcome = fill(errand, part);
+        AdminOutcome outcome = downloadTo(runner, tempFile);
         if (outcome.getKind() == AdminOutcome.Kind.DONE) {
-          Files.move(part, file);
+          Files.move(tempFile, file);
           new FileDisk().syncDirectory(directory);
         }
         return outcome.getKind() == AdminOutcome.Kind.UNKNOWN
-            ? Errand.refused("CUT_SHORT", outcome.getMessage())
+            ? AdminRequestRunner.refused("CUT_SHORT", outcome.getMessage())
             : outcome;
       } finally {
-        Files.deleteIfExists(part);
+        Files.deleteIfExists(tempFile);
       }
     } catch (IOException e) {
-      return Errand.refused("SINK_FAILED", e + ": specify a writable path");
+      return AdminRequestRunner.refused("SINK_FAILED", e + ": specify a writable path");
     }
   }
 
-  private AdminOutcome fill(Errand errand, Path part) throws IOException, InterruptedException {
-    try (FileChannel out = FileChannel.open(part, StandardOpenOption.WRITE)) {
+  private AdminOutcome downloadTo(AdminRequestRunner runner, Path tempFile)
+      throws IOException, InterruptedException {
+    try (FileChannel out = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
       AdminOutcome outcome =
-          errand.run(
+          runner.run(
               group -> AdminRequest.newBuilder().setBackup(true),
               reply -> {
                 try {
@@ -59,12 +61,12 @@ final class BackupDownload {
                   failure = e;
                   throw e;
                 }
-                errand.news(Table.bytes(out.position()) + " received");
+                runner.setProgress(Table.formatBytes(out.position()) + " received");
               });
       if (failure != null) {
         throw failure;
       } else if (outcome.getKind() == AdminOutcome.Kind.DONE && outcome.getBytes() != out.size()) {
-        return Errand.refused(
+        return AdminRequestRunner.refused(
             "CUT_SHORT",
             "received only "
                 + out.size()

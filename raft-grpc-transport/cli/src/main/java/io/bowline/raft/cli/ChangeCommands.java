@@ -22,12 +22,12 @@ import picocli.CommandLine.ScopeType;
 /** The commands that change a group's members or settings. */
 abstract class ChangeCommands {
   /** Options shared by all membership and settings changes. */
-  static final class How {
+  static final class ChangeOptions {
     @Option(
         names = "--at",
         paramLabel = "INDEX",
         description = "Apply the change only if the current membership has this log index.")
-    @Nullable Long at;
+    @Nullable Long expectedIndex;
 
     @Option(
         names = "--force",
@@ -41,7 +41,7 @@ abstract class ChangeCommands {
     long bytes;
   }
 
-  @Mixin Remote remote = new Remote();
+  @Mixin ConnectionOptions remote = new ConnectionOptions();
 
   @Option(
       names = "--within",
@@ -51,27 +51,28 @@ abstract class ChangeCommands {
   long withinSeconds = 60;
 
   /** Sends the request to the group's leader and waits for the outcome. */
-  final AdminOutcome ask(Function<GroupView, AdminRequest.Builder> request)
+  final AdminOutcome sendToLeader(Function<GroupView, AdminRequest.Builder> request)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
-      return new Errand(remote, admin, Duration.ofSeconds(withinSeconds)).run(request, part -> {});
+      return new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds))
+          .run(request, part -> {});
     }
   }
 
-  private int change(How how, WishStep.Builder step) throws InterruptedException {
-    return change(how, group -> step);
+  private int change(ChangeOptions options, WishStep.Builder step) throws InterruptedException {
+    return change(options, group -> step);
   }
 
-  private int change(How how, Function<GroupView, WishStep.Builder> step)
+  private int change(ChangeOptions options, Function<GroupView, WishStep.Builder> step)
       throws InterruptedException {
-    Wish.Builder wish = Wish.newBuilder().setForce(how.force).setWithinBytes(how.bytes);
-    if (how.at != null) {
-      wish.setAt(how.at);
+    Wish.Builder change = Wish.newBuilder().setForce(options.force).setWithinBytes(options.bytes);
+    if (options.expectedIndex != null) {
+      change.setAt(options.expectedIndex);
     }
-    return remote.tell(
-        ask(
+    return remote.printOutcome(
+        sendToLeader(
             group ->
-                AdminRequest.newBuilder().setChange(wish.clone().addSteps(step.apply(group)))));
+                AdminRequest.newBuilder().setChange(change.clone().addSteps(step.apply(group)))));
   }
 
   private static WishStep.Builder step(WishStep.Kind kind, String id) {
@@ -84,9 +85,9 @@ abstract class ChangeCommands {
   public int add(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.ADD, id).setAddress(address));
+    return change(options, step(WishStep.Kind.ADD, id).setAddress(address));
   }
 
   @Command(
@@ -95,33 +96,33 @@ abstract class ChangeCommands {
   public int addLearner(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.ADD_LEARNER, id).setAddress(address));
+    return change(options, step(WishStep.Kind.ADD_LEARNER, id).setAddress(address));
   }
 
   @Command(name = "promote", description = "Promotes a learner to voter.")
-  public int promote(@Parameters(paramLabel = "ID") String id, @Mixin How how)
+  public int promote(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.PROMOTE, id));
+    return change(options, step(WishStep.Kind.PROMOTE, id));
   }
 
   @Command(name = "demote", description = "Demotes a voter to learner.")
-  public int demote(@Parameters(paramLabel = "ID") String id, @Mixin How how)
+  public int demote(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.DEMOTE, id));
+    return change(options, step(WishStep.Kind.DEMOTE, id));
   }
 
   @Command(name = "remove", description = "Removes a voter permanently.")
-  public int remove(@Parameters(paramLabel = "ID") String id, @Mixin How how)
+  public int remove(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.REMOVE, id));
+    return change(options, step(WishStep.Kind.REMOVE, id));
   }
 
   @Command(name = "remove-learner", description = "Removes a learner.")
-  public int removeLearner(@Parameters(paramLabel = "ID") String id, @Mixin How how)
+  public int removeLearner(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.REMOVE_LEARNER, id));
+    return change(options, step(WishStep.Kind.REMOVE_LEARNER, id));
   }
 
   @Command(
@@ -131,18 +132,18 @@ abstract class ChangeCommands {
       @Parameters(paramLabel = "OLD") String old,
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.REPLACE, id).setAddress(address).setOld(old));
+    return change(options, step(WishStep.Kind.REPLACE, id).setAddress(address).setOld(old));
   }
 
   @Command(name = "move", description = "Changes a member's address.")
   public int move(
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "HOST:PORT") String address,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.MOVE, id).setAddress(address));
+    return change(options, step(WishStep.Kind.MOVE, id).setAddress(address));
   }
 
   @Command(description = "Sets a member's leader priority and attributes.")
@@ -150,10 +151,10 @@ abstract class ChangeCommands {
       @Parameters(paramLabel = "ID") String id,
       @Parameters(paramLabel = "PRIORITY") int priority,
       @Parameters(paramLabel = "ATTRIBUTE", arity = "0..*") @Nullable List<String> attributes,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(
-        how,
+        options,
         step(WishStep.Kind.DESCRIBE, id)
             .setPriority(priority)
             .addAllAttributes(attributes == null ? List.of() : attributes));
@@ -166,10 +167,10 @@ abstract class ChangeCommands {
       @Option(names = "--replies-per-session", paramLabel = "N") Optional<Integer> replies,
       @Option(names = "--reply-bytes", paramLabel = "N") Optional<Long> bytes,
       @Option(names = "--lease-millis", paramLabel = "N") Optional<Long> lease,
-      @Mixin How how)
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(
-        how,
+        options,
         group -> {
           SettingsView.Builder settings = group.getSettings().toBuilder();
           seconds.map(TimeUnit.SECONDS::toNanos).ifPresent(settings::setSessionLifetimeNanos);
@@ -184,21 +185,23 @@ abstract class ChangeCommands {
   @Command(
       name = "raise-feature-level",
       description = "Irreversibly allows the library to write a newer format.")
-  public int raiseFeatureLevel(@Parameters(paramLabel = "LEVEL") int level, @Mixin How how)
+  public int raiseFeatureLevel(
+      @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.RAISE_FEATURE_LEVEL, "").setLevel(level));
+    return change(options, step(WishStep.Kind.RAISE_FEATURE_LEVEL, "").setLevel(level));
   }
 
   @Command(
       name = "raise-application-level",
       description = "Irreversibly allows the application to use newer commands.")
-  public int raiseApplicationLevel(@Parameters(paramLabel = "LEVEL") int level, @Mixin How how)
+  public int raiseApplicationLevel(
+      @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(how, step(WishStep.Kind.RAISE_APPLICATION_LEVEL, "").setLevel(level));
+    return change(options, step(WishStep.Kind.RAISE_APPLICATION_LEVEL, "").setLevel(level));
   }
 
   @Command(description = "Cancels the pending membership change, regardless of who requested it.")
   public int cancel() throws InterruptedException {
-    return remote.tell(ask(group -> AdminRequest.newBuilder().setCancel(true)));
+    return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setCancel(true)));
   }
 }

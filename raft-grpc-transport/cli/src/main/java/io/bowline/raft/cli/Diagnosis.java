@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 
 /** Finds problems in the status that the nodes report, and describes each with its remedy. */
 final class Diagnosis {
-  private static final long CLOCK_MILLIS = 500;
-  private static final int CERTIFICATE_DAYS = 14;
-  private static final long LAG_BYTES = 16 << 20;
-  private static final long APPLY_LAG = 100_000;
-  private static final long LEAST_DISK_BYTES = 1 << 30;
+  private static final long MAX_CLOCK_SKEW_MILLIS = 500;
+  private static final int MIN_CERTIFICATE_DAYS = 14;
+  private static final long MAX_LAG_BYTES = 16 << 20;
+  private static final long MAX_APPLY_LAG_ENTRIES = 100_000;
+  private static final long MIN_FREE_DISK_BYTES = 1 << 30;
   private static final Pattern CERTIFICATE_REJECTED =
       Pattern.compile("the certificate of .* is refused");
 
@@ -33,22 +33,22 @@ final class Diagnosis {
 
   static List<String> of(Survey survey) {
     Diagnosis diagnosis = new Diagnosis();
-    diagnosis.hosts(survey);
-    survey.groups().forEach(diagnosis::group);
+    diagnosis.checkHosts(survey);
+    survey.groups().forEach(diagnosis::checkGroup);
     return diagnosis.findings;
   }
 
   @FormatMethod
-  private void when(boolean isWrong, String format, Object... values) {
+  private void reportIf(boolean isWrong, String format, Object... values) {
     if (isWrong) {
       findings.add(String.format(Locale.ROOT, format, values));
     }
   }
 
-  private void hosts(Survey survey) {
+  private void checkHosts(Survey survey) {
     for (Survey.Answer answer : survey.answers()) {
       HostView host = answer.host();
-      when(
+      reportIf(
           host == null,
           "%s does not answer (%s): %s",
           answer.address(),
@@ -59,28 +59,28 @@ final class Diagnosis {
       if (host != null) {
         host.getTlsProblemsList().forEach(problem -> findings.add(host.getNode() + ": " + problem));
         long ahead = answer.clockAheadMillis();
-        when(
-            Math.abs(ahead) > CLOCK_MILLIS,
+        reportIf(
+            Math.abs(ahead) > MAX_CLOCK_SKEW_MILLIS,
             "the clock of %s is %.1f s %s this machine's: synchronize both with "
                 + "NTP, because certificate checks and log timestamps depend on the time",
             host.getNode(),
             Math.abs(ahead) / 1e3,
             ahead > 0 ? "ahead of" : "behind");
-        when(
-            host.hasCertificateDays() && host.getCertificateDays() < CERTIFICATE_DAYS,
+        reportIf(
+            host.hasCertificateDays() && host.getCertificateDays() < MIN_CERTIFICATE_DAYS,
             "the certificate chain of %s expires in %.1f days: replace its files",
             host.getNode(),
             host.getCertificateDays());
       }
     }
     List<HostView> hosts = survey.hosts();
-    differ(
+    reportIfDifferent(
         "the cluster IDs",
         hosts,
         HostView::getNode,
         HostView::getCluster,
         "correct --nodes, or the address of a member");
-    differ(
+    reportIfDifferent(
         "the versions",
         hosts,
         HostView::getNode,
@@ -89,38 +89,38 @@ final class Diagnosis {
   }
 
   /** Reports which nodes have which value, unless all values are equal. */
-  private <T> void differ(
+  private <T> void reportIfDifferent(
       String what,
       List<T> all,
       Function<T, String> node,
       Function<T, Object> value,
-      String wayOut) {
-    Map<String, Set<String>> holders = new TreeMap<>();
+      String remedy) {
+    Map<String, Set<String>> nodesByValue = new TreeMap<>();
     all.forEach(
         one ->
-            holders
+            nodesByValue
                 .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
                 .add(node.apply(one)));
-    when(
-        holders.size() > 1,
+    reportIf(
+        nodesByValue.size() > 1,
         "%s differ, %s: %s",
         what,
-        holders.entrySet().stream()
+        nodesByValue.entrySet().stream()
             .map(held -> held.getKey() + " on " + String.join(" and ", held.getValue()))
             .collect(Collectors.joining(", ")),
-        wayOut);
+        remedy);
   }
 
-  private void group(String id, List<Survey.Seen> all) {
+  private void checkGroup(String id, List<Survey.Seen> all) {
     GroupView best = all.get(0).group();
     Function<Survey.Seen, String> node = seen -> seen.host().getNode();
-    when(
+    reportIf(
         !best.hasMayFail(),
         "group %s has no leader among the reachable nodes: see " + "docs/operations/no-leader.md",
         id);
     long voters =
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
-    when(
+    reportIf(
         best.hasMayFail() && best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
             + "any unreachable voters, or add a voter",
@@ -128,22 +128,22 @@ final class Diagnosis {
         voters);
     best.getMembersList().stream()
         .filter(MemberView::hasReplication)
-        .forEach(member -> member(id, member));
-    all.forEach(seen -> node(id, seen.host().getNode(), seen.group(), best));
-    differ(
+        .forEach(member -> checkReplication(id, member));
+    all.forEach(seen -> checkReplica(id, seen.host().getNode(), seen.group(), best));
+    reportIfDifferent(
         "the bootstrap IDs of group " + id,
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
         node,
         seen -> seen.group().getFounding(),
         "these are two groups that can never merge, so stop one of them");
-    differ(
+    reportIfDifferent(
         "the application levels of group " + id,
         all,
         node,
         seen -> seen.group().getApplicationLevel(),
         "finish the upgrade");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
-      differ(
+      reportIfDifferent(
           "the values of " + setting + " in group " + id,
           all,
           node,
@@ -152,56 +152,56 @@ final class Diagnosis {
     }
   }
 
-  private void member(String group, MemberView member) {
+  private void checkReplication(String group, MemberView member) {
     ReplicationView seen = member.getReplication();
-    String who = member.getId() + " of group " + group;
-    when(
+    String label = member.getId() + " of group " + group;
+    reportIf(
         !seen.getAlive(),
         "%s is not responding to its leader: %s",
-        who,
+        label,
         seen.getTrouble().isEmpty()
             ? "check its log output and the network between the two nodes"
             : seen.getTrouble());
-    when(seen.getAlive() && !seen.getTrouble().isEmpty(), "%s: %s", who, seen.getTrouble());
-    when(
-        seen.getAlive() && seen.getLagBytes() > LAG_BYTES,
+    reportIf(seen.getAlive() && !seen.getTrouble().isEmpty(), "%s: %s", label, seen.getTrouble());
+    reportIf(
+        seen.getAlive() && seen.getLagBytes() > MAX_LAG_BYTES,
         "%s lags by %d entries (%s): if the lag does not shrink, check its disk and" + " network",
-        who,
+        label,
         seen.getLagEntries(),
-        Table.bytes(seen.getLagBytes()));
+        Table.formatBytes(seen.getLagBytes()));
   }
 
-  private void node(String group, String id, GroupView own, GroupView best) {
-    String who = id + " of group " + group;
-    boolean counts =
+  private void checkReplica(String group, String id, GroupView own, GroupView best) {
+    String label = id + " of group " + group;
+    boolean isMember =
         best.getMembersList().stream()
             .anyMatch(
                 member ->
                     member.getId().equals(id)
                         && (member.getIncarnation().isEmpty()
                             || member.getIncarnation().equals(own.getIncarnation())));
-    when(
-        !counts,
+    reportIf(
+        !isMember,
         "%s is running but is not a member: its incarnation is not in the "
             + "membership. Add it, use it to replace the member with the same ID, or stop"
             + " it",
-        who);
-    when(
-        counts && !own.getTrouble().isEmpty(),
+        label);
+    reportIf(
+        isMember && !own.getTrouble().isEmpty(),
         "%s is not serving (%s): see docs/operations/health.md",
-        who,
+        label,
         own.getTrouble());
-    when(
-        own.getCommitIndex() - own.getApplied() > APPLY_LAG,
+    reportIf(
+        own.getCommitIndex() - own.getApplied() > MAX_APPLY_LAG_ENTRIES,
         "%s has not applied %d committed entries: see docs/operations/stalled.md",
-        who,
+        label,
         own.getCommitIndex() - own.getApplied());
-    long needed = Math.max(LEAST_DISK_BYTES, 2 * own.getSnapshotBytes());
-    when(
+    long needed = Math.max(MIN_FREE_DISK_BYTES, 2 * own.getSnapshotBytes());
+    reportIf(
         own.hasUsableBytes() && own.getUsableBytes() < needed,
         "%s has %s free on its disk: provide at least %s",
-        who,
-        Table.bytes(own.getUsableBytes()),
-        Table.bytes(needed));
+        label,
+        Table.formatBytes(own.getUsableBytes()),
+        Table.formatBytes(needed));
   }
 }

@@ -15,17 +15,17 @@ import picocli.CommandLine.Mixin;
     description = "Checks all members and reports problems.",
     footer = "Exit code: 0 no problems, 1 problems found, 2 wrong usage, 4 no node responded.")
 final class DoctorCommand implements Callable<Integer> {
-  @Mixin Remote remote = new Remote();
-  @Mixin Watch watch = new Watch();
+  @Mixin ConnectionOptions remote = new ConnectionOptions();
+  @Mixin WatchOption watch = new WatchOption();
 
   @Override
   public Integer call() throws InterruptedException {
-    return watch.each(remote, this::print);
+    return watch.run(remote, this::print);
   }
 
   private int print(Survey survey) {
     if (survey.hosts().isEmpty()) {
-      return remote.tell(Errand.silence(survey));
+      return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
     List<String> findings = Diagnosis.of(survey);
     if (remote.isJson()) {
@@ -41,6 +41,6 @@ final class DoctorCommand implements Callable<Integer> {
               + ", findings: "
               + (findings.isEmpty() ? "none" : findings.size()));
     }
-    return findings.isEmpty() ? Remote.DONE : Remote.REFUSED;
+    return findings.isEmpty() ? ConnectionOptions.DONE : ConnectionOptions.REFUSED;
   }
 }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
     })
 final class FoundingCommand implements Callable<Integer> {
   private static final int NOT_COMPLETE = 0;
-  private static final int NOT_READ = 2;
+  private static final int UNREADABLE = 2;
   private static final int MAY_HAVE_ACKNOWLEDGED = 3;
 
   @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
@@ -38,7 +38,7 @@ final class FoundingCommand implements Callable<Integer> {
       identity = SegmentedStorage.identityOf(directory);
     } catch (StorageException e) {
       Terminal.printError(spec, e.getMessage());
-      return NOT_READ;
+      return UNREADABLE;
     }
     print(identity);
     return identity.founding().mayHaveLog() || identity.fenced()
@@ -49,7 +49,7 @@ final class FoundingCommand implements Callable<Integer> {
   private static void print(Identity identity) {
     FoundingId founding = identity.founding().id();
     String fence = identity.fence();
-    Facts.of(identity)
+    ResultFields.of(identity)
         .add("founding", founding == null ? "none" : founding)
         .add("starts", identity.startCounter())
         .add("fence", fence == null ? "none" : fence)

@@ -32,10 +32,10 @@ import picocli.CommandLine.Spec;
       "Exit code: 0 the data that was read is intact, 1 corrupt, 2 unreadable."
     })
 final class LogCommand {
-  private static final int WHOLE = 0;
-  private static final int DAMAGED = 1;
-  private static final int NOT_READ = 2;
-  private static final long BYTES_AT_ONCE = 1 << 20;
+  private static final int INTACT = 0;
+  private static final int CORRUPT = 1;
+  private static final int UNREADABLE = 2;
+  private static final long READ_BATCH_BYTES = 1 << 20;
 
   @Option(
       names = "--json",
@@ -48,17 +48,17 @@ final class LogCommand {
   @Command(description = "Prints the identity, term and vote without reading entries.")
   int info(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
-    LogInspector found = open(directory);
-    if (found == null) {
-      return NOT_READ;
+    LogInspector inspector = open(directory);
+    if (inspector == null) {
+      return UNREADABLE;
     }
-    Ballot ballot = found.ballot();
-    Facts.of(found.identity())
+    Ballot ballot = inspector.ballot();
+    ResultFields.of(inspector.identity())
         .add("term", ballot.term())
         .add("vote", ballot.votedFor() == null ? "none" : ballot.votedFor())
-        .add("commit", found.commitIndex())
+        .add("commit", inspector.commitIndex())
         .print(json);
-    return WHOLE;
+    return INTACT;
   }
 
   @Command(
@@ -72,7 +72,7 @@ final class LogCommand {
         directory,
         log -> {
           RecoveryReport report = log.report();
-          new Facts()
+          new ResultFields()
               .add("first", log.firstIndex())
               .add("last", log.lastIndex())
               .add("segments", report.segments())
@@ -105,7 +105,7 @@ final class LogCommand {
           long next = Math.max(from, log.firstIndex());
           long last = Math.min(to, log.lastIndex());
           while (next <= last) {
-            EntryBatch batch = log.read(next, BYTES_AT_ONCE);
+            EntryBatch batch = log.read(next, READ_BATCH_BYTES);
             EntryBatch.Cursor entry = batch.cursor();
             while (entry.next() && entry.index() <= last) {
               print(entry, payload);
@@ -121,23 +121,23 @@ final class LogCommand {
         "Reports any corruption and how to repair it."
       })
   int groups(@Parameters(paramLabel = "DIR", description = "A host directory.") Path directory) {
-    HostLogInspector found;
+    HostLogInspector inspector;
     try {
-      found = new HostLogInspector(directory);
+      inspector = new HostLogInspector(directory);
     } catch (StorageException e) {
-      say(e);
-      return NOT_READ;
+      printError(e);
+      return UNREADABLE;
     }
     try {
-      found.read().forEach(this::print);
-      return WHOLE;
+      inspector.read().forEach(this::print);
+      return INTACT;
     } catch (StorageException e) {
-      return refused(e);
+      return reportFailure(e);
     }
   }
 
   private void print(StoredGroup group) {
-    Facts.of(group.identity())
+    ResultFields.of(group.identity())
         .add("fenced", group.identity().fence() != null)
         .add("term", group.ballot().term())
         .add("first", group.log().before().index() + 1)
@@ -148,8 +148,8 @@ final class LogCommand {
 
   private void print(EntryBatch.Cursor entry, boolean withPayload) {
     ByteBuffer payload = entry.payload();
-    Facts facts =
-        new Facts()
+    ResultFields facts =
+        new ResultFields()
             .add("index", entry.index())
             .add("term", entry.term())
             .add("type", entry.type())
@@ -167,32 +167,32 @@ final class LogCommand {
   }
 
   /** An action on a log that has passed verification. */
-  private interface Look {
-    void at(LogInspector.Log log) throws IOException;
+  private interface LogAction {
+    void accept(LogInspector.Log log) throws IOException;
   }
 
-  private int read(Path directory, Look look) {
-    LogInspector found = open(directory);
-    if (found == null) {
-      return NOT_READ;
+  private int read(Path directory, LogAction action) {
+    LogInspector inspector = open(directory);
+    if (inspector == null) {
+      return UNREADABLE;
     }
-    try (LogInspector.Log log = found.read()) {
-      look.at(log);
-      return WHOLE;
+    try (LogInspector.Log log = inspector.read()) {
+      action.accept(log);
+      return INTACT;
     } catch (IOException e) {
-      return refused(e);
+      return reportFailure(e);
     }
   }
 
-  private int refused(IOException e) {
-    say(e);
-    return NewerFormatException.caused(e) || isOfTheSystem(e) ? NOT_READ : DAMAGED;
+  private int reportFailure(IOException e) {
+    printError(e);
+    return NewerFormatException.caused(e) || isSystemError(e) ? UNREADABLE : CORRUPT;
   }
 
   /**
    * Returns whether an operating system I/O error caused the failure. The file may then be intact.
    */
-  private static boolean isOfTheSystem(IOException error) {
+  private static boolean isSystemError(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof IOException && !(at instanceof StorageException)) {
         return true;
@@ -205,15 +205,15 @@ final class LogCommand {
     try {
       return new LogInspector(directory);
     } catch (StorageException e) {
-      say(
-          isOfAHost(directory)
+      printError(
+          isHostDirectory(directory)
               ? new StorageException(directory + " is a host directory: use bowline log groups")
               : e);
       return null;
     }
   }
 
-  private static boolean isOfAHost(Path directory) {
+  private static boolean isHostDirectory(Path directory) {
     try {
       var unused = new HostLogInspector(directory);
       return true;
@@ -222,7 +222,7 @@ final class LogCommand {
     }
   }
 
-  private void say(IOException e) {
+  private void printError(IOException e) {
     Terminal.printError(spec, e.getMessage());
   }
 }

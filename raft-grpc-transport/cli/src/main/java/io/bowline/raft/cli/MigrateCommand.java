@@ -65,7 +65,7 @@ final class MigrateCommand implements Callable<Integer> {
               .build()) {
         identity = migration.writeTo(new FileDisk(), target, new SecureRandom(), bar::stepTo);
       }
-      Facts.of(identity)
+      ResultFields.of(identity)
           .add("source", migration.source())
           .add("index", migration.lastEntry().index())
           .add("term", migration.lastEntry().term())

@@ -69,7 +69,7 @@ final class RecoverCommand implements Callable<Integer> {
       description =
           "Index range to discard from a corrupt log, as reported by a run without this"
               + " option.")
-  @Nullable String givenUp;
+  @Nullable String discardRange;
 
   @Option(
       names = "--address",
@@ -81,15 +81,15 @@ final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    RecoveryWish wish = wish();
+    RecoveryWish options = options();
     try {
       if (dryRun) {
-        System.out.print(Recovery.plan(new FileDisk(), directory, wish));
+        System.out.print(Recovery.plan(new FileDisk(), directory, options));
         System.out.println("Nothing was changed.");
       } else {
-        say(
+        printResult(
             Recovery.recover(
-                new FileDisk(), directory, wish, new SecureRandom(), System.out::print));
+                new FileDisk(), directory, options, new SecureRandom(), System.out::print));
       }
       return DONE;
     } catch (DirectoryRefusedException e) {
@@ -101,22 +101,23 @@ final class RecoverCommand implements Callable<Integer> {
     }
   }
 
-  private RecoveryWish wish() {
+  private RecoveryWish options() {
     String note =
         "by "
             + System.getProperty("user.name")
             + " at "
             + Instant.now().truncatedTo(ChronoUnit.SECONDS);
     try {
-      RecoveryWish.Range range = givenUp == null ? null : RecoveryWish.Range.parse(givenUp);
+      RecoveryWish.Range range =
+          discardRange == null ? null : RecoveryWish.Range.parse(discardRange);
       return new RecoveryWish(dropsTail, range, applied, address, others, note);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }
   }
 
-  private static void say(Recovery.Result done) {
-    new Facts()
+  private static void printResult(Recovery.Result done) {
+    new ResultFields()
         .add("incarnation", done.identity().incarnation())
         .add("founding", String.valueOf(done.identity().founding().id()))
         .add("audit", done.audit())

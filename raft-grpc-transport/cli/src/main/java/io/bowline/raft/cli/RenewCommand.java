@@ -39,7 +39,7 @@ final class RenewCommand implements Callable<Integer> {
     try {
       Renewal.Renewed renewed = Renewal.renew(new FileDisk(), directory, new SecureRandom());
       FoundingId founding = renewed.identity().founding().id();
-      Facts.of(renewed.identity())
+      ResultFields.of(renewed.identity())
           .add("was", renewed.was())
           .add("founding", founding == null ? "none" : founding)
           .add("last", renewed.last())

@@ -48,7 +48,7 @@ final class RestoreCommand implements Callable<Integer> {
       description = "The node's data directory, which must be empty or missing.")
   Path directory = Path.of("");
 
-  @CommandLine.Mixin NewGroup made = new NewGroup();
+  @CommandLine.Mixin RestoreOptions newGroup = new RestoreOptions();
 
   @Option(names = "--group", required = true, description = "ID of the new group.")
   String group = "";
@@ -67,26 +67,27 @@ final class RestoreCommand implements Callable<Integer> {
   boolean json;
 
   @Option(names = "--output", description = "Output format: table, or json (implies --json).")
-  Remote.Format output = Remote.Format.table;
+  ConnectionOptions.Format output = ConnectionOptions.Format.table;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
   public Integer call() {
-    Restoration.Wish wish = wish();
-    String twice = made.doneBefore(backup, group);
-    if (twice != null) {
-      return refuse(twice);
+    Restoration.Wish options = options();
+    String duplicateError = newGroup.duplicateRestoreError(backup, group);
+    if (duplicateError != null) {
+      return refuse(duplicateError);
     }
     try {
-      Restoration.Result done = restore(wish);
-      made.note(backup, group, node + " at " + address, line -> Terminal.printError(spec, line));
-      Facts.of(done.identity())
+      Restoration.Result done = restore(options);
+      newGroup.writeReceipt(
+          backup, group, node + " at " + address, line -> Terminal.printError(spec, line));
+      ResultFields.of(done.identity())
           .add("founding", String.valueOf(done.identity().founding().id()))
           .add("from", done.from())
           .add("index", done.last().index())
           .add("next", "resume this node; start the others with join, and add them")
-          .print(json || output == Remote.Format.json);
+          .print(json || output == ConnectionOptions.Format.json);
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {
       return refuse(String.valueOf(e.getMessage()));
@@ -97,25 +98,29 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private int refuse(String why) {
-    if (output == Remote.Format.json) {
-      Terminal.println(LiveView.json(Errand.refused("NOT_RESTORED", why)));
+    if (output == ConnectionOptions.Format.json) {
+      Terminal.println(LiveView.json(AdminRequestRunner.refused("NOT_RESTORED", why)));
     } else {
       Terminal.printError(spec, why);
     }
     return REFUSED;
   }
 
-  private Restoration.Result restore(Restoration.Wish wish) throws IOException {
+  private Restoration.Result restore(Restoration.Wish options) throws IOException {
     try (InputStream in = ProgressBar.wrap(Files.newInputStream(backup), "restore")) {
-      return Restoration.restore(in, new FileDisk(), directory, wish, new SecureRandom());
+      return Restoration.restore(in, new FileDisk(), directory, options, new SecureRandom());
     }
   }
 
-  private Restoration.Wish wish() {
+  private Restoration.Wish options() {
     try {
 
       return new Restoration.Wish(
-          ClusterId.of(made.cluster), GroupId.of(group), NodeId.of(node), address, made.settings());
+          ClusterId.of(newGroup.cluster),
+          GroupId.of(group),
+          NodeId.of(node),
+          address,
+          newGroup.settings());
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }

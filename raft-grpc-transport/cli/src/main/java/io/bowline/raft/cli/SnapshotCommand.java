@@ -22,43 +22,44 @@ import picocli.CommandLine.Spec;
       "Exit code: 0 all intact, 1 a snapshot is corrupt, 2 none found or unreadable."
     })
 final class SnapshotCommand {
-  private static final int WHOLE = 0;
-  private static final int DAMAGED = 1;
-  private static final int NOT_READ = 2;
+  private static final int INTACT = 0;
+  private static final int CORRUPT = 1;
+  private static final int UNREADABLE = 2;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Command(description = "Prints each snapshot's metadata, reading only its header.")
   int info(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
-    return look(directory, false);
+    return inspect(directory, false);
   }
 
   @Command(description = "Reads each snapshot completely and verifies all checksums.")
   int verify(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
-    return look(directory, true);
+    return inspect(directory, true);
   }
 
-  private int look(Path directory, boolean verifies) {
+  private int inspect(Path directory, boolean verifies) {
     List<Found> all;
     try {
       all = SnapshotInspector.look(directory, verifies);
     } catch (StorageException e) {
       Terminal.printError(spec, e.getMessage());
-      return NOT_READ;
+      return UNREADABLE;
     }
     if (all.isEmpty()) {
       Terminal.printError(spec, directory + " holds no snapshot");
-      return NOT_READ;
+      return UNREADABLE;
     }
     all.forEach(found -> print(found, verifies));
-    return all.stream().allMatch(found -> found.damage() == null) ? WHOLE : DAMAGED;
+    return all.stream().allMatch(found -> found.damage() == null) ? INTACT : CORRUPT;
   }
 
   private static void print(Found found, boolean verifies) {
     SnapshotMeta meta = found.meta();
-    Facts facts = new Facts().add("snapshot", found.last()).add("bytes", found.bytes());
+    ResultFields facts =
+        new ResultFields().add("snapshot", found.last()).add("bytes", found.bytes());
     if (meta != null) {
       facts
           .add("id", meta.id())

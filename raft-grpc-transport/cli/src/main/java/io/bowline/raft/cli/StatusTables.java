@@ -18,12 +18,12 @@ final class StatusTables {
   private StatusTables() {}
 
   /** Prints the status that each node reports, and returns the exit code. */
-  static int status(Remote remote, Survey survey) {
+  static int status(ConnectionOptions remote, Survey survey) {
     if (survey.hosts().isEmpty()) {
-      return remote.tell(Errand.silence(survey));
+      return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     } else if (remote.isJson()) {
       Terminal.println(LiveView.json(survey));
-      return Remote.DONE;
+      return ConnectionOptions.DONE;
     }
     Table nodes =
         new Table("GROUP NODE ROLE TERM LEADER COMMIT APPLIED LOG SNAPSHOT SESSIONS HEALTH");
@@ -41,19 +41,22 @@ final class StatusTables {
                   view.getLeader(),
                   view.getCommitIndex(),
                   view.getApplied(),
-                  Table.bytes(view.getLogBytes()),
+                  Table.formatBytes(view.getLogBytes()),
                   view.getSnapshotIndex() == 0
                       ? ""
-                      : Table.bytes(view.getSnapshotBytes()) + " at " + view.getSnapshotIndex(),
+                      : Table.formatBytes(view.getSnapshotBytes())
+                          + " at "
+                          + view.getSnapshotIndex(),
                   view.getSessions(),
                   view.getTrouble().isEmpty() ? "serves" : view.getTrouble());
-              String who = view.getGroup() + " " + seen.host().getNode();
-              view.getSnapshotWorkList().forEach(work -> notes.add(who + ": " + work(work)));
+              String label = view.getGroup() + " " + seen.host().getNode();
+              view.getSnapshotWorkList()
+                  .forEach(work -> notes.add(label + ": " + formatSnapshotProgress(work)));
               view.getRefusedList()
                   .forEach(
                       sum ->
                           notes.add(
-                              who
+                              label
                                   + " refused "
                                   + sum.getCount()
                                   + " times with reason "
@@ -66,16 +69,16 @@ final class StatusTables {
         .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
     nodes.print();
     notes.forEach(Terminal::println);
-    return Remote.DONE;
+    return ConnectionOptions.DONE;
   }
 
   /**
    * Prints each group's members as seen by its leader, or else by its most up-to-date node. Returns
    * the exit code.
    */
-  static int members(Remote remote, Survey survey) {
+  static int members(ConnectionOptions remote, Survey survey) {
     if (survey.hosts().isEmpty()) {
-      return remote.tell(Errand.silence(survey));
+      return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
     for (List<Survey.Seen> all : survey.groups().values()) {
       GroupView view = all.get(0).group();
@@ -92,13 +95,13 @@ final class StatusTables {
                   ? ", voters that may fail: " + view.getMayFail()
                   : ", reported by " + all.get(0).host().getNode() + " (not the leader)"));
       Table members = new Table("ID ROLE ADDRESS PRIORITY ATTRIBUTES STATE MATCH APPLIED LAG NOTE");
-      view.getMembersList().forEach(member -> add(members, member));
+      view.getMembersList().forEach(member -> addMemberRow(members, member));
       members.print();
     }
-    return Remote.DONE;
+    return ConnectionOptions.DONE;
   }
 
-  private static void add(Table members, MemberView member) {
+  private static void addMemberRow(Table members, MemberView member) {
     ReplicationView seen = member.getReplication();
     boolean known = member.hasReplication();
     members.add(
@@ -110,20 +113,20 @@ final class StatusTables {
         known && !seen.getAlive() ? "silent" : lower(seen.getState()),
         known ? seen.getMatchIndex() : "",
         known ? seen.getApplied() : "",
-        known ? seen.getLagEntries() + " (" + Table.bytes(seen.getLagBytes()) + ")" : "",
-        seen.hasTransfer() ? work(seen.getTransfer()) : seen.getTrouble());
+        known ? seen.getLagEntries() + " (" + Table.formatBytes(seen.getLagBytes()) + ")" : "",
+        seen.hasTransfer() ? formatSnapshotProgress(seen.getTransfer()) : seen.getTrouble());
   }
 
-  static String work(SnapshotWorkView work) {
+  static String formatSnapshotProgress(SnapshotWorkView work) {
     return lower(work.getKind())
         + " the snapshot of index "
         + work.getIndex()
         + ", "
-        + Table.bytes(work.getDoneBytes())
-        + (work.getTotalBytes() == 0 ? "" : " of " + Table.bytes(work.getTotalBytes()));
+        + Table.formatBytes(work.getDoneBytes())
+        + (work.getTotalBytes() == 0 ? "" : " of " + Table.formatBytes(work.getTotalBytes()));
   }
 
-  static String event(AdminEvent event) {
+  static String formatEvent(AdminEvent event) {
     return String.join(
         " ",
         Instant.ofEpochMilli(event.getMillis()).toString(),

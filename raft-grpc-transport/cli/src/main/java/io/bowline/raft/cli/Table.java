@@ -41,7 +41,7 @@ final class Table {
     }
   }
 
-  static String bytes(long count) {
+  static String formatBytes(long count) {
     int unit = count < 1024 ? 0 : Math.min(4, (63 - Long.numberOfLeadingZeros(count)) / 10);
     return unit == 0
         ? count + " B"

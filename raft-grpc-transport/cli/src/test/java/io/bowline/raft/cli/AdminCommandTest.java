@@ -3,7 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,16 +35,16 @@ class AdminCommandTest {
 
   @Test
   @Tag("slow")
-  void aGroupGrowsHandsOverAndIsBackedUp() throws Exception {
+  void addsMemberTransfersLeadershipBacksUpAndRestores() throws Exception {
     assumeTrue(hasOpenSsl3(), "needs OpenSSL 3 or newer");
-    Authority authority = new Authority(directory.resolve("shop-tls"), "shop");
+    OpenSslCa authority = new OpenSslCa(directory.resolve("shop-tls"), "shop");
     authority.issue("node/n1");
     authority.issue("node/n2");
-    try (TourHost n1 = new TourHost(directory, "shop", "n1", "127.0.0.1:0");
-        TourHost n2 = new TourHost(directory, "shop", "n2", "127.0.0.1:0")) {
+    try (AdminTestHost n1 = new AdminTestHost(directory, "shop", "n1", "127.0.0.1:0");
+        AdminTestHost n2 = new AdminTestHost(directory, "shop", "n2", "127.0.0.1:0")) {
       String at = " --nodes " + n1.host.address() + " --tls " + authority.issue("admin/ann");
-      n1.obey("found g n1=" + n1.host.address());
-      n2.obey("join g");
+      n1.execute("found g n1=" + n1.host.address());
+      n2.execute("join g");
 
       assertThat(run(0, "admin add n2 " + n2.host.address() + at)).contains("n2 VOTER");
       assertThat(run(0, "admin hand-over" + at)).contains("n2 leads in term", "n1 leads no group");
@@ -69,7 +69,7 @@ class AdminCommandTest {
   }
 
   @Test
-  void whatIsMissingIsSaidWithTheWayOut() {
+  void connectionErrorsSuggestRemedy() {
     assertThat(run(2, "admin status --plaintext")).contains("pass --nodes");
     assertThat(run(2, "admin status --nodes a:1")).contains("or --plaintext");
     assertThat(run(4, "admin --plaintext --nodes 127.0.0.1:1 snapshot"))
@@ -77,7 +77,7 @@ class AdminCommandTest {
   }
 
   @Test
-  void theShellCompletesEachCommand() {
+  void shellCompletionIncludesSubcommandsAndOptions() {
     assertThat(AutoComplete.bash("bowline", BowlineMain.commandLine()))
         .contains("raise-application-level", "--within-bytes", "generate-completion");
   }

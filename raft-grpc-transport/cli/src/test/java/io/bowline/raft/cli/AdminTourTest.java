@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.model.BackupOutcome;
@@ -42,103 +42,106 @@ class AdminTourTest {
   @TempDir Path directory;
 
   @SuppressWarnings("NullAway.Init") // set by the test for each output format
-  private Tour tour;
+  private AdminFixture tour;
 
   @ParameterizedTest
   @ValueSource(strings = {"table", "json"})
-  void noWriteFailsAndTheBackupHasWhatWasAcknowledged(String format) throws Exception {
-    try (Tour open = new Tour(directory, format)) {
+  void noWriteFailsAndBackupContainsAcknowledgedWrites(String format) throws Exception {
+    try (AdminFixture open = new AdminFixture(directory, format)) {
       tour = open;
-      tour.found("orders", 3);
-      try (TourLoad load =
-          new TourLoad(
+      tour.bootstrap("orders", 3);
+      try (BackgroundWriteLoad load =
+          new BackgroundWriteLoad(
               tour.nodes.addresses(),
-              Authority.tls(tour.authority.directory().resolve("client/shop")),
+              OpenSslCa.tls(tour.authority.directory().resolve("client/shop")),
               RATE)) {
-        looksAndLeaders();
+        checkStatusAndTransfer();
         long index = backup();
-        members();
-        TourRefusals refusals = new TourRefusals(tour);
-        refusals.mistakes();
-        refusals.strangers();
-        refusals.silentMembers();
-        refusals.snapshots();
+        checkMembershipChanges();
+        AdminRefusalScenarios refusals = new AdminRefusalScenarios(tour);
+        refusals.invalidRequests();
+        refusals.unauthorizedCallers();
+        refusals.unreachableMembers();
+        refusals.snapshotFailures();
         refusals.limits();
-        long writes = load.end();
+        long writes = load.stopAndVerify();
         restore(load.countsAt(index));
-        write(format, writes);
+        writeTranscript(format, writes);
       }
       assertThat(tour.refusals)
-          .containsAll(all("change", MembershipOutcome.Reason.values()))
-          .containsAll(all("transfer", TransferOutcome.Reason.values()))
-          .containsAll(all("snapshot", SnapshotOutcome.Reason.values()))
-          .containsAll(all("backup", BackupOutcome.Reason.values()));
+          .containsAll(refusalKeys("change", MembershipOutcome.Reason.values()))
+          .containsAll(refusalKeys("transfer", TransferOutcome.Reason.values()))
+          .containsAll(refusalKeys("snapshot", SnapshotOutcome.Reason.values()))
+          .containsAll(refusalKeys("backup", BackupOutcome.Reason.values()));
       assertThat(BowlineMain.commandLine().getSubcommands().get("admin"))
           .isNotNull()
           .satisfies(
               admin ->
                   assertThat(admin.getSubcommands().keySet())
-                      .allMatch(name -> tour.page.indexOf("$ bowline admin " + name) > 0));
+                      .allMatch(name -> tour.transcript.indexOf("$ bowline admin " + name) > 0));
     }
   }
 
-  private static List<String> all(String command, Enum<?>[] reasons) {
+  private static List<String> refusalKeys(String command, Enum<?>[] reasons) {
     return Stream.of(reasons).map(reason -> command + " " + reason).toList();
   }
 
-  private void looksAndLeaders() {
+  private void checkStatusAndTransfer() {
     tour.section(
         "Status and leadership transfer",
         "`BOWLINE_NODES` points to n1, and `BOWLINE_TLS` is set.");
-    tour.done("status", "leader", "follower", "n3");
-    tour.done("members --watch 2", "replicate", "n3");
+    tour.assertSucceeds("status", "leader", "follower", "n3");
+    tour.assertSucceeds("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
-    tour.done("view --port 0 --watch 1", "http://localhost:");
-    CompletableFuture<Output> events = tour.beside("admin events --watch 6");
+    tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
+    CompletableFuture<Output> events = tour.runAsync("admin events --watch 6");
     await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // subscribing gives no signal
-    tour.done("transfer n2", "n2 leads");
-    tour.done("hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");
-    tour.done("snapshot", "a snapshot of");
+    tour.assertSucceeds("transfer n2", "n2 leads");
+    tour.assertSucceeds(
+        "hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");
+    tour.assertSucceeds("snapshot", "a snapshot of");
     tour.note("meanwhile, in another terminal");
-    tour.shows(
+    tour.recordAndAssert(
         "admin events --watch 6",
         events.join(),
         0,
         "leadership",
         "starting leadership transfer",
         "taken at index");
-    tour.settle("orders");
+    tour.makeN1Leader("orders");
   }
 
   private long backup() {
     Matcher index =
         Pattern.compile("up to index (\\d+)")
-            .matcher(tour.done("backup " + directory + "/orders.backup"));
+            .matcher(tour.assertSucceeds("backup " + directory + "/orders.backup"));
     assertThat(index.find()).isTrue();
     return Long.parseLong(index.group(1));
   }
 
-  private void members() throws Exception {
+  private void checkMembershipChanges() throws Exception {
     tour.section("Members and settings", "The nodes n4 to n6 are started with `join`.");
-    String fourth = tour.guest("n4", "orders").host.address();
+    String fourth = tour.startJoiningHost("n4", "orders").host.address();
     tour.run(
         "doctor --nodes " + tour.address(1) + "," + fourth,
         1,
         "n4 of group orders is running but is not a member");
-    tour.done("add-learner n4 " + fourth, "n4 LEARNER");
-    tour.done("promote n4", "n4 VOTER");
-    tour.done("demote n4", "n4 LEARNER");
-    tour.done("describe n4 -1 zone=b");
-    tour.done("move n4 " + fourth.replace("127.0.0.1", "localhost"));
-    tour.done("members", "zone=b", "localhost");
-    tour.done("remove-learner n4");
-    tour.refused("add n4 " + fourth, "REMOVED");
-    tour.done("add n5 " + tour.guest("n5", "orders").host.address(), "n5 VOTER");
-    tour.done("replace n5 n6 " + tour.guest("n6", "orders").host.address(), "n6 VOTER");
-    tour.done("remove n6");
-    tour.done("set --sessions 20000 --lease-millis 500");
-    tour.done("raise-feature-level 1");
-    tour.done("raise-application-level 2");
+    tour.assertSucceeds("add-learner n4 " + fourth, "n4 LEARNER");
+    tour.assertSucceeds("promote n4", "n4 VOTER");
+    tour.assertSucceeds("demote n4", "n4 LEARNER");
+    tour.assertSucceeds("describe n4 -1 zone=b");
+    tour.assertSucceeds("move n4 " + fourth.replace("127.0.0.1", "localhost"));
+    tour.assertSucceeds("members", "zone=b", "localhost");
+    tour.assertSucceeds("remove-learner n4");
+    tour.assertRefused("add n4 " + fourth, "REMOVED");
+    tour.assertSucceeds(
+        "add n5 " + tour.startJoiningHost("n5", "orders").host.address(), "n5 VOTER");
+    tour.assertSucceeds(
+        "replace n5 n6 " + tour.startJoiningHost("n6", "orders").host.address(), "n6 VOTER");
+    tour.assertSucceeds("remove n6");
+    tour.assertSucceeds("set --sessions 20000 --lease-millis 500");
+    tour.assertSucceeds("raise-feature-level 1");
+    tour.assertSucceeds("raise-application-level 2");
     SettingsView settings = tour.view("orders").getSettings();
     assertThat(
             List.of(
@@ -146,15 +149,15 @@ class AdminTourTest {
                 settings.getLeaseBoundNanos(),
                 settings.getApplicationLevel()))
         .containsExactly(20_000, 500_000_000L, 2);
-    tour.settle("orders");
+    tour.makeN1Leader("orders");
   }
 
   private void restore(Map<String, Long> acknowledged) throws Exception {
     tour.section("Restore", "The backup from above becomes the first node of another cluster.");
-    byte[] whole = Files.readAllBytes(directory.resolve("orders.backup"));
-    Files.write(directory.resolve("cut.backup"), Arrays.copyOf(whole, whole.length - 1));
-    whole[whole.length / 2] ^= 1;
-    Files.write(directory.resolve("flipped.backup"), whole);
+    byte[] bytes = Files.readAllBytes(directory.resolve("orders.backup"));
+    Files.write(directory.resolve("cut.backup"), Arrays.copyOf(bytes, bytes.length - 1));
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(directory.resolve("flipped.backup"), bytes);
     String address = "127.0.0.1:" + Ports.free(1).get(0);
     Path data = directory.resolve("copy/n1/orders");
     String as = " --cluster copy --group orders --node n1 --address " + address;
@@ -170,30 +173,31 @@ class AdminTourTest {
     tour.run(
         restore + directory + "/again" + as, 1, "was restored as this cluster and group before");
     assertThat(directory.resolve("again")).doesNotExist();
-    Authority ofCopy = new Authority(directory.resolve("copy-tls"), "copy");
-    ofCopy.issue("node/n1");
-    try (TourHost copy = new TourHost(directory, "copy", "n1", address)) {
-      assertThat(copy.obey("resume orders")).isEqualTo("ok");
-      requireHolds(copy.node("orders"), acknowledged);
+    OpenSslCa copyCa = new OpenSslCa(directory.resolve("copy-tls"), "copy");
+    copyCa.issue("node/n1");
+    try (AdminTestHost copy = new AdminTestHost(directory, "copy", "n1", address)) {
+      assertThat(copy.execute("resume orders")).isEqualTo("ok");
+      awaitCounts(copy.node("orders"), acknowledged);
       tour.note("alternatively, send the backup to a running node");
       String to =
           ".backup --cluster copy --group sent --nodes "
               + address
               + " --tls "
-              + ofCopy.issue("admin/ann");
+              + copyCa.issue("admin/ann");
       String send = "restore " + directory + "/";
-      tour.refused(send + "cut" + to, "NOT_RESTORED");
-      tour.refused(send + "flipped" + to, "NOT_RESTORED");
-      tour.refused(send + "orders" + to.replace("--cluster copy", "--cluster shop"), "INVALID");
-      tour.done(send + "orders" + to, "restored with this node as its only member");
-      tour.refused(send + "orders" + to, "NOT_RESTORED");
-      tour.refused(send + "cut" + to, "NOT_RESTORED");
-      requireHolds(copy.node("sent"), acknowledged);
+      tour.assertRefused(send + "cut" + to, "NOT_RESTORED");
+      tour.assertRefused(send + "flipped" + to, "NOT_RESTORED");
+      tour.assertRefused(
+          send + "orders" + to.replace("--cluster copy", "--cluster shop"), "INVALID");
+      tour.assertSucceeds(send + "orders" + to, "restored with this node as its only member");
+      tour.assertRefused(send + "orders" + to, "NOT_RESTORED");
+      tour.assertRefused(send + "cut" + to, "NOT_RESTORED");
+      awaitCounts(copy.node("sent"), acknowledged);
     }
     assertThat(acknowledged.values()).allMatch(count -> count > 0);
   }
 
-  private static void requireHolds(RaftNode<String, Long> node, Map<String, Long> counts) {
+  private static void awaitCounts(RaftNode<String, Long> node, Map<String, Long> counts) {
     await()
         .untilAsserted(
             () ->
@@ -203,7 +207,7 @@ class AdminTourTest {
                             .hasFieldOrPropertyWithValue("reply", count)));
   }
 
-  private void write(String format, long writes) throws IOException {
+  private void writeTranscript(String format, long writes) throws IOException {
     String head =
         String.format(
             Locale.ROOT,
@@ -215,7 +219,7 @@ class AdminTourTest {
             format,
             RATE,
             writes);
-    String text = head + tour.page + "```\n";
+    String text = head + tour.transcript + "```\n";
     Files.writeString(
         Path.of("target", format.equals("json") ? "admin-tour-json.md" : "admin-tour.md"), text);
   }

@@ -47,52 +47,52 @@ class DiagnosisTest {
                 new Survey.Answer("c:1", host("n3").build(), "", 0))));
   }
 
-  private static void finds(String words, Consumer<HostView.Builder> change) {
-    assertThat(findings(0, change)).singleElement().asString().contains(words);
+  private static void assertHostFinding(String expected, Consumer<HostView.Builder> change) {
+    assertThat(findings(0, change)).singleElement().asString().contains(expected);
   }
 
-  private static void findsOfGroup(String words, Consumer<GroupView.Builder> change) {
-    finds(words, host -> change.accept(host.getGroupsBuilder(0)));
+  private static void assertGroupFinding(String expected, Consumer<GroupView.Builder> change) {
+    assertHostFinding(expected, host -> change.accept(host.getGroupsBuilder(0)));
   }
 
   @Test
-  void aClusterThatIsWellHasNone() {
+  void healthyClusterHasNoFindings() {
     assertThat(findings(100, host -> {})).isEmpty();
   }
 
   @Test
-  void ofHosts() {
+  void reportsHostProblems() {
     assertThat(findings(-2_500, host -> {}))
         .singleElement()
         .asString()
         .contains("clock of n1 is 2.5 s behind");
-    finds("expires in 3.0 days", host -> host.setCertificateDays(3));
-    finds("1.1 at feature level 0 on n1", host -> host.setVersion("1.1"));
-    finds("staging on n1", host -> host.setCluster("staging"));
+    assertHostFinding("expires in 3.0 days", host -> host.setCertificateDays(3));
+    assertHostFinding("1.1 at feature level 0 on n1", host -> host.setVersion("1.1"));
+    assertHostFinding("staging on n1", host -> host.setCluster("staging"));
   }
 
   @Test
-  void ofGroups() {
-    findsOfGroup("no leader", GroupView.Builder::clearMayFail);
-    findsOfGroup("one more of its 3 voters", group -> group.setMayFail(0));
-    findsOfGroup("two groups", group -> group.setFounding("another"));
-    findsOfGroup("application levels", group -> group.setApplicationLevel(2));
-    findsOfGroup(
+  void reportsGroupProblems() {
+    assertGroupFinding("no leader", GroupView.Builder::clearMayFail);
+    assertGroupFinding("one more of its 3 voters", group -> group.setMayFail(0));
+    assertGroupFinding("two groups", group -> group.setFounding("another"));
+    assertGroupFinding("application levels", group -> group.setApplicationLevel(2));
+    assertGroupFinding(
         "PT1S on n2 and n3, PT5S on n1", group -> group.putConfig("electionTimeout", "PT5S"));
-    findsOfGroup("100.0 MiB free", group -> group.setUsableBytes(100 << 20));
-    findsOfGroup("has not applied 200000", group -> group.setCommitIndex(200_000));
-    findsOfGroup("is not serving (it is stuck)", group -> group.setTrouble("it is stuck"));
+    assertGroupFinding("100.0 MiB free", group -> group.setUsableBytes(100 << 20));
+    assertGroupFinding("has not applied 200000", group -> group.setCommitIndex(200_000));
+    assertGroupFinding("is not serving (it is stuck)", group -> group.setTrouble("it is stuck"));
   }
 
   @Test
-  void ofMembers() {
-    findsOfGroup(
+  void reportsMemberProblems() {
+    assertGroupFinding(
         "n2 of group g is not responding",
         group -> group.getMembersBuilder(1).getReplicationBuilder().setAlive(false));
-    findsOfGroup(
+    assertGroupFinding(
         "n2 of group g lags by",
         group -> group.getMembersBuilder(1).getReplicationBuilder().setLagBytes(1 << 30));
-    findsOfGroup(
+    assertGroupFinding(
         "n3 of group g is running but is not a member",
         group -> group.getMembersBuilder(2).setIncarnation("a lost one"));
   }

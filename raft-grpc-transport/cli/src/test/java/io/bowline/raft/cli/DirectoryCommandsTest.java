@@ -31,19 +31,20 @@ import org.junit.jupiter.api.io.TempDir;
 class DirectoryCommandsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
-  private static final Membership LIST =
+  private static final Membership MEMBERS =
       Membership.of(Member.voter(N1, "host1:1"), Member.voter(N2, "host2:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
   @TempDir Path temp;
 
   /** Opens a storage with entries 1 to 4, one per block, and commit index 2. */
-  private RaftStorage member() throws IOException {
+  private RaftStorage openStorage() throws IOException {
     RaftStorage storage =
         new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
-            .bootstrap(ClusterId.of("shop"), GroupId.of("g"), N1, LIST, new SplittableRandom(1));
+            .bootstrap(ClusterId.of("shop"), GroupId.of("g"), N1, MEMBERS, new SplittableRandom(1));
     Incarnation own = storage.identity().incarnation();
-    storage.saveFounding(Founding.complete(LIST.naming(N1, own).naming(N2, new Incarnation(7, 8))));
+    storage.saveFounding(
+        Founding.complete(MEMBERS.naming(N1, own).naming(N2, new Incarnation(7, 8))));
     storage.saveBallot(new Ballot(3, null), DURABLE);
     for (int index = 1; index <= 4; index++) {
       EntryBatch.Builder one = EntryBatch.builder(new EntryId(index, 3), 1, 9, 5);
@@ -56,58 +57,58 @@ class DirectoryCommandsTest {
     return temp.resolve("log/00000000000000000001.log");
   }
 
-  private Output tools(String command) {
+  private Output run(String command) {
     return Output.of(
         Stream.concat(Stream.of(command.split(" ", -1)), Stream.of(temp.toString()))
             .toArray(String[]::new));
   }
 
-  private void ends(String command, int exit, String saying) {
-    Output output = tools(command);
+  private void assertResult(String command, int exit, String expected) {
+    Output output = run(command);
     assertThat(output.exit()).as(output.err()).isEqualTo(exit);
-    assertThat(exit == 0 ? output.out() : output.err()).contains(saying);
+    assertThat(exit == 0 ? output.out() : output.err()).contains(expected);
   }
 
   @Test
-  void renewSaysWhatTheDirectoryWasAndBrings() throws IOException {
-    RaftStorage running = member();
-    ends("renew", 1, "RUNNING: ");
+  void renewPrintsOldIncarnationAndLastEntry() throws IOException {
+    RaftStorage running = openStorage();
+    assertResult("renew", 1, "RUNNING: ");
     running.close();
 
-    assertThat(tools("renew").out().lines())
+    assertThat(run("renew").out().lines())
         .contains(
             "state        joining",
             "was          " + running.identity().incarnation(),
             "founding     " + running.identity().founding().id(),
             "last         4@3");
 
-    assertThat(tools("founding").exit()).as("it may have acknowledged writes").isEqualTo(3);
+    assertThat(run("founding").exit()).as("it may have acknowledged writes").isEqualTo(3);
 
     Files.write(temp.resolve("identity"), new byte[10]);
-    ends("renew", 2, "magic number");
+    assertResult("renew", 2, "magic number");
   }
 
   @Test
-  void restoreRefusesWhatIsNoBackupAndWhatIsNotEmpty(@TempDir Path elsewhere) throws IOException {
+  void restoreRejectsInvalidBackupAndNonEmptyDirectory(@TempDir Path elsewhere) throws IOException {
     Path text = Files.writeString(elsewhere.resolve("notes"), "these are thirty bytes of text");
     String restore = "restore --cluster shop --group g --node n1 --address there:1 ";
 
-    ends(restore + elsewhere.resolve("none"), 2, "cannot be read");
-    ends(restore.replace("there:1", "there") + text, 2, "give host:port");
-    ends(restore + text, 1, "is not a backup");
-    member().close();
-    ends(restore + text, 1, "restore into an empty directory");
+    assertResult(restore + elsewhere.resolve("none"), 2, "cannot be read");
+    assertResult(restore.replace("there:1", "there") + text, 2, "give host:port");
+    assertResult(restore + text, 1, "is not a backup");
+    openStorage().close();
+    assertResult(restore + text, 1, "restore into an empty directory");
   }
 
   @Test
-  void recoverNamesWhatItDropsBeforeItIsDone() throws IOException {
-    RaftStorage running = member();
-    ends("recover", 1, "RUNNING: ");
+  void recoverPrintsDroppedRangeFirst() throws IOException {
+    RaftStorage running = openStorage();
+    assertResult("recover", 1, "RUNNING: ");
     running.close();
-    ends("recover --drop-tail --dry-run", 0, "drops        3-4");
+    assertResult("recover --drop-tail --dry-run", 0, "drops        3-4");
     assertThat(SegmentedStorage.identityOf(temp)).isEqualTo(running.identity());
 
-    Output done = tools("recover --drop-tail --applied 3 --address there:1");
+    Output done = run("recover --drop-tail --applied 3 --address there:1");
 
     Founding now = SegmentedStorage.identityOf(temp).founding();
     assertThat(done.out())
@@ -116,29 +117,29 @@ class DirectoryCommandsTest {
     assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
         .content()
         .contains("note         by ");
-    ends("log dump --from 4", 0, "term 4  type MEMBERSHIP");
+    assertResult("log dump --from 4", 0, "term 4  type MEMBERSHIP");
   }
 
   @Test
-  void recoverPrintsTheRangeThatMustBeGivenUp() throws IOException {
-    member().close();
+  void recoverOfCorruptLogPrintsRangeToDiscard() throws IOException {
+    openStorage().close();
     byte[] log = Files.readAllBytes(segment());
     log[2 * StorageOptions.defaults().blockAlignment() + 128 + 42] ^= 1;
     Files.write(segment(), log);
 
-    ends("recover", 1, "--give-up 2-4");
-    ends("recover --give-up 2", 2, "give FIRST-LAST");
-    ends("recover --give-up 2-4", 0, "gives up     2-4");
-    ends("log verify", 0, "last         2");
+    assertResult("recover", 1, "--give-up 2-4");
+    assertResult("recover --give-up 2", 2, "give FIRST-LAST");
+    assertResult("recover --give-up 2-4", 0, "gives up     2-4");
+    assertResult("log verify", 0, "last         2");
   }
 
   @Test
-  void aFileThatCannotBeOpenedIsNotCalledDamaged() throws IOException {
-    member().close();
+  void unreadableFileIsNotReportedAsCorrupt() throws IOException {
+    openStorage().close();
     Files.delete(segment());
     Files.createDirectory(segment());
 
-    ends("log verify", 2, "cannot be read");
-    ends("recover --give-up 1-2", 2, "cannot be recovered");
+    assertResult("log verify", 2, "cannot be read");
+    assertResult("recover --give-up 1-2", 2, "cannot be recovered");
   }
 }

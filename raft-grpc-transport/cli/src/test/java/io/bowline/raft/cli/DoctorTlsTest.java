@@ -3,7 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import java.nio.file.Files;
@@ -24,14 +24,14 @@ class DoctorTlsTest {
 
   @BeforeEach
   void issueCertificates() throws Exception {
-    Authority ca = new Authority(directory.resolve("shop-tls"), "shop");
+    OpenSslCa ca = new OpenSslCa(directory.resolve("shop-tls"), "shop");
     nodeFiles = ca.issue("node/n1");
     adminFiles = ca.issue("admin/ann");
   }
 
   @Test
   void reportsRejectedReload() throws Exception {
-    try (TourHost node = new TourHost(directory, "shop", "n1", "127.0.0.1:0")) {
+    try (AdminTestHost node = new AdminTestHost(directory, "shop", "n1", "127.0.0.1:0")) {
       renewWithWrongCa();
 
       await()
@@ -46,8 +46,8 @@ class DoctorTlsTest {
   @Test
   void pointsToCertificateOfNodeThatStartedWithIt() throws Exception {
     renewWithWrongCa();
-    try (TourHost node = new TourHost(directory, "shop", "n1", "127.0.0.1:0");
-        GrpcAdmin admin = GrpcAdmin.of(Authority.tls(adminFiles))) {
+    try (AdminTestHost node = new AdminTestHost(directory, "shop", "n1", "127.0.0.1:0");
+        GrpcAdmin admin = GrpcAdmin.of(OpenSslCa.tls(adminFiles))) {
       Survey survey = Survey.only(admin, List.of(node.host.address()), "", Duration.ofSeconds(30));
 
       assertThat(Diagnosis.of(survey))
@@ -59,13 +59,13 @@ class DoctorTlsTest {
   }
 
   private void renewWithWrongCa() throws Exception {
-    Path renewed = new Authority(directory.resolve("other"), "shop").issue("node/n1");
+    Path renewed = new OpenSslCa(directory.resolve("other"), "shop").issue("node/n1");
     for (String file : List.of("tls.crt", "tls.key")) {
       Files.write(nodeFiles.resolve(file), Files.readAllBytes(renewed.resolve(file)));
     }
   }
 
-  private String doctor(TourHost node) {
+  private String doctor(AdminTestHost node) {
     return Output.of("doctor", "--nodes", node.host.address(), "--tls", adminFiles.toString())
         .out();
   }

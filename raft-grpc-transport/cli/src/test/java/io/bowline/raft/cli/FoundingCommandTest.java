@@ -24,18 +24,19 @@ import org.junit.jupiter.api.io.TempDir;
 class FoundingCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
-  private static final Membership LIST =
+  private static final Membership MEMBERS =
       Membership.of(Member.voter(N1, "host1:1"), Member.voter(N2, "host2:1"));
 
   @TempDir Path temp;
 
   private RaftStorage bootstrap() throws StorageException {
     return new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
-        .bootstrap(ClusterId.of("shop"), GroupId.of("orders"), N1, LIST, new SplittableRandom(1));
+        .bootstrap(
+            ClusterId.of("shop"), GroupId.of("orders"), N1, MEMBERS, new SplittableRandom(1));
   }
 
   private static Membership record(RaftStorage storage) {
-    return LIST.naming(N1, storage.identity().incarnation()).naming(N2, new Incarnation(7, 8));
+    return MEMBERS.naming(N1, storage.identity().incarnation()).naming(N2, new Incarnation(7, 8));
   }
 
   private Output founding() {
@@ -43,7 +44,7 @@ class FoundingCommandTest {
   }
 
   @Test
-  void whoHasWrittenNoRecordIsFresh() throws StorageException {
+  void reportsFreshWithoutBootstrapRecord() throws StorageException {
     RaftStorage storage = bootstrap();
     storage.close();
 
@@ -63,7 +64,7 @@ class FoundingCommandTest {
   }
 
   @Test
-  void whoHasWrittenARecordIsNotComplete() throws StorageException {
+  void incompleteBootstrapExitsWithZero() throws StorageException {
     RaftStorage storage = bootstrap();
     Founding written = Founding.written(record(storage));
     storage.saveFounding(written);
@@ -77,7 +78,7 @@ class FoundingCommandTest {
   }
 
   @Test
-  void whoIsCompleteMayHaveAcknowledged() throws StorageException {
+  void completedBootstrapExitsWithThree() throws StorageException {
     RaftStorage storage = bootstrap();
     Founding complete = Founding.complete(record(storage));
     storage.saveFounding(complete);
@@ -91,7 +92,7 @@ class FoundingCommandTest {
   }
 
   @Test
-  void whoIsFencedMayHaveAcknowledged() throws StorageException {
+  void fencedDirectoryExitsWithThree() throws StorageException {
     RaftStorage storage = bootstrap();
     storage.fence("a restored copy");
     storage.close();
@@ -103,7 +104,7 @@ class FoundingCommandTest {
   }
 
   @Test
-  void whatCannotBeReadSaysWhyAndIsNeverTakenForNotComplete() throws IOException {
+  void unreadableDirectoryPrintsCauseAndExitsWithTwo() throws IOException {
     assertThat(founding().exit()).isEqualTo(2);
     assertThat(founding().err()).contains("holds no storage");
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LogCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
-  private static final Membership LIST = Membership.of(Member.voter(N1, "host1:1"));
+  private static final Membership MEMBERS = Membership.of(Member.voter(N1, "host1:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
   /** Frames of entries 4 to 6 with valid checksums. Entry 5 has the unknown type 99. */
@@ -43,12 +43,12 @@ class LogCommandTest {
 
   @TempDir Path temp;
 
-  private RaftStorage opened() throws IOException {
+  private RaftStorage openStorage() throws IOException {
     RaftStorage storage =
         new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
             .bootstrap(
-                ClusterId.of("shop"), GroupId.of("orders"), N1, LIST, new SplittableRandom(1));
-    Membership record = LIST.naming(N1, storage.identity().incarnation());
+                ClusterId.of("shop"), GroupId.of("orders"), N1, MEMBERS, new SplittableRandom(1));
+    Membership record = MEMBERS.naming(N1, storage.identity().incarnation());
     storage.saveFounding(Founding.written(record));
     storage.saveFounding(Founding.complete(record));
     storage.saveBallot(new Ballot(3, new Peer(N1, storage.identity().incarnation())), DURABLE);
@@ -74,9 +74,9 @@ class LogCommandTest {
   }
 
   @Test
-  void whatIsInTheDirectoryIsSaidAndNothingChanged() throws IOException {
-    opened().close();
-    List<Long> before = times();
+  void printsContentsWithoutModifyingDirectory() throws IOException {
+    openStorage().close();
+    List<Long> before = modificationTimes();
 
     Output info = Output.of("log", "info", temp.toString());
     Output verified = Output.of("log", "verify", temp.toString());
@@ -95,12 +95,12 @@ class LogCommandTest {
         .last()
         .asString()
         .contains("type MEMBERSHIP", "host1:1");
-    assertThat(times()).isEqualTo(before);
+    assertThat(modificationTimes()).isEqualTo(before);
   }
 
   @Test
-  void programsReadJson() throws IOException {
-    opened().close();
+  void printsJson() throws IOException {
+    openStorage().close();
 
     Output one =
         Output.of("log", "dump", "--json", "--payload", "--from=2", "--to=2", temp.toString());
@@ -115,9 +115,9 @@ class LogCommandTest {
 
   /** After a crash, no later block confirms that the last write was fsynced. */
   @Test
-  void whatTheNextStartWillBelieveIsShownAfterACrash() throws IOException {
+  void dumpAfterCrashShowsRecoveredLog() throws IOException {
     Path copy = temp.resolveSibling(temp.getFileName() + "-copy");
-    try (RaftStorage storage = opened()) {
+    try (RaftStorage storage = openStorage()) {
       storage.append(List.of(entries(3, "overwrites")), 1, DURABLE);
       copy(copy);
       assertThat(storage.identity().node()).isEqualTo(N1);
@@ -130,8 +130,8 @@ class LogCommandTest {
   }
 
   @Test
-  void damageIsNamedWithItsPlace() throws IOException {
-    opened().close();
+  void reportsCorruptionWithLocation() throws IOException {
+    openStorage().close();
     Path segment = temp.resolve("log/00000000000000000001.log");
     byte[] bytes = Files.readAllBytes(segment);
     int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pears");
@@ -146,21 +146,21 @@ class LogCommandTest {
   }
 
   @Test
-  void anEntryOfANewerVersionStopsEveryReaderAndIsNoDamage() throws IOException {
+  void newerEntryTypeIsRejectedButNotReportedAsCorrupt() throws IOException {
     byte[] frames = HexFormat.of().parseHex(TYPE_99_IN_THE_MIDDLE);
-    try (RaftStorage storage = opened()) {
+    try (RaftStorage storage = openStorage()) {
       EntryBatch newer = entries(4, "abcd", "abcd", "abcd");
       newer.writeTo((bytes, at, length) -> System.arraycopy(frames, 0, bytes, at, length));
       storage.append(List.of(newer), 3, DURABLE);
     }
     Path segment = temp.resolve("log/00000000000000000001.log");
     byte[] before = Files.readAllBytes(segment);
-    String[] words = {"index 5", "entry type 99 needs feature level 2 or higher", "upgrade.md"};
+    String[] expected = {"index 5", "entry type 99 needs feature level 2 or higher", "upgrade.md"};
 
     for (String command : List.of("verify", "dump")) {
       Output refused = Output.of("log", command, temp.toString());
       assertThat(refused.exit()).as(command).isEqualTo(2);
-      assertThat(refused.err()).contains(words).doesNotContain("damaged-log.md");
+      assertThat(refused.err()).contains(expected).doesNotContain("damaged-log.md");
     }
     assertThatThrownBy(
             () ->
@@ -168,16 +168,16 @@ class LogCommandTest {
                     .resume(
                         ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
         .as("node startup")
-        .hasMessageContainingAll(words);
+        .hasMessageContainingAll(expected);
     assertThatThrownBy(() -> EntryBatch.decode(frames, 0, frames.length))
         .as("a peer that receives the entries")
-        .hasMessageContainingAll(words);
+        .hasMessageContainingAll(expected);
     assertThat(segment).hasBinaryContent(before);
   }
 
   @Test
-  void aNodeThatRunsIsLeftAlone() throws IOException {
-    try (RaftStorage storage = opened()) {
+  void refusesDirectoryOfRunningNode() throws IOException {
+    try (RaftStorage storage = openStorage()) {
       Output held = Output.of("log", "verify", temp.toString());
 
       assertThat(storage.identity().node()).isEqualTo(N1);
@@ -186,7 +186,7 @@ class LogCommandTest {
     }
   }
 
-  private List<Long> times() throws IOException {
+  private List<Long> modificationTimes() throws IOException {
     try (Stream<Path> files = Files.walk(temp)) {
       return files.sorted().map(file -> file.toFile().lastModified()).toList();
     }

@@ -32,7 +32,7 @@ class LogGroupsCommandTest {
   @TempDir Path temp;
 
   /** Opens a host with two single-member groups, and commits one command in the first. */
-  private RaftHost opened() throws RaftException {
+  private RaftHost openHost() throws RaftException {
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("shop"))
@@ -40,11 +40,12 @@ class LogGroupsCommandTest {
             .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
     HostDirectory data =
-        host.directory(temp, StorageOptions.defaults(), (on, group) -> describe(on, group));
+        host.directory(temp, StorageOptions.defaults(), (on, group) -> groupBuilder(on, group));
     Membership alone = Membership.of(Member.voter(N1, "127.0.0.1:1"));
     for (String name : List.of("orders", "stock")) {
       GroupId id = GroupId.of(name);
-      RaftNode<String, String> node = describe(host, id).storage(data.place(id)).bootstrap(alone);
+      RaftNode<String, String> node =
+          groupBuilder(host, id).storage(data.place(id)).bootstrap(alone);
       await().until(node::isLeader);
       if (name.equals("orders")) {
         assertThat(node.propose("buy 7 pears").join()).isInstanceOf(Outcome.Committed.class);
@@ -53,11 +54,11 @@ class LogGroupsCommandTest {
     return host;
   }
 
-  private static GroupBuilder<String, String> describe(RaftHost host, GroupId id) {
-    return host.group(id, new Silent()).commands(Codec.utf8()).replies(Codec.utf8());
+  private static GroupBuilder<String, String> groupBuilder(RaftHost host, GroupId id) {
+    return host.group(id, new NoOpStateMachine()).commands(Codec.utf8()).replies(Codec.utf8());
   }
 
-  private static final class Silent implements StateMachine<String, String> {
+  private static final class NoOpStateMachine implements StateMachine<String, String> {
     @Override
     public void apply(CommittedBatch<String, String> batch) {
       while (batch.next()) {
@@ -76,8 +77,8 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void eachGroupHasALineAndNothingIsChanged() throws Exception {
-    opened().close();
+  void listsGroupsWithoutModifyingDirectory() throws Exception {
+    openHost().close();
     byte[] identity = Files.readAllBytes(temp.resolve("identity"));
     byte[] log = Files.readAllBytes(segment());
 
@@ -95,8 +96,8 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void damageIsNamedWithItsPlace() throws Exception {
-    opened().close();
+  void reportsCorruptionWithLocation() throws Exception {
+    openHost().close();
     byte[] bytes = Files.readAllBytes(segment());
     bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
     Files.write(segment(), bytes);
@@ -108,8 +109,8 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void aHostThatRunsIsLeftAlone() throws Exception {
-    try (RaftHost host = opened()) {
+  void refusesDirectoryOfRunningHost() throws Exception {
+    try (RaftHost host = openHost()) {
       Output held = Output.of("log", "groups", temp.toString());
 
       assertThat(held.exit()).isEqualTo(2);
@@ -119,9 +120,8 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void theOtherKindOfDirectoryIsNoDamageAndTheRightCommandIsNamed(@TempDir Path own)
-      throws Exception {
-    opened().close();
+  void wrongDirectoryKindSuggestsCorrectCommand(@TempDir Path own) throws Exception {
+    openHost().close();
     Files.writeString(own.resolve("identity"), "BOWGIDT1");
 
     Output ofAHost = Output.of("log", "verify", temp.toString());

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
-  private static final Membership LIST = Membership.of(Member.voter(N1, "host1:1"));
+  private static final Membership MEMBERS = Membership.of(Member.voter(N1, "host1:1"));
 
   @TempDir Path temp;
 
@@ -36,14 +36,14 @@ class SnapshotCommandTest {
     try (RaftStorage storage =
         new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
             .bootstrap(
-                ClusterId.of("shop"), GroupId.of("orders"), N1, LIST, new SplittableRandom(1))) {
+                ClusterId.of("shop"), GroupId.of("orders"), N1, MEMBERS, new SplittableRandom(1))) {
       SnapshotMeta meta =
           new SnapshotMeta(
               new SnapshotId(1, 2),
               new EntryId(70, 3),
               5,
-              LIST,
-              new MembershipAt(EntryId.ZERO, LIST));
+              MEMBERS,
+              new MembershipAt(EntryId.ZERO, MEMBERS));
       SnapshotFiles files = Objects.requireNonNull(storage.snapshots());
       try (SnapshotWriter writer = files.create(meta, SnapshotPace.FREE)) {
         writer.state(0).write(new byte[10_000]);
@@ -54,7 +54,7 @@ class SnapshotCommandTest {
   }
 
   @Test
-  void whatIsWholeIsSaidToBe() throws IOException {
+  void reportsIntactSnapshot() throws IOException {
     write();
 
     Output info = Output.of("snapshot", "info", temp.toString());
@@ -67,7 +67,7 @@ class SnapshotCommandTest {
   }
 
   @Test
-  void whatRottedIsNamedWithItsPlace() throws IOException {
+  void reportsCorruptionWithLocation() throws IOException {
     write();
     Path file = temp.resolve("snapshots/00000000000000000070-00000000000000000003.snapshot");
     byte[] bytes = Files.readAllBytes(file);
@@ -82,7 +82,7 @@ class SnapshotCommandTest {
   }
 
   @Test
-  void whereThereIsNoneItSaysSo() {
+  void reportsMissingSnapshot() {
     Output none = Output.of("snapshot", "info", temp.toString());
 
     assertThat(none.exit()).isEqualTo(2);

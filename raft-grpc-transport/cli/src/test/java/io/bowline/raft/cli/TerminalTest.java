@@ -18,16 +18,16 @@ class TerminalTest {
   private static final String RAW = "x\033[2J\233\nforged";
   private static final String ESCAPED = "x\\u001b[2J\\u009b\\nforged";
 
-  private final Remote remote = new Remote();
+  private final ConnectionOptions remote = new ConnectionOptions();
 
   @Test
-  void escapesTablesNotesOutcomesAndFacts() {
+  void escapesControlCharactersInAllTextOutput() {
     List<Runnable> commands =
         List.of(
             () -> StatusTables.status(remote, survey()),
             () -> StatusTables.members(remote, survey()),
-            () -> remote.tell(Errand.refused("HALTED", RAW)),
-            () -> new Facts().add("members", RAW).print(false));
+            () -> remote.printOutcome(AdminRequestRunner.refused("HALTED", RAW)),
+            () -> new ResultFields().add("members", RAW).print(false));
 
     assertThat(commands)
         .allSatisfy(command -> assertThat(outputOf(command)).contains(ESCAPED).doesNotContain(RAW));
@@ -35,7 +35,7 @@ class TerminalTest {
 
   @Test
   void jsonOutputKeepsOriginalValues() {
-    remote.output = Remote.Format.json;
+    remote.output = ConnectionOptions.Format.json;
 
     String json = outputOf(() -> StatusTables.status(remote, survey()));
 

@@ -33,7 +33,11 @@ import org.springframework.context.annotation.Import;
 @AutoConfiguration
 @ConditionalOnBean(Replicated.class)
 @EnableConfigurationProperties(BowlineProperties.class)
-@Import({Boot3Health.class, Boot4Health.class, Meters.class})
+@Import({
+  Boot3HealthConfiguration.class,
+  Boot4HealthConfiguration.class,
+  MetricsConfiguration.class
+})
 public final class BowlineAutoConfiguration {
   BowlineAutoConfiguration() {}
 
@@ -43,28 +47,29 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  Trust bowlineTrust(BowlineProperties properties) {
-    return new Trust(properties.tls().read());
+  SharedTls bowlineTrust(BowlineProperties properties) {
+    return new SharedTls(properties.tls().read());
   }
 
   @Bean
   @ConditionalOnMissingBean
-  RaftHost raftHost(BowlineProperties properties, Trust trust, ObjectProvider<RaftMetrics> metrics)
+  RaftHost raftHost(
+      BowlineProperties properties, SharedTls sharedTls, ObjectProvider<RaftMetrics> metrics)
       throws RaftException {
     String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
     GrpcTransport.Builder transport =
         GrpcTransport.builder().listen(listen).advertise(properties.address());
-    trust.tls().ifPresentOrElse(transport::tls, transport::plaintext);
-    GrpcTransport carrier = transport.build();
+    sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
+    GrpcTransport grpc = transport.build();
     RaftHost.Builder host =
         RaftHost.builder()
             .cluster(ClusterId.of(properties.cluster()))
             .node(NodeId.of(properties.node()))
-            .transport(carrier);
+            .transport(grpc);
     metrics.ifAvailable(host::metrics);
     RaftHost open = host.open();
     if (properties.admin()) {
-      carrier.serveAdmin(open);
+      grpc.serveAdmin(open);
     }
     return open;
   }
@@ -85,7 +90,7 @@ public final class BowlineAutoConfiguration {
             .directory(properties.path())
             .config(properties.config());
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
-    group.listener(health.before(listeners.orderedStream().toList()));
+    group.listener(health.listenerForwardingTo(listeners.orderedStream().toList()));
     return switch (properties.start()) {
       case BOOTSTRAP -> group.bootstrap(properties.membership());
       case RESUME -> group.resume(properties.membership());
@@ -109,9 +114,9 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  ClientTransport raftClientTransport(Trust trust) {
+  ClientTransport raftClientTransport(SharedTls sharedTls) {
     GrpcClientTransport.Builder transport = GrpcClientTransport.builder();
-    trust.tls().ifPresentOrElse(transport::tls, transport::plaintext);
+    sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     return transport.build();
   }
 

@@ -65,13 +65,13 @@ public record BowlineProperties(
       @DefaultValue("") String certificate,
       @DefaultValue("") String key,
       @DefaultValue("") String authorities) {
-    private long given() {
+    private long configuredCount() {
       return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty()).count();
     }
 
     /** Loads the TLS files, or returns empty if none are configured. */
     Optional<Tls> read() {
-      return given() == 0
+      return configuredCount() == 0
           ? Optional.empty()
           : Optional.of(Tls.of(Path.of(certificate), Path.of(key), Path.of(authorities)));
     }
@@ -110,11 +110,11 @@ public record BowlineProperties(
         node,
         new TreeMap<>(members));
     problems.unless(
-        tls.given() % 3 == 0,
+        tls.configuredCount() % 3 == 0,
         "bowline.tls=%s: set certificate, key and authorities, or none of them",
         tls);
     problems.unless(
-        plaintext == (tls.given() == 0),
+        plaintext == (tls.configuredCount() == 0),
         "bowline.plaintext=%s: set either bowline.tls or bowline.plaintext=true",
         plaintext);
     problems.throwIfAny();

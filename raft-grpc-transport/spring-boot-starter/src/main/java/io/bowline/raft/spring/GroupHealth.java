@@ -17,7 +17,7 @@ final class GroupHealth {
 
   private volatile boolean serving;
   private volatile Leader leader = new Leader("none", 0);
-  private volatile @Nullable String ended;
+  private volatile @Nullable String stopReason;
 
   boolean isServing() {
     return serving;
@@ -25,7 +25,7 @@ final class GroupHealth {
 
   Map<String, Object> details() {
     Leader known = leader;
-    String why = ended;
+    String why = stopReason;
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("leader", known.id());
     details.put("term", known.term());
@@ -36,14 +36,14 @@ final class GroupHealth {
   }
 
   /** Returns a listener that updates this cache and then forwards each event to {@code others}. */
-  RaftListener before(List<RaftListener> others) {
-    return new Relay(others);
+  RaftListener listenerForwardingTo(List<RaftListener> others) {
+    return new ForwardingListener(others);
   }
 
-  private final class Relay implements RaftListener {
+  private final class ForwardingListener implements RaftListener {
     private final List<RaftListener> others;
 
-    Relay(List<RaftListener> others) {
+    ForwardingListener(List<RaftListener> others) {
       this.others = others;
     }
 
@@ -61,13 +61,13 @@ final class GroupHealth {
 
     @Override
     public void halted(String reason) {
-      ended = "halted: " + reason;
+      stopReason = "halted: " + reason;
       others.forEach(other -> other.halted(reason));
     }
 
     @Override
     public void removed(long index) {
-      ended = "removed at index " + index;
+      stopReason = "removed at index " + index;
       others.forEach(other -> other.removed(index));
     }
 

@@ -34,16 +34,16 @@ import org.springframework.context.annotation.Bean;
  * newest.
  */
 class BowlineAutoConfigurationTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @TempDir Path directory = Path.of("");
 
   @EnableAutoConfiguration
-  static class Bare {}
+  static class EmptyApplication {}
 
   /** Divides 60 by each command, so a zero halts the node. */
   static final class Divider implements StateMachine<Long, Long>, RaftListener {
-    final AtomicLong ledIn = new AtomicLong();
+    final AtomicLong leaderTerm = new AtomicLong();
 
     @Override
     public void apply(CommittedBatch<Long, Long> batch) {
@@ -59,7 +59,7 @@ class BowlineAutoConfigurationTest {
 
     @Override
     public void leadershipGained(long term) {
-      ledIn.set(term);
+      leaderTerm.set(term);
     }
   }
 
@@ -104,7 +104,7 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void aNodeWithoutItsDirectoryJoinsAndFoundsNothing() throws IOException {
+  void resumeOrJoinWithEmptyDirectoryJoins() throws IOException {
     for (int start = 0; start < 2; start++) {
       try (ConfigurableApplicationContext context = node("bowline.start=resume-or-join")) {
         RaftNode<?, ?> node = context.getBean(RaftNode.class);
@@ -114,14 +114,14 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void withoutAStateMachineNothingIsOpened() {
-    try (ConfigurableApplicationContext context = run(Bare.class)) {
+  void opensNoHostWithoutReplicatedBean() {
+    try (ConfigurableApplicationContext context = run(EmptyApplication.class)) {
       assertThat(context.getBeansOfType(RaftHost.class)).isEmpty();
     }
   }
 
   @Test
-  void allPropertiesThatAreMissingAreSaidAtOnce() {
+  void reportsAllMissingPropertiesTogether() {
     assertThatThrownBy(
             () ->
                 run(
@@ -138,24 +138,24 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void anEmptyDirectoryFoundsNothingUnlessItIsToldTo() {
+  void emptyDirectoryIsNotBootstrappedByDefault() {
     assertThatThrownBy(() -> node("bowline.group=main")).hasStackTraceContaining("bootstrap");
   }
 
   @Test
-  void healthFollowsTheNodeAndTheBeansOfTheServiceAreHeard() throws IOException {
+  void healthTracksNodeAndApplicationBeansAreCalled() throws IOException {
     try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
       HealthIndicator indicator = context.getBean(HealthIndicator.class);
       @SuppressWarnings("unchecked")
       RaftNode<Long, Long> node = context.getBean(RaftNode.class);
-      await().atMost(PATIENCE).until(() -> indicator.health().getStatus().equals(Status.UP));
-      await().atMost(PATIENCE).until(() -> context.getBean(Divider.class).ledIn.get() == 1);
-      await().atMost(PATIENCE).until(() -> node.applicationLevel() == 3);
+      await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
+      await().atMost(TIMEOUT).until(() -> context.getBean(Divider.class).leaderTerm.get() == 1);
+      await().atMost(TIMEOUT).until(() -> node.applicationLevel() == 3);
 
       node.propose(0L).join();
 
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () -> {
                 assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
@@ -166,7 +166,7 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void eachPropertyIsDescribedForEditorsAndOnItsPage() throws IOException {
+  void everyPropertyAppearsInMetadataAndManual() throws IOException {
     String metadata =
         Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
     String page = Files.readString(Path.of("../../docs/spring-boot.md"));

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * fails. Runs share no state, so running them on several threads does not affect their results.
  */
 public final class Campaign {
-  private static final long TELL_EVERY_NANOS = 200_000_000L;
+  private static final long PROGRESS_INTERVAL_NANOS = 200_000_000L;
 
   private final Builder settings;
   private final RunPlan template;
   private final CampaignTotals totals;
   private final long started = System.nanoTime();
   private long next;
-  private long toldAt = started;
+  private long lastProgressAt = started;
   private @Nullable CampaignFailure failure;
 
   private Campaign(Builder settings) {
@@ -93,8 +93,8 @@ public final class Campaign {
     }
 
     /** Sets the enabled fault areas. By default, all are enabled. */
-    public Builder areas(Set<FaultArea> some) {
-      areas = EnumSet.copyOf(some);
+    public Builder areas(Set<FaultArea> enabledAreas) {
+      areas = EnumSet.copyOf(enabledAreas);
       return this;
     }
 
@@ -160,20 +160,20 @@ public final class Campaign {
   }
 
   private void work() {
-    for (Long seed = take(); seed != null; seed = take()) {
+    for (Long seed = nextSeed(); seed != null; seed = nextSeed()) {
       RunPlan plan = template.withSeed(seed);
       try {
         RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
         SimulationFailure seen = report.failure();
-        ended(report, seen == null ? null : CampaignFailure.of(plan, seen));
+        recordResult(report, seen == null ? null : CampaignFailure.of(plan, seen));
       } catch (RuntimeException | Error thrown) {
-        ended(null, CampaignFailure.uncaught(plan, thrown));
+        recordResult(null, CampaignFailure.uncaught(plan, thrown));
       }
     }
   }
 
   /** Returns the next seed, or null if none is left, the time is up or a run has failed. */
-  private synchronized @Nullable Long take() {
+  private synchronized @Nullable Long nextSeed() {
     Duration time = settings.time;
     boolean timeIsUp = time != null && elapsed() >= time.toNanos();
     return failure != null || timeIsUp || next > settings.last ? null : Long.valueOf(next++);
@@ -183,7 +183,8 @@ public final class Campaign {
    * Records a finished run. Keeps the failure with the lowest seed, which a single worker would
    * have found first.
    */
-  private synchronized void ended(@Nullable RunReport report, @Nullable CampaignFailure found) {
+  private synchronized void recordResult(
+      @Nullable RunReport report, @Nullable CampaignFailure found) {
     if (report != null) {
       totals.add(report);
     }
@@ -192,8 +193,8 @@ public final class Campaign {
       failure = found;
     }
     long now = System.nanoTime();
-    if (now - toldAt >= TELL_EVERY_NANOS) {
-      toldAt = now;
+    if (now - lastProgressAt >= PROGRESS_INTERVAL_NANOS) {
+      lastProgressAt = now;
       settings.progress.accept(totals.progress(settings.first, settings.last, elapsed()));
     }
   }

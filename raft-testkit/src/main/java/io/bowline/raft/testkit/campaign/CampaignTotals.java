@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 final class CampaignTotals {
   private final long first;
   private final SortedMap<String, Long> faults = new TreeMap<>();
-  private final SortedMap<String, Long> marks = new TreeMap<>();
+  private final SortedMap<String, Long> coverage = new TreeMap<>();
   private long runs;
   private long highest;
   private long simulatedNanos;
   private long events;
   private long operations;
-  private long struck;
+  private long faultCount;
   private long hash;
 
   /** Starts each required coverage point at zero, so that it is reported if no run reaches it. */
-  CampaignTotals(long first, Set<String> demanded) {
-    demanded.forEach(name -> marks.put(name, 0L));
+  CampaignTotals(long first, Set<String> required) {
+    required.forEach(name -> coverage.put(name, 0L));
     this.first = first;
     this.highest = first;
   }
@@ -36,8 +36,8 @@ final class CampaignTotals {
     events += report.events();
     operations += report.operations();
     sum(faults, report.faults());
-    sum(marks, report.marks());
-    struck += report.faults().values().stream().mapToLong(Long::longValue).sum();
+    sum(coverage, report.marks());
+    faultCount += report.faults().values().stream().mapToLong(Long::longValue).sum();
     hash += mix(report.hash() ^ mix(report.seed())); // A sum ignores completion order.
   }
 
@@ -53,7 +53,8 @@ final class CampaignTotals {
 
   CampaignProgress progress(long from, long to, long wallNanos) {
     long of = to == Long.MAX_VALUE ? 0 : to - from + 1;
-    return new CampaignProgress(runs, of, simulatedNanos, struck, operations, events, wallNanos);
+    return new CampaignProgress(
+        runs, of, simulatedNanos, faultCount, operations, events, wallNanos);
   }
 
   CampaignReport report(long wallNanos, @Nullable CampaignFailure failure) {
@@ -65,7 +66,7 @@ final class CampaignTotals {
         events,
         operations,
         faults,
-        marks,
+        coverage,
         hash,
         wallNanos,
         failure);

@@ -81,9 +81,9 @@ public final class MutantCompiler implements AutoCloseable {
     List<String> options =
         List.of(
             "-d", output.toString(), "-cp", classPath, "-proc:none", "-nowarn", "--release", "17");
-    StringWriter says = new StringWriter();
-    boolean compiled = compiler.getTask(says, files, null, options, null, units).call();
-    return compiled ? "" : says.toString();
+    StringWriter diagnostics = new StringWriter();
+    boolean compiled = compiler.getTask(diagnostics, files, null, options, null, units).call();
+    return compiled ? "" : diagnostics.toString();
   }
 
   @Override

@@ -41,17 +41,17 @@ public final class PlanFile {
           "'" + first + "' is not a plan header, such as '# seed=0x5DEE nodes=3'");
     }
     RunPlan plan = RunPlan.of(0).withSchedule(FaultSchedule.parse(text));
-    for (String word : first.substring(2).split(" ", -1)) {
-      plan = with(plan, word, first);
+    for (String field : first.substring(2).split(" ", -1)) {
+      plan = withField(plan, field, first);
     }
     return plan;
   }
 
-  private static RunPlan with(RunPlan plan, String word, String line) {
-    int at = word.indexOf('=');
-    String name = at < 0 ? word : word.substring(0, at);
+  private static RunPlan withField(RunPlan plan, String field, String line) {
+    int at = field.indexOf('=');
+    String name = at < 0 ? field : field.substring(0, at);
     try {
-      String value = word.substring(at + 1);
+      String value = field.substring(at + 1);
       return switch (name) {
         case "seed" -> plan.withSeed(Long.decode(value));
         case "nodes" -> plan.withNodes(Integer.parseInt(value));
@@ -61,7 +61,7 @@ public final class PlanFile {
         default -> throw new IllegalArgumentException("unknown field " + name);
       };
     } catch (IllegalArgumentException | DateTimeParseException e) {
-      throw new IllegalArgumentException("'" + line + "': " + word + ": " + e.getMessage(), e);
+      throw new IllegalArgumentException("'" + line + "': " + field + ": " + e.getMessage(), e);
     }
   }
 }

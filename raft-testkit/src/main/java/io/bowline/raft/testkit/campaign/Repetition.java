@@ -24,27 +24,27 @@ public final class Repetition {
    * original check at the original step.
    */
   public static boolean holds(CampaignFailure found, Application<?, ?> application) {
-    Seen first = see(found.plan(), application);
+    Fingerprint first = replay(found.plan(), application);
     return first.check().equals(found.check())
         && first.step() == found.step()
-        && first.equals(see(found.plan(), application));
+        && first.equals(replay(found.plan(), application));
   }
 
   /**
    * Identifies a run. {@code applied} hashes the replies and states, which the event hash omits.
    */
-  private record Seen(String check, long step, long events, long applied) {}
+  private record Fingerprint(String check, long step, long events, long applied) {}
 
-  private static Seen see(RunPlan plan, Application<?, ?> application) {
+  private static Fingerprint replay(RunPlan plan, Application<?, ?> application) {
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE, application);
     try {
       RunReport report = run.run();
       SimulationFailure seen = report.failure();
       return seen == null
-          ? new Seen("", 0, 0, 0)
-          : new Seen(seen.check(), seen.step(), report.hash(), run.appliedHash());
+          ? new Fingerprint("", 0, 0, 0)
+          : new Fingerprint(seen.check(), seen.step(), report.hash(), run.appliedHash());
     } catch (RuntimeException | AssertionError thrown) {
-      return new Seen(CampaignFailure.UNCAUGHT, 0, 0, run.appliedHash());
+      return new Fingerprint(CampaignFailure.UNCAUGHT, 0, 0, run.appliedHash());
     }
   }
 }

@@ -58,7 +58,7 @@ public final class SeededBugs {
       SeededBugs reader = new SeededBugs(file);
       int number = 0;
       for (String line : Files.readAllLines(file)) {
-        reader.line(line, ++number);
+        reader.parseLine(line, ++number);
       }
       reader.endBug();
       bugs.addAll(reader.bugs);
@@ -72,7 +72,7 @@ public final class SeededBugs {
     return bugs;
   }
 
-  private void line(String line, int number) {
+  private void parseLine(String line, int number) {
     if (line.startsWith("-")) {
       find.add(line.substring(1));
     } else if (line.startsWith("+")) {
@@ -101,12 +101,12 @@ public final class SeededBugs {
   }
 
   private void endEdit() {
-    String of = edited;
-    if (of != null) {
+    String editedFile = edited;
+    if (editedFile != null) {
       if (find.isEmpty()) {
-        throw new SeededBugException(file + ": " + id + " has no '-' lines for " + of);
+        throw new SeededBugException(file + ": " + id + " has no '-' lines for " + editedFile);
       }
-      edits.add(new SeededBug.Edit(of, String.join("\n", find), String.join("\n", put)));
+      edits.add(new SeededBug.Edit(editedFile, String.join("\n", find), String.join("\n", put)));
     }
     edited = null;
     find.clear();

@@ -27,7 +27,7 @@ public final class Shrinker {
 
   private final CampaignFailure found;
   private final Function<RunPlan, ReplayResult> replayer;
-  private final int mostReplays;
+  private final int maxReplays;
   private final Consumer<String> progress;
   private final Set<String> tried = new LinkedHashSet<>();
   private RunPlan smallest;
@@ -47,18 +47,18 @@ public final class Shrinker {
   /**
    * Creates a shrinker for a failure with a user-supplied service.
    *
-   * @param mostReplays the maximum number of replays, capped at {@link #MOST_REPLAYS}
+   * @param maxReplays the maximum number of replays, capped at {@link #MOST_REPLAYS}
    * @param progress receives one line per replay
    */
   public Shrinker(
       CampaignFailure found,
       Application<?, ?> application,
-      int mostReplays,
+      int maxReplays,
       Consumer<String> progress) {
     this(
         found,
         plan -> ReplayResult.of(plan, application),
-        Math.min(mostReplays, MOST_REPLAYS),
+        Math.min(maxReplays, MOST_REPLAYS),
         progress);
   }
 
@@ -70,11 +70,11 @@ public final class Shrinker {
   private Shrinker(
       CampaignFailure found,
       Function<RunPlan, ReplayResult> replayer,
-      int mostReplays,
+      int maxReplays,
       Consumer<String> progress) {
     this.found = found;
     this.replayer = replayer;
-    this.mostReplays = mostReplays;
+    this.maxReplays = maxReplays;
     this.progress = progress;
     this.smallest = found.plan();
     this.failure = found;
@@ -104,7 +104,7 @@ public final class Shrinker {
     RunPlan recorded =
         found.plan().withNodes(first.nodes()).withClients(first.clients()).withSchedule(schedule);
     int strikes = schedule.strikes().size();
-    if (!accepts(recorded, "the recorded faults")) {
+    if (!tryCandidate(recorded, "the recorded faults")) {
       return new Shrunk(found, strikes, replays, false);
     }
     String before;
@@ -112,11 +112,11 @@ public final class Shrinker {
       before = PlanFile.format(smallest);
       dropKinds();
       dropMachines();
-      dropStrikes();
+      dropFaults();
       dropOperations();
-      shorten();
-      comeEarlier();
-    } while (!before.equals(PlanFile.format(smallest)) && replays < mostReplays);
+      shortenFaults();
+      moveFaultsEarlier();
+    } while (!before.equals(PlanFile.format(smallest)) && replays < maxReplays);
     return new Shrunk(failure, strikes, replays, true);
   }
 
@@ -124,11 +124,11 @@ public final class Shrinker {
 
   private void dropKinds() {
     Set<String> kinds = new TreeSet<>();
-    strikes().forEach(strike -> kinds.add(strike.fault().kind()));
+    scheduledFaults().forEach(strike -> kinds.add(strike.fault().kind()));
     for (String kind : kinds) {
       List<Strike> rest =
-          strikes().stream().filter(strike -> !strike.fault().kind().equals(kind)).toList();
-      accepts(with(rest), "without " + kind);
+          scheduledFaults().stream().filter(strike -> !strike.fault().kind().equals(kind)).toList();
+      tryCandidate(withFaults(rest), "without " + kind);
     }
   }
 
@@ -140,41 +140,41 @@ public final class Shrinker {
     for (int nodes = 1; nodes < smallest.nodes(); nodes++) {
       for (int other = 0; other < SEEDS_FOR_FEWER_NODES; other++) {
         RunPlan fewer =
-            with(namingOnly(nodes, smallest.clients()))
+            withFaults(faultsWithin(nodes, smallest.clients()))
                 .withNodes(nodes)
                 .withSeed(found.plan().seed() + other);
-        if (accepts(fewer, nodes + " nodes")) {
+        if (tryCandidate(fewer, nodes + " nodes")) {
           nodes = smallest.nodes();
           break;
         }
       }
     }
     for (int clients = 1; clients < smallest.clients(); clients++) {
-      RunPlan fewer = with(namingOnly(smallest.nodes(), clients)).withClients(clients);
-      if (accepts(fewer, clients + " clients")) {
+      RunPlan fewer = withFaults(faultsWithin(smallest.nodes(), clients)).withClients(clients);
+      if (tryCandidate(fewer, clients + " clients")) {
         break;
       }
     }
   }
 
   /** Returns the faults whose targets exist in a cluster of the given size. */
-  private List<Strike> namingOnly(int nodes, int clients) {
-    return strikes().stream()
+  private List<Strike> faultsWithin(int nodes, int clients) {
+    return scheduledFaults().stream()
         .filter(strike -> FaultTargets.allWithin(strike, nodes, clients))
         .toList();
   }
 
   /** Removes ever smaller chunks of the fault schedule (Zeller's delta debugging, ddmin). */
-  private void dropStrikes() {
+  private void dropFaults() {
     int parts = 2;
-    while (!strikes().isEmpty() && replays < mostReplays) {
-      List<Strike> all = strikes();
+    while (!scheduledFaults().isEmpty() && replays < maxReplays) {
+      List<Strike> all = scheduledFaults();
       int size = Math.max(1, all.size() / parts);
       boolean dropped = false;
       for (int from = 0; from < all.size() && !dropped; from += size) {
         List<Strike> rest = new ArrayList<>(all.subList(0, from));
         rest.addAll(all.subList(Math.min(all.size(), from + size), all.size()));
-        dropped = accepts(with(rest), rest.size() + " faults");
+        dropped = tryCandidate(withFaults(rest), rest.size() + " faults");
       }
       if (dropped) {
         parts = Math.max(2, parts - 1);
@@ -187,28 +187,28 @@ public final class Shrinker {
   }
 
   private void dropOperations() {
-    long most = Math.min(operations, smallest.maxOperations());
-    for (long some = 0; some < most; some = some == 0 ? 1 : some * 2) {
-      if (accepts(smallest.withMaxOperations(some), some + " operations")) {
+    long limit = Math.min(operations, smallest.maxOperations());
+    for (long count = 0; count < limit; count = count == 0 ? 1 : count * 2) {
+      if (tryCandidate(smallest.withMaxOperations(count), count + " operations")) {
         break;
       }
     }
     long low = smallest.maxOperations() == Long.MAX_VALUE ? 0 : smallest.maxOperations() / 2;
-    while (low + 1 < Math.min(most, smallest.maxOperations()) && replays < mostReplays) {
-      long middle = (low + Math.min(most, smallest.maxOperations())) / 2;
-      if (!accepts(smallest.withMaxOperations(middle), middle + " operations")) {
+    while (low + 1 < Math.min(limit, smallest.maxOperations()) && replays < maxReplays) {
+      long middle = (low + Math.min(limit, smallest.maxOperations())) / 2;
+      if (!tryCandidate(smallest.withMaxOperations(middle), middle + " operations")) {
         low = middle;
       }
     }
   }
 
-  private void shorten() {
-    for (int i = 0; i < strikes().size(); i++) {
+  private void shortenFaults() {
+    for (int i = 0; i < scheduledFaults().size(); i++) {
       for (int divisor : new int[] {100, 10, 2}) {
-        Strike strike = strikes().get(i);
+        Strike strike = scheduledFaults().get(i);
         Strike shorter =
             new Strike(strike.atNanos(), strike.fault(), strike.lengthNanos() / divisor);
-        if (accepts(replacing(i, old -> shorter), shorter.toString())) {
+        if (tryCandidate(replacing(i, old -> shorter), shorter.toString())) {
           break;
         }
       }
@@ -216,16 +216,16 @@ public final class Shrinker {
   }
 
   /** Shortens the run by moving each fault, and all faults after it, earlier. */
-  private void comeEarlier() {
-    for (int i = 0; i < strikes().size(); i++) {
-      long before = i == 0 ? 0 : strikes().get(i - 1).atNanos();
+  private void moveFaultsEarlier() {
+    for (int i = 0; i < scheduledFaults().size(); i++) {
+      long before = i == 0 ? 0 : scheduledFaults().get(i - 1).atNanos();
       for (int divisor : new int[] {10, 2}) {
-        long gap = strikes().get(i).atNanos() - before;
+        long gap = scheduledFaults().get(i).atNanos() - before;
         long saved = gap - gap / divisor;
         int from = i;
-        List<Strike> moved = new ArrayList<>(strikes());
+        List<Strike> moved = new ArrayList<>(scheduledFaults());
         moved.subList(from, moved.size()).replaceAll(strike -> earlier(strike, saved));
-        if (saved > 0 && accepts(with(moved), "fault " + (i + 1) + " earlier")) {
+        if (saved > 0 && tryCandidate(withFaults(moved), "fault " + (i + 1) + " earlier")) {
           break;
         }
       }
@@ -238,24 +238,24 @@ public final class Shrinker {
 
   // ---- replays
 
-  private List<Strike> strikes() {
+  private List<Strike> scheduledFaults() {
     FaultSchedule schedule = smallest.schedule();
     return schedule == null ? List.of() : schedule.strikes();
   }
 
-  private RunPlan with(List<Strike> strikes) {
+  private RunPlan withFaults(List<Strike> strikes) {
     return smallest.withSchedule(new FaultSchedule(strikes));
   }
 
   private RunPlan replacing(int at, Function<Strike, Strike> change) {
-    List<Strike> changed = new ArrayList<>(strikes());
+    List<Strike> changed = new ArrayList<>(scheduledFaults());
     changed.set(at, change.apply(changed.get(at)));
-    return with(changed);
+    return withFaults(changed);
   }
 
   /** Replays a candidate plan, and keeps it and returns true if it fails the original check. */
-  private boolean accepts(RunPlan plan, String what) {
-    if (replays >= mostReplays || !tried.add(PlanFile.format(plan))) {
+  private boolean tryCandidate(RunPlan plan, String description) {
+    if (replays >= maxReplays || !tried.add(PlanFile.format(plan))) {
       return false;
     }
     replays++;
@@ -272,12 +272,12 @@ public final class Shrinker {
             Locale.ROOT,
             "replay %d of at most %d: %s: %s; now %d nodes, %d clients, %d faults",
             replays,
-            mostReplays,
-            what,
+            maxReplays,
+            description,
             same ? "reproduced" : "not reproduced",
             smallest.nodes(),
             smallest.clients(),
-            strikes().size()));
+            scheduledFaults().size()));
     return same;
   }
 }

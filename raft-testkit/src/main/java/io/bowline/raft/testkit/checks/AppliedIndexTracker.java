@@ -34,7 +34,7 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
    * sender from now on.
    */
   @Override
-  public void misheard(int from, int to) {
+  public void altered(int from, int to) {
     highest[from] = Long.MAX_VALUE;
   }
 
@@ -42,17 +42,17 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
    * Fails unless the voters in {@code reach} have applied the index, under a membership that the
    * node may have used since {@code askedAt}.
    */
-  void require(int slot, long index, Reach reach, long askedAt) {
-    Predicate<Member> has = member -> highest[Names.slot(member.id())] >= index;
-    boolean isSo =
-        protocol.wentBy(
+  void requireApplied(int slot, long index, Reach reach, long askedAt) {
+    Predicate<Member> hasApplied = member -> highest[Names.slot(member.id())] >= index;
+    boolean reached =
+        protocol.holdsForRecentMembership(
             slot,
             askedAt,
             voters ->
                 reach == Reach.MAJORITY
-                    ? ReferenceQuorum.agree(voters, has)
-                    : voters.stream().allMatch(has));
-    if (!isSo) {
+                    ? ReferenceQuorum.hasMajority(voters, hasApplied)
+                    : voters.stream().allMatch(hasApplied));
+    if (!reached) {
       throw protocol.fail(
           "WATCH_IS_TRUE",
           slot,

@@ -14,11 +14,11 @@ public final class BootCounterChecks {
   private long replaced;
 
   /** Start attempts since the data directory was last opened. */
-  private int tried;
+  private int startAttempts;
 
   /** Records that a process has begun to start. */
-  public void begins() {
-    tried++;
+  public void onStartAttempt() {
+    startAttempts++;
   }
 
   /**
@@ -28,25 +28,25 @@ public final class BootCounterChecks {
    *     not checked because its earlier counter is unknown
    * @return the violation, or {@code null} if there is none
    */
-  @Nullable String opened(Identity found, long replacements) {
+  @Nullable String checkOnOpen(Identity found, long replacements) {
     long before = found.incarnation().equals(directory) ? counter : 0;
     boolean isKnown = replacements == replaced;
     replaced = replacements;
-    long most = before + Math.max(1, tried);
-    String wrong = null;
-    if (isKnown && (found.startCounter() <= before || found.startCounter() > most)) {
-      wrong =
+    long maxCounter = before + Math.max(1, startAttempts);
+    String violation = null;
+    if (isKnown && (found.startCounter() <= before || found.startCounter() > maxCounter)) {
+      violation =
           "boot counter went from "
               + before
               + " to "
               + found.startCounter()
               + " after "
-              + tried
+              + startAttempts
               + " start attempts";
     }
     directory = found.incarnation();
     counter = found.startCounter();
-    tried = 0;
-    return wrong;
+    startAttempts = 0;
+    return violation;
   }
 }

@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BootstrapChecks {
   private final Simulation simulation;
-  private final @Nullable Incarnation[] directory;
+  private final @Nullable Incarnation[] incarnations;
   private final Founding[] written;
   private final MemberIncarnations members;
   private final Set<NodeId> invited = new TreeSet<>();
 
   /** Number of initial members. They occupy the lowest slots; other nodes may join later. */
-  private int founders;
+  private int initialMemberCount;
 
   /** Replicas lost after writing a bootstrap record. The others can still complete that record. */
   private int lostWriters;
@@ -50,26 +50,26 @@ public final class BootstrapChecks {
 
   BootstrapChecks(Simulation simulation, MemberIncarnations members, int nodes) {
     this.members = members;
-    this.founders = nodes;
+    this.initialMemberCount = nodes;
     this.simulation = simulation;
-    this.directory = new Incarnation[nodes];
+    this.incarnations = new Incarnation[nodes];
     this.written = new Founding[nodes];
     Arrays.fill(written, Founding.FRESH);
   }
 
   /** Returns the number of initial members. */
-  public int founders() {
-    return founders;
+  public int initialMemberCount() {
+    return initialMemberCount;
   }
 
   /** Makes only the first {@code count} nodes initial members. */
-  public void founders(int count) {
-    founders = count;
+  public void initialMemberCount(int count) {
+    initialMemberCount = count;
   }
 
   /** Returns the replica in the slot, or {@code null} if no process has opened its disk yet. */
-  public @Nullable Peer directory(int slot) {
-    Incarnation own = directory[slot];
+  public @Nullable Peer replica(int slot) {
+    Incarnation own = incarnations[slot];
     return own == null ? null : new Peer(Names.id(slot), own);
   }
 
@@ -77,15 +77,15 @@ public final class BootstrapChecks {
    * Whether the member's incarnation still exists on its machine. Always true for a member without
    * an incarnation.
    */
-  public boolean isThere(Member member) {
+  public boolean replicaExists(Member member) {
     Incarnation named = member.incarnation();
-    return named == null || named.equals(directory[Names.slot(member.id())]);
+    return named == null || named.equals(incarnations[Names.slot(member.id())]);
   }
 
   /** Records the incarnation that a starting process found on disk. */
   void opened(int slot, Incarnation incarnation) {
-    if (!incarnation.equals(directory[slot])) {
-      directory[slot] = incarnation;
+    if (!incarnation.equals(incarnations[slot])) {
+      incarnations[slot] = incarnation;
       written[slot] = Founding.FRESH;
     }
   }
@@ -93,12 +93,12 @@ public final class BootstrapChecks {
   /** Records that the node's data directory was erased. */
   void wiped(int slot) {
     lostWriters += written[slot].state() == Founding.State.WRITTEN ? 1 : 0;
-    directory[slot] = null;
+    incarnations[slot] = null;
     written[slot] = Founding.FRESH;
   }
 
   /** Checks and records a bootstrap state that has become durable. */
-  void wrote(int slot, Founding next) {
+  void onBootstrapSaved(int slot, Founding next) {
     Founding before = written[slot];
     Marks marks = simulation.marks();
     if (before.isComplete() && !before.equals(next)) {
@@ -110,21 +110,22 @@ public final class BootstrapChecks {
     written[slot] = next;
     noteWriter(slot, next);
     if (next.isComplete() && !before.isComplete()) {
-      completed(slot, next);
+      checkCompletion(slot, next);
     }
   }
 
   private void noteWriter(int slot, Founding next) {
     FoundingId id = next.id();
-    Incarnation own = directory[slot];
+    Incarnation own = incarnations[slot];
     if (id != null && own != null) {
       writers.computeIfAbsent(id, any -> new HashSet<>()).add(own);
     }
   }
 
-  private void completed(int slot, Founding founding) {
-    Incarnation own = directory[slot];
-    if (own == null || !(names(founding, own) || isAdded(new Peer(Names.id(slot), own)))) {
+  private void checkCompletion(int slot, Founding founding) {
+    Incarnation own = incarnations[slot];
+    if (own == null
+        || !(containsIncarnation(founding, own) || isAdded(new Peer(Names.id(slot), own)))) {
       throw fail(slot, "completed bootstrap with a record that does not name it: " + founding);
     }
     FoundingId id = founding.id();
@@ -145,7 +146,7 @@ public final class BootstrapChecks {
   }
 
   /** Records that an operator asked to add these nodes. */
-  void invited(Collection<NodeId> ids) {
+  void onAdditionRequested(Collection<NodeId> ids) {
     invited.addAll(ids);
   }
 
@@ -154,7 +155,7 @@ public final class BootstrapChecks {
    * before that entry is sent or written (identity 16).
    */
   private boolean isAdded(Peer joiner) {
-    return members.everNamed(joiner) || invited.contains(joiner.id());
+    return members.wasEverMember(joiner) || invited.contains(joiner.id());
   }
 
   /**
@@ -177,7 +178,7 @@ public final class BootstrapChecks {
     }
   }
 
-  private static boolean names(Founding founding, Incarnation incarnation) {
+  private static boolean containsIncarnation(Founding founding, Incarnation incarnation) {
     Membership record = founding.record();
     return record != null
         && record.members().stream().anyMatch(m -> incarnation.equals(m.incarnation()));
@@ -194,19 +195,19 @@ public final class BootstrapChecks {
    */
   public boolean mayLose(int slot) {
     boolean hasWritten = written[slot].state() == Founding.State.WRITTEN;
-    return !hasBegun() && (!hasWritten || lostWriters + 1 <= (founders - 1) / 2);
+    return !isAnyComplete() && (!hasWritten || lostWriters + 1 <= (initialMemberCount - 1) / 2);
   }
 
   /**
    * Whether the replica in the slot is outside the group: left out of the bootstrap, not yet added,
    * or removed.
    */
-  public boolean staysOut(int slot) {
-    return hasBegun() ? !isNamed(slot) : slot >= founders;
+  public boolean isNonMember(int slot) {
+    return isAnyComplete() ? !isMember(slot) : slot >= initialMemberCount;
   }
 
   /** Whether any replica has completed bootstrap and may therefore acknowledge entries. */
-  boolean hasBegun() {
+  boolean isAnyComplete() {
     return record() != null;
   }
 
@@ -228,25 +229,26 @@ public final class BootstrapChecks {
   /** Whether every voter that still exists has completed bootstrap. */
   public boolean isComplete() {
     Membership now = members.committed();
-    return hasBegun()
+    return isAnyComplete()
         && now != null
         && ReferenceQuorum.incoming(now).stream()
-            .allMatch(voter -> !isThere(voter) || isComplete(Names.slot(voter.id())));
+            .allMatch(voter -> !replicaExists(voter) || isComplete(Names.slot(voter.id())));
   }
 
   /** Whether the committed membership contains the slot's current replica. */
-  boolean isNamed(int slot) {
+  boolean isMember(int slot) {
     Membership now = members.committed();
-    Peer own = directory(slot);
-    return now != null && own != null && ReferenceQuorum.names(now, own);
+    Peer own = replica(slot);
+    return now != null && own != null && ReferenceQuorum.contains(now, own);
   }
 
   /** Whether the selected slots form a quorum of the committed membership. */
   public boolean isQuorum(IntPredicate slots) {
     Membership now = members.committed();
     return now == null
-        ? IntStream.range(0, founders).filter(slots).count() > founders / 2
-        : ReferenceQuorum.agree(now, voter -> isThere(voter) && slots.test(Names.slot(voter.id())));
+        ? IntStream.range(0, initialMemberCount).filter(slots).count() > initialMemberCount / 2
+        : ReferenceQuorum.hasMajority(
+            now, voter -> replicaExists(voter) && slots.test(Names.slot(voter.id())));
   }
 
   /**
@@ -254,7 +256,7 @@ public final class BootstrapChecks {
    * none.
    */
   public long removedAt(int slot) {
-    Peer own = directory(slot);
+    Peer own = replica(slot);
     return own == null ? 0 : members.removedAt(own);
   }
 }

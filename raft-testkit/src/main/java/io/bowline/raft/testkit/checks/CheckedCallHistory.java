@@ -35,41 +35,41 @@ public final class CheckedCallHistory<C, R> {
 
   private final Simulation simulation;
   private final ServiceRunContext<C, R> service;
-  private final ReferenceLog<C, R> ghost;
+  private final ReferenceLog<C, R> referenceLog;
   private final ReplyOrderChecks<C, R> order;
   private final List<RecordedCall<C>> calls = new ArrayList<>();
-  private final ReadModeGenerator modes;
+  private final ReadModeGenerator readModes;
   private final WatchChecks watches;
   private long bytes;
-  private final PauseTracker still;
+  private final PauseTracker pauses;
   private long position;
-  private final InFlightCallCounter underWay;
+  private final InFlightCallCounter inFlight;
   private int firstPending;
   private boolean ended;
-  private final ClientRequestGenerator<C> questions;
+  private final ClientRequestGenerator<C> requestGenerator;
   private long countedFrom;
-  private long counted;
-  private long mostCalls = Long.MAX_VALUE;
-  private @Nullable FaultFreeCallListener calm;
+  private long successCount;
+  private long maxCalls = Long.MAX_VALUE;
+  private @Nullable FaultFreeCallListener faultFreeListener;
 
   CheckedCallHistory(ServiceRunContext<C, R> service) {
     this.simulation = service.simulation();
     this.service = service;
-    this.ghost = service.ghost();
-    this.still = new PauseTracker(simulation);
-    this.order = new ReplyOrderChecks<>(simulation, ghost, still);
-    this.underWay = new InFlightCallCounter(simulation);
-    this.questions = new ClientRequestGenerator<>(service.application());
-    this.modes =
+    this.referenceLog = service.referenceLog();
+    this.pauses = new PauseTracker(simulation);
+    this.order = new ReplyOrderChecks<>(simulation, referenceLog, pauses);
+    this.inFlight = new InFlightCallCounter(simulation);
+    this.requestGenerator = new ClientRequestGenerator<>(service.application());
+    this.readModes =
         new ReadModeGenerator(
             simulation.random("read modes of " + service.group()),
             service.application() instanceof Ledger);
-    this.watches = new WatchChecks(simulation, underWay, still);
+    this.watches = new WatchChecks(simulation, inFlight, pauses);
   }
 
   /** Sets the listener that checks calls made during a fault-free phase. */
   public void observe(FaultFreeCallListener checks) {
-    calm = checks;
+    faultFreeListener = checks;
   }
 
   public List<RecordedCall<C>> calls() {
@@ -78,7 +78,7 @@ public final class CheckedCallHistory<C, R> {
 
   /** Converts a recorded call to the client's view of it. */
   @SuppressWarnings("unchecked") // only replies of this service are kept
-  ClientCall<C, R> told(RecordedCall<C> call) {
+  ClientCall<C, R> toClientCall(RecordedCall<C> call) {
     ClientCall.Ending ending =
         switch (call.state) {
           case COMMITTED -> ClientCall.Ending.ACKNOWLEDGED;
@@ -91,7 +91,7 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /** Returns the slot of the machine that made the call. Serials number the calls from 1. */
-  public int askerOf(long serial) {
+  public int callerOf(long serial) {
     return calls.get((int) serial - 1).slot;
   }
 
@@ -101,40 +101,42 @@ public final class CheckedCallHistory<C, R> {
   }
 
   public boolean isEnded() {
-    return ended || calls.size() >= mostCalls;
+    return ended || calls.size() >= maxCalls;
   }
 
   /** Records coverage points for commands that committed without their client learning of it. */
-  public void countMarks(Marks marks) {
+  public void recordCoverage(Marks marks) {
     for (RecordedCall<C> call : calls) {
-      if (!call.isQuery() && ghost.indexOf(call.serial) != 0) {
+      if (!call.isQuery() && referenceLog.indexOf(call.serial) != 0) {
         marks.hitIf(call.state == State.UNKNOWN, CallCoverage.CALL_UNKNOWN_COMMITTED);
         marks.hitIf(call.state == State.ABANDONED, CallCoverage.CALL_ABANDONED_COMMITTED);
       }
     }
   }
 
-  /** Resets {@link #counted()}, so that it counts only successful calls that start from now on. */
-  public void countFromNow() {
+  /**
+   * Resets {@link #successCount()}, so that it counts only successful calls that start from now on.
+   */
+  public void resetSuccessCount() {
     countedFrom = calls.size();
-    counted = 0;
+    successCount = 0;
   }
 
-  public long counted() {
-    return counted;
+  public long successCount() {
+    return successCount;
   }
 
   /** Limits the total number of calls in the run. */
   public void limit(long operations) {
-    mostCalls = operations;
+    maxCalls = operations;
   }
 
-  public ClientRequestGenerator<C> questions() {
-    return questions;
+  public ClientRequestGenerator<C> requestGenerator() {
+    return requestGenerator;
   }
 
-  public ReadModeGenerator modes() {
-    return modes;
+  public ReadModeGenerator readModes() {
+    return readModes;
   }
 
   public WatchChecks watches() {
@@ -143,11 +145,11 @@ public final class CheckedCallHistory<C, R> {
 
   /** How many calls have no outcome yet. */
   public int pending() {
-    return underWay.count();
+    return inFlight.count();
   }
 
-  public InFlightCallCounter underWay() {
-    return underWay;
+  public InFlightCallCounter inFlight() {
+    return inFlight;
   }
 
   /** Returns an upper bound on the bytes of the log entries that the calls have produced. */
@@ -163,7 +165,7 @@ public final class CheckedCallHistory<C, R> {
   /** Generates and records a call. Falls back to a command if the service has no queries. */
   public RecordedCall<C> invoked(int slot, boolean query, Prng random) {
     long serial = calls.size() + 1L;
-    return invoked(slot, questions.next(query, random, serial), serial);
+    return invoked(slot, requestGenerator.next(query, random, serial), serial);
   }
 
   /**
@@ -172,9 +174,9 @@ public final class CheckedCallHistory<C, R> {
    */
   public RecordedCall<C> invoked(int slot, ReadMode mode, Prng random) {
     long serial = calls.size() + 1L;
-    Request<C> request = questions.next(true, random, serial);
+    Request<C> request = requestGenerator.next(true, random, serial);
     return invoked(
-        slot, request, serial, request.query() ? modes.allowed(mode) : ReadMode.linearizable());
+        slot, request, serial, request.query() ? readModes.allowed(mode) : ReadMode.linearizable());
   }
 
   /**
@@ -182,12 +184,12 @@ public final class CheckedCallHistory<C, R> {
    */
   public RecordedCall<C> invokedInAnyMode(int slot, boolean query, Prng random) {
     long serial = calls.size() + 1L;
-    Request<C> request = questions.next(query, random, serial);
+    Request<C> request = requestGenerator.next(query, random, serial);
     return invoked(
         slot,
         request,
         serial,
-        request.query() ? modes.next(order.newest()) : ReadMode.linearizable());
+        request.query() ? readModes.next(order.newest()) : ReadMode.linearizable());
   }
 
   public RecordedCall<C> invoked(int slot, Request<C> request, long serial) {
@@ -201,18 +203,20 @@ public final class CheckedCallHistory<C, R> {
             serial, request, slot, simulation.now(), order.acknowledged(), ++position);
     call.mode = mode;
     call.mayBeStale = mode instanceof ReadMode.AtLeast || mode instanceof ReadMode.AtMostOld;
-    call.frozenBefore = still.frozen(slot);
+    call.frozenBefore = pauses.frozen(slot);
     call.termBefore = simulation.marks().newestTerm;
-    call.cutsBefore = simulation.marks().cutsOfAll;
+    call.powerCutsBefore = simulation.marks().cutsOfAll;
     calls.add(call);
     service.commands().serial(serial);
-    underWay.asked();
-    if (calm != null && order.canBeServed(mode)) {
+    inFlight.started();
+    if (faultFreeListener != null && order.canBeServed(mode)) {
       FaultFreeCallListener.Kind read =
           mode.needsLeader()
               ? FaultFreeCallListener.Kind.READ
               : FaultFreeCallListener.Kind.READ_NEARBY;
-      call.inCalm = calm.asked(request.query() ? read : FaultFreeCallListener.Kind.WRITE, slot);
+      call.faultFreeCall =
+          faultFreeListener.onCallStarted(
+              request.query() ? read : FaultFreeCallListener.Kind.WRITE, slot);
     }
     return call;
   }
@@ -222,9 +226,9 @@ public final class CheckedCallHistory<C, R> {
     long length = HEADER_BYTES + service.commands().lastLength();
     bytes += length;
     call.bytes = length;
-    underWay.sent(length);
-    if (call.inCalm != null) {
-      call.inCalm.sent();
+    inFlight.sent(length);
+    if (call.faultFreeCall != null) {
+      call.faultFreeCall.sent();
     }
   }
 
@@ -232,14 +236,15 @@ public final class CheckedCallHistory<C, R> {
    * Applies the fault-free phase's limits to a call outside this history. Returns {@code null}
    * outside such a phase.
    */
-  public FaultFreeCallListener.@Nullable Asked inCalm(FaultFreeCallListener.Kind kind, int slot) {
-    return calm == null ? null : calm.asked(kind, slot);
+  public FaultFreeCallListener.@Nullable TrackedCall trackIfFaultFree(
+      FaultFreeCallListener.Kind kind, int slot) {
+    return faultFreeListener == null ? null : faultFreeListener.onCallStarted(kind, slot);
   }
 
   /** Checks that a retry of an acknowledged command returned the same index and reply. */
   public void returnedAgain(RecordedCall<C> call, @Nullable Outcome<R> outcome) {
     if (outcome instanceof Outcome.Committed<R> done) {
-      ghost.acknowledged(call.serial, done.index(), call.value(), done.reply());
+      referenceLog.acknowledged(call.serial, done.index(), call.value(), done.reply());
     }
   }
 
@@ -254,13 +259,13 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /** Returns the pauses of the callers' machines, which extend the deadlines of their calls. */
-  public PauseTracker still() {
-    return still;
+  public PauseTracker pauses() {
+    return pauses;
   }
 
   /** Checks the deadlines of pending calls. Runs periodically to detect calls that never return. */
-  public void census() {
-    watches.census();
+  public void checkDeadlines() {
+    watches.checkDeadlines();
     while (firstPending < calls.size() && calls.get(firstPending).state != State.PENDING) {
       firstPending++;
     }
@@ -272,9 +277,9 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /** Checks that a closed node has completed all of its calls and watches. */
-  public void requireAllTold(int slot) {
-    watches.requireAllTold(slot);
-    census();
+  public void requireAllCompleted(int slot) {
+    watches.requireAllCompleted(slot);
+    checkDeadlines();
     for (RecordedCall<C> call : calls.subList(firstPending, calls.size())) {
       if (call.state == State.PENDING && call.slot == slot) {
         throw simulation.failure(
@@ -284,19 +289,24 @@ public final class CheckedCallHistory<C, R> {
   }
 
   private void requireInTime(RecordedCall<C> call) {
-    long took = still.ran(call.slot, call.invoked, call.frozenBefore);
-    if (call.within != Long.MAX_VALUE && PauseTracker.isLate(took, call.within)) {
+    long took = pauses.runningNanos(call.slot, call.invoked, call.frozenBefore);
+    if (call.timeoutNanos != Long.MAX_VALUE && PauseTracker.isLate(took, call.timeoutNanos)) {
       throw simulation.failure(
           "ENDS_IN_TIME",
-          call + " took " + took / 1e9 + " s, but its timeout is " + call.within / 1e9 + " s");
+          call
+              + " took "
+              + took / 1e9
+              + " s, but its timeout is "
+              + call.timeoutNanos / 1e9
+              + " s");
     }
   }
 
   /** Records that the request was never sent because encoding it failed. */
-  public void neverAsked(RecordedCall<C> call) {
+  public void onEncodeFailed(RecordedCall<C> call) {
     end(call, State.REFUSED);
     if (!call.isQuery()) {
-      ghost.refused(call.serial);
+      referenceLog.refused(call.serial);
     }
   }
 
@@ -310,24 +320,24 @@ public final class CheckedCallHistory<C, R> {
           "THREE_OUTCOMES", call + " completed a second time, with " + outcome);
     }
     requireInTime(call);
-    if (call.inCalm != null) {
-      call.inCalm.ended(outcome);
+    if (call.faultFreeCall != null) {
+      call.faultFreeCall.ended(outcome);
     }
-    if (calm != null && call.mode.needsLeader()) {
-      calm.ended(call.slot, call.isQuery(), call.invoked, outcome);
+    if (faultFreeListener != null && call.mode.needsLeader()) {
+      faultFreeListener.ended(call.slot, call.isQuery(), call.invoked, outcome);
     }
     if (outcome instanceof Outcome.Committed<R> done) {
       call.index = done.index();
       call.reply = done.reply();
       end(call, State.COMMITTED);
-      order.require(call, done);
+      order.checkReply(call, done);
 
     } else if (outcome instanceof Outcome.NotCommitted<R> not) {
       end(call, State.REFUSED);
       LimitCoverage.refused(simulation.marks(), not.refusal());
-      order.refused(call, not.refusal());
+      order.checkRefusal(call, not.refusal());
       if (!call.isQuery()) {
-        ghost.refused(call.serial);
+        referenceLog.refused(call.serial);
       }
     } else {
       end(call, State.UNKNOWN);
@@ -335,22 +345,23 @@ public final class CheckedCallHistory<C, R> {
   }
 
   private void end(RecordedCall<C> call, State state) {
-    if (call.inCalm != null) {
-      call.inCalm.dropped();
+    if (call.faultFreeCall != null) {
+      call.faultFreeCall.dropped();
     }
     call.state = state;
     call.returned = simulation.now();
-    call.answered = ++position;
-    underWay.ended(call.bytes);
+    call.returnPosition = ++position;
+    inFlight.ended(call.bytes);
     if (simulation.isObserved()) {
       String text = call.request.toString();
       String outcome = state + (call.reply == null ? "" : " at " + call.index + ": " + call.reply);
       simulation.observer().call(call.invoked, call.returned, call.slot, text, outcome);
     }
-    counted += state == State.COMMITTED && !call.mayBeStale && call.serial > countedFrom ? 1 : 0;
+    successCount +=
+        state == State.COMMITTED && !call.mayBeStale && call.serial > countedFrom ? 1 : 0;
     Marks marks = simulation.marks();
     boolean otherTerm = call.termBefore != marks.newestTerm;
-    boolean cut = call.cutsBefore != marks.cutsOfAll;
+    boolean cut = call.powerCutsBefore != marks.cutsOfAll;
     if (state == State.COMMITTED) {
       marks.hit(call.isQuery() ? CallCoverage.QUERY_ANSWERED : CallCoverage.CALL_COMMITTED);
       marks.hitIf(

@@ -72,12 +72,13 @@ public final class ClientHistory {
   private static <C, R> Operation<Request<C>, R> operation(
       ServiceRunContext<C, R> service, RecordedCall<C> call) {
     @Nullable R reply = (R) call.reply();
-    long returned = reply == null ? Operation.NEVER : call.answered();
-    long hint = call.isQuery() ? 2 * call.index() + 1 : 2 * service.ghost().indexOf(call.serial());
+    long returned = reply == null ? Operation.NEVER : call.returnPosition();
+    long hint =
+        call.isQuery() ? 2 * call.index() + 1 : 2 * service.referenceLog().indexOf(call.serial());
     if (call.isQuery() && reply == null) {
       hint = 0; // An unanswered query has no position in the log.
     }
     return new Operation<>(
-        call.slot(), call.request(), reply, call.asked(), returned, Math.max(0, hint));
+        call.slot(), call.request(), reply, call.invokePosition(), returned, Math.max(0, hint));
   }
 }

@@ -39,7 +39,9 @@ final class CommitQuorumChecks {
   LogTermModel requireQuorum(int slot, long term, long index) {
     for (int other = 0; other < nodes; other++) {
       LogTermModel sample = log(other);
-      if (sample.holds(index, term) && !protocol.isSpoilt(other) && isOnQuorum(sample, index)) {
+      if (sample.contains(index, term)
+          && !protocol.isCorrupted(other)
+          && isOnQuorum(sample, index)) {
         return sample;
       }
     }
@@ -54,31 +56,31 @@ final class CommitQuorumChecks {
             + " without a quorum: the durable logs are "
             + all
             + ", the membership is "
-            + protocol.node(slot).effective());
+            + protocol.node(slot).effectiveMembership());
   }
 
   private boolean isOnQuorum(LogTermModel sample, long index) {
-    DiskCorruptionBudget budget = protocol.budget();
-    for (MembershipAt at : protocol.members().in(sample, protocol.commitIndex(), index)) {
-      for (List<Member> voters : ReferenceQuorum.sides(at.membership())) {
+    DiskCorruptionBudget budget = protocol.corruptionBudget();
+    for (MembershipAt at : protocol.members().inLog(sample, protocol.commitIndex(), index)) {
+      for (List<Member> voters : ReferenceQuorum.voterSets(at.membership())) {
         if (!budget.isOnQuorum(voters, sample, at.id().index())) {
           return false;
         }
       }
     }
-    Membership inForce = protocol.members().inForce(sample, index);
+    Membership inForce = protocol.members().effectiveAt(sample, index);
     return inForce != null && budget.isOnQuorum(ReferenceQuorum.incoming(inForce), sample, index);
   }
 
   /** Records coverage points after the node advanced the commit index from {@code before}. */
-  void marks(int slot, long term, long before) {
+  void recordCoverage(int slot, long term, long before) {
     Marks marks = protocol.marks();
     LogTermModel committed = protocol.committed();
     Membership now = protocol.members().committed();
     List<Member> voters = now == null ? List.of() : ReferenceQuorum.incoming(now);
     int holders =
         ReferenceQuorum.count(
-            voters, voter -> log(Names.slot(voter.id())).holds(committed.last(), term));
+            voters, voter -> log(Names.slot(voter.id())).contains(committed.last(), term));
     marks.hit(ReplicationCoverage.COMMITTED);
     marks.hitIf(committed.last() - before >= 32, ReplicationCoverage.COMMITTED_MANY);
     marks.hitIf(committed.termAt(before + 1) < term, ReplicationCoverage.COMMITTED_OLDER_TERM);
@@ -90,14 +92,14 @@ final class CommitQuorumChecks {
         voters.size() > 2 && holders == voters.size() / 2 + 1,
         ReplicationCoverage.COMMITTED_BY_BARE_QUORUM);
     marks.hitIf(holders == voters.size(), ReplicationCoverage.COMMITTED_BY_ALL);
-    boolean own = log(slot).holds(committed.last(), term);
+    boolean own = log(slot).contains(committed.last(), term);
     marks.hitIf(!own, ReplicationCoverage.COMMITTED_WITHOUT_LEADERS_DISK);
     marks.hitIf(marks.newestTerm > term, ReplicationCoverage.COMMITTED_BY_OLD_LEADER);
     marks.hitIf(marks.cutsOfAll > 0, ReplicationCoverage.COMMITTED_AFTER_POWER_CUT_OF_ALL);
     for (int other = 0; other < nodes; other++) {
       marks.hitIf(protocol.node(other).isDown(), ReplicationCoverage.COMMITTED_WITH_NODE_DOWN);
       marks.hitIf(
-          protocol.promises().isPaused(other), ReplicationCoverage.COMMITTED_WITH_NODE_PAUSED);
+          protocol.persistence().isPaused(other), ReplicationCoverage.COMMITTED_WITH_NODE_PAUSED);
     }
   }
 }

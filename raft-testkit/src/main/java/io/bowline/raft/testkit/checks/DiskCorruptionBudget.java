@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 public final class DiskCorruptionBudget {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final boolean[] bad;
+  private final boolean[] corrupted;
 
   /** Per node, whether all of its snapshots have been corrupted at some point. */
   private final boolean[] stateless;
@@ -30,22 +30,22 @@ public final class DiskCorruptionBudget {
   DiskCorruptionBudget(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
-    this.bad = new boolean[nodes];
+    this.corrupted = new boolean[nodes];
     this.stateless = new boolean[nodes];
   }
 
   /** Sets the source of memberships that are requested but not yet in any log. */
-  public void plannedBy(Supplier<List<Membership>> operators) {
+  public void setPlannedMemberships(Supplier<List<Membership>> operators) {
     planned = operators;
   }
 
-  void spoilt(int slot) {
-    bad[slot] = true;
+  void markCorrupted(int slot) {
+    corrupted[slot] = true;
   }
 
   /** Records that the machine has a new, intact disk that no quorum has relied on. */
   public void renewed(int slot) {
-    bad[slot] = false;
+    corrupted[slot] = false;
   }
 
   /**
@@ -62,17 +62,17 @@ public final class DiskCorruptionBudget {
     return stateless[slot] && protocol.node(slot).hints().applied() == 0;
   }
 
-  boolean isSpoilt(int slot) {
-    return bad[slot];
+  boolean isCorrupted(int slot) {
+    return corrupted[slot];
   }
 
   /** Whether the member's data has been corrupted or erased. */
   public boolean isLost(Member member) {
-    return bad[Names.slot(member.id())] || !protocol.foundings().isThere(member);
+    return corrupted[Names.slot(member.id())] || !protocol.bootstrap().replicaExists(member);
   }
 
   /** Returns the committed membership and all that may follow without a new operator request. */
-  public List<Membership> possible() {
+  public List<Membership> possibleMemberships() {
     List<Membership> all = protocol.members().since(simulation.now() + 1);
     all.addAll(planned.get());
     return all;
@@ -82,20 +82,22 @@ public final class DiskCorruptionBudget {
    * Whether the group can tolerate corruption of this still intact disk. All voters must have
    * completed bootstrap, so that they can recognize a replaced replica.
    */
-  public boolean maySpoil(int slot) {
-    if (bad[slot]
-        || protocol.foundings().directory(slot) == null
-        || !protocol.foundings().isComplete()) {
+  public boolean mayCorrupt(int slot) {
+    if (corrupted[slot]
+        || protocol.bootstrap().replica(slot) == null
+        || !protocol.bootstrap().isComplete()) {
       return false;
     }
     Predicate<Member> stays =
         member -> !isOn(slot, member) && !isLost(member) && !lacksState(member);
     LogTermModel committed = protocol.committed();
     Predicate<Member> holds = stays.and(member -> holds(member, committed, committed.last()));
-    return possible().stream()
-        .flatMap(membership -> ReferenceQuorum.sides(membership).stream())
+    return possibleMemberships().stream()
+        .flatMap(membership -> ReferenceQuorum.voterSets(membership).stream())
         .filter(voters -> voters.stream().anyMatch(member -> isOn(slot, member)))
-        .allMatch(voters -> ReferenceQuorum.agree(voters, stays) && meetsEachQuorum(voters, holds));
+        .allMatch(
+            voters ->
+                ReferenceQuorum.hasMajority(voters, stays) && intersectsEveryQuorum(voters, holds));
   }
 
   /**
@@ -108,32 +110,34 @@ public final class DiskCorruptionBudget {
     for (int at = 0; at + 1 < history.size(); at++) {
       long promised = Math.min(own.last(), history.get(at + 1).index());
       Predicate<Member> guards =
-          member -> !protocol.foundings().isThere(member) || holds(member, own, promised);
-      if (!isGuarded(history.get(at).membership(), slot, guards)) {
+          member -> !protocol.bootstrap().replicaExists(member) || holds(member, own, promised);
+      if (!isCoveredByOthers(history.get(at).membership(), slot, guards)) {
         return false;
       }
     }
     Predicate<Member> guards = member -> !isLost(member) && holds(member, own, own.last());
-    return possible().stream().allMatch(membership -> isGuarded(membership, slot, guards));
+    return possibleMemberships().stream()
+        .allMatch(membership -> isCoveredByOthers(membership, slot, guards));
   }
 
-  private boolean isGuarded(Membership membership, int slot, Predicate<Member> guards) {
-    return ReferenceQuorum.sides(membership).stream()
+  private boolean isCoveredByOthers(Membership membership, int slot, Predicate<Member> guards) {
+    return ReferenceQuorum.voterSets(membership).stream()
         .filter(voters -> voters.stream().anyMatch(member -> isOn(slot, member)))
-        .allMatch(voters -> meetsEachQuorum(voters, guards.and(member -> !isOn(slot, member))));
+        .allMatch(
+            voters -> intersectsEveryQuorum(voters, guards.and(member -> !isOn(slot, member))));
   }
 
   private boolean isOn(int slot, Member member) {
-    return Names.slot(member.id()) == slot && protocol.foundings().isThere(member);
+    return Names.slot(member.id()) == slot && protocol.bootstrap().replicaExists(member);
   }
 
-  private static boolean meetsEachQuorum(List<Member> voters, Predicate<Member> isSo) {
-    return ReferenceQuorum.count(voters, isSo) >= voters.size() - voters.size() / 2;
+  private static boolean intersectsEveryQuorum(List<Member> voters, Predicate<Member> condition) {
+    return ReferenceQuorum.count(voters, condition) >= voters.size() - voters.size() / 2;
   }
 
   private boolean holds(Member member, LogTermModel log, long index) {
     LogTermModel held = protocol.node(Names.slot(member.id())).durable().log();
-    return index == 0 || held.holds(index, log.termAt(index));
+    return index == 0 || held.contains(index, log.termAt(index));
   }
 
   /**

@@ -20,21 +20,21 @@ final class ElectionChecks {
    * The leader of one term, its log when it was elected, and the end of the log in its vote
    * request.
    */
-  record Lead(int slot, LogTermModel atElection, long asked) {}
+  record ElectedLeader(int slot, LogTermModel atElection, long asked) {}
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final int nodes;
   private final Marks marks;
   private final VoteTally votes;
-  private final TreeMap<Long, Lead> leads = new TreeMap<>();
+  private final TreeMap<Long, ElectedLeader> leaders = new TreeMap<>();
   private final Map<Integer, EntryId> asked = new TreeMap<>();
 
   /** The highest commit index reported by the leader of each term. */
   private final TreeMap<Long, Long> commitByTerm = new TreeMap<>();
 
   private final long[] startedAt;
-  private final int[] lives;
+  private final int[] startCount;
 
   ElectionChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
@@ -43,7 +43,7 @@ final class ElectionChecks {
     this.marks = simulation.marks();
     this.votes = new VoteTally(simulation, protocol, nodes);
     this.startedAt = new long[nodes];
-    this.lives = new int[nodes];
+    this.startCount = new int[nodes];
   }
 
   VoteTally votes() {
@@ -52,39 +52,39 @@ final class ElectionChecks {
 
   void started(int slot) {
     startedAt[slot] = simulation.now();
-    lives[slot]++;
+    startCount[slot]++;
   }
 
   long startedAt(int slot) {
     return startedAt[slot];
   }
 
-  int lives(int slot) {
-    return lives[slot];
+  int startCount(int slot) {
+    return startCount[slot];
   }
 
   boolean hasLeader(long term) {
-    return leads.containsKey(term);
+    return leaders.containsKey(term);
   }
 
-  boolean leads(int slot, long term) {
-    Lead lead = leads.get(term);
+  boolean isLeader(int slot, long term) {
+    ElectedLeader lead = leaders.get(term);
     return lead != null && lead.slot() == slot;
   }
 
   /** Returns the slot of the term's leader, or -1 if none is known. */
   int leaderOf(long term) {
-    Lead lead = leads.get(term);
+    ElectedLeader lead = leaders.get(term);
     return lead == null ? -1 : lead.slot();
   }
 
   /** Returns the known leaders of all later terms. */
-  SortedMap<Long, Lead> after(long term) {
-    return leads.tailMap(term, false);
+  SortedMap<Long, ElectedLeader> leadersAfter(long term) {
+    return leaders.tailMap(term, false);
   }
 
   /** Records a commit index reported by the term's leader. */
-  void reported(long term, long index) {
+  void onCommitReported(long term, long index) {
     commitByTerm.put(term, index);
   }
 
@@ -97,9 +97,9 @@ final class ElectionChecks {
     return highest;
   }
 
-  void asks(int slot, Message.RequestVote ask) {
+  void onVoteRequested(int slot, Message.RequestVote ask) {
     asked.put(slot, ask.last());
-    votes.asks(slot, ask.term());
+    votes.onCampaign(slot, ask.term());
   }
 
   /**
@@ -108,14 +108,14 @@ final class ElectionChecks {
    * @return false if the term's leader was already known
    */
   boolean elected(int slot, long term) {
-    if (leads.containsKey(term)) {
+    if (leaders.containsKey(term)) {
       return false;
     }
     LogTermModel log = protocol.node(slot).log().copy();
     EntryId last = asked.get(slot);
     long known = last == null ? log.last() : Math.max(log.last(), last.index());
-    marks(slot, term, log, known);
-    leads.put(term, new Lead(slot, log, known));
+    recordCoverage(slot, term, log, known);
+    leaders.put(term, new ElectedLeader(slot, log, known));
     votes.requireQuorum(slot, term);
     LogTermModel committed = protocol.committed();
     long commit = committedUpTo(term - 1);
@@ -135,13 +135,13 @@ final class ElectionChecks {
     return true;
   }
 
-  private void marks(int slot, long term, LogTermModel log, long known) {
+  private void recordCoverage(int slot, long term, LogTermModel log, long known) {
     marks.hit(ElectionCoverage.ELECTION_WON);
-    marks.hitIf(leads.size() == 4, ElectionCoverage.FIVE_LEADERS);
+    marks.hitIf(leaders.size() == 4, ElectionCoverage.FIVE_LEADERS);
     marks.hitIf(term >= 10, ElectionCoverage.TERM_TEN);
     marks.hitIf(known > protocol.commitIndex(), ElectionCoverage.ELECTED_WITH_UNCOMMITTED_TAIL);
-    marks.hitIf(lives[slot] >= 5, ElectionCoverage.ELECTED_IN_FIFTH_LIFE);
-    boolean fresh = lives[slot] > 1 && simulation.now() - startedAt[slot] < 1_000_000_000L;
+    marks.hitIf(startCount[slot] >= 5, ElectionCoverage.ELECTED_IN_FIFTH_LIFE);
+    boolean fresh = startCount[slot] > 1 && simulation.now() - startedAt[slot] < 1_000_000_000L;
     marks.hitIf(fresh, ElectionCoverage.ELECTED_RIGHT_AFTER_START);
     for (int other = 0; other < nodes; other++) {
       LogTermModel held = protocol.node(other).durable().log();
@@ -151,7 +151,7 @@ final class ElectionChecks {
             held.lastTerm() < log.lastTerm(), ElectionCoverage.ELECTED_WITH_LOWER_LAST_INDEX);
       }
     }
-    Map.Entry<Long, Lead> before = leads.lowerEntry(term);
+    Map.Entry<Long, ElectedLeader> before = leaders.lowerEntry(term);
     if (before != null) {
       boolean same = before.getValue().slot() == slot;
       marks.hit(same ? ElectionCoverage.LEADER_REELECTED : ElectionCoverage.LEADER_CHANGED);
@@ -166,7 +166,7 @@ final class ElectionChecks {
    * if unknown.
    */
   long leadersTermAt(long term, long index) {
-    Lead lead = leads.get(term);
+    ElectedLeader lead = leaders.get(term);
     if (lead == null || (index > lead.atElection().last() && index <= lead.asked())) {
       return 0;
     }
@@ -175,7 +175,7 @@ final class ElectionChecks {
 
   /** Returns the latest term in which the node was leader, or 0 if it never was. */
   long newestTermOf(int slot) {
-    for (Map.Entry<Long, Lead> lead : leads.descendingMap().entrySet()) {
+    for (Map.Entry<Long, ElectedLeader> lead : leaders.descendingMap().entrySet()) {
       if (lead.getValue().slot() == slot) {
         return lead.getKey();
       }

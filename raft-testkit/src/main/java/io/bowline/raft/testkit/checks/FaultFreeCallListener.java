@@ -25,8 +25,8 @@ public interface FaultFreeCallListener {
   }
 
   /** A call that started during a fault-free phase. */
-  interface Asked {
-    void is(Kind kind, Caller caller);
+  interface TrackedCall {
+    void classify(Kind kind, Caller caller);
 
     /** Records that the request was sent, after all requests already in flight. */
     void sent();
@@ -39,7 +39,7 @@ public interface FaultFreeCallListener {
   }
 
   /** Starts tracking a call. Returns {@code null} outside a fault-free phase. */
-  @Nullable Asked asked(Kind kind, int slot);
+  @Nullable TrackedCall onCallStarted(Kind kind, int slot);
 
   /** Reports the outcome of a call, whether or not it started in a fault-free phase. */
   void ended(int slot, boolean query, long askedAt, Outcome<?> outcome);

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 public final class HeapWalker {
   private static final String LIBRARY = "io.bowline.raft.";
   private static final String TESTKIT = "io.bowline.raft.testkit.";
-  private static final String NOUNS = "io.bowline.raft.model.";
+  private static final String MODEL_PACKAGE = "io.bowline.raft.model.";
 
   /** A field and its name in the form {@code Class.field}. */
-  private record Holder(Field field, String name) {}
+  private record NamedField(Field field, String name) {}
 
   /**
    * The fields to visit in instances of one class.
@@ -37,21 +37,22 @@ public final class HeapWalker {
    * @param isValue true for a model type, record or lambda, whose contents are attributed to the
    *     field that refers to it
    */
-  private record Shape(String name, boolean isValue, List<Holder> holders, List<Holder> numbers) {}
+  private record ClassLayout(
+      String name, boolean isValue, List<NamedField> holders, List<NamedField> numbers) {}
 
-  private static final ClassValue<Shape> SHAPES =
+  private static final ClassValue<ClassLayout> SHAPES =
       new ClassValue<>() {
         @Override
-        protected Shape computeValue(Class<?> type) {
+        protected ClassLayout computeValue(Class<?> type) {
           return shapeOf(type);
         }
       };
 
   /** An object, and the field that holds it, directly or in a value. */
-  private record Found(Object object, String owner, boolean inValue) {}
+  private record PendingObject(Object object, String owner, boolean inValue) {}
 
   private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-  private final ArrayDeque<Found> toVisit = new ArrayDeque<>();
+  private final ArrayDeque<PendingObject> toVisit = new ArrayDeque<>();
   private final SortedMap<String, Long> elements = new TreeMap<>();
   private final SortedMap<String, Long> bytes = new TreeMap<>();
   private final SortedMap<String, Long> counters = new TreeMap<>();
@@ -62,8 +63,8 @@ public final class HeapWalker {
   /** Measures all objects reachable from the root. */
   public static HeapWalker of(Object root) {
     HeapWalker found = new HeapWalker();
-    found.meet(root, "root", false);
-    for (Found next = found.toVisit.poll(); next != null; next = found.toVisit.poll()) {
+    found.enqueue(root, "root", false);
+    for (PendingObject next = found.toVisit.poll(); next != null; next = found.toVisit.poll()) {
       found.visit(next);
     }
     return found;
@@ -94,53 +95,55 @@ public final class HeapWalker {
     return numbers;
   }
 
-  private static boolean isOurs(Class<?> type) {
+  private static boolean isLibraryClass(Class<?> type) {
     return type.getName().startsWith(LIBRARY) && !type.getName().startsWith(TESTKIT);
   }
 
-  private static Shape shapeOf(Class<?> type) {
-    List<Holder> holders = new ArrayList<>();
-    List<Holder> numbers = new ArrayList<>();
-    for (Class<?> c = type; c != null && isOurs(c); c = c.getSuperclass()) {
+  private static ClassLayout shapeOf(Class<?> type) {
+    List<NamedField> holders = new ArrayList<>();
+    List<NamedField> numbers = new ArrayList<>();
+    for (Class<?> c = type; c != null && isLibraryClass(c); c = c.getSuperclass()) {
       for (Field field : c.getDeclaredFields()) {
         Class<?> held = field.getType();
         boolean isNumber = held == long.class || held == int.class;
         if (!Modifier.isStatic(field.getModifiers()) && (isNumber || !held.isPrimitive())) {
           field.setAccessible(true);
-          Holder holder = new Holder(field, nameOf(c) + '.' + field.getName());
+          NamedField holder = new NamedField(field, nameOf(c) + '.' + field.getName());
           (isNumber ? numbers : holders).add(holder);
         }
       }
     }
-    boolean isValue = type.isRecord() || type.isHidden() || type.getName().startsWith(NOUNS);
-    return new Shape(nameOf(type), isValue, holders, isValue ? List.of() : numbers);
+    boolean isValue =
+        type.isRecord() || type.isHidden() || type.getName().startsWith(MODEL_PACKAGE);
+    return new ClassLayout(nameOf(type), isValue, holders, isValue ? List.of() : numbers);
   }
 
   private static String nameOf(Class<?> type) {
     return type.getName().substring(type.getPackageName().length() + 1);
   }
 
-  private void meet(@Nullable Object object, String owner, boolean inValue) {
+  private void enqueue(@Nullable Object object, String owner, boolean inValue) {
     if (object != null && !(object instanceof String) && seen.add(object)) {
-      toVisit.add(new Found(object, owner, inValue));
+      toVisit.add(new PendingObject(object, owner, inValue));
     }
   }
 
-  private void visit(Found found) {
+  private void visit(PendingObject found) {
     Object object = found.object();
-    if (isOurs(object.getClass())) {
+    if (isLibraryClass(object.getClass())) {
       visitFields(object, SHAPES.get(object.getClass()), found.owner());
     } else {
       visitContents(object, found.owner(), found.inValue());
     }
   }
 
-  private void visitFields(Object object, Shape shape, String owner) {
+  private void visitFields(Object object, ClassLayout shape, String owner) {
     try {
-      for (Holder holder : shape.holders()) {
-        meet(holder.field().get(object), shape.isValue() ? owner : holder.name(), shape.isValue());
+      for (NamedField holder : shape.holders()) {
+        enqueue(
+            holder.field().get(object), shape.isValue() ? owner : holder.name(), shape.isValue());
       }
-      for (Holder holder : shape.numbers()) {
+      for (NamedField holder : shape.numbers()) {
         numbers.merge(holder.name(), holder.field().getLong(object), Math::max);
       }
     } catch (IllegalAccessException e) {
@@ -154,24 +157,24 @@ public final class HeapWalker {
 
   private void visitContents(Object object, String owner, boolean inValue) {
     if (object instanceof Collection<?> collection) {
-      holds(owner, inValue, collection.size());
-      collection.forEach(element -> meet(element, owner, inValue));
+      countElements(owner, inValue, collection.size());
+      collection.forEach(element -> enqueue(element, owner, inValue));
     } else if (object instanceof Map<?, ?> map) {
-      holds(owner, inValue, map.size());
+      countElements(owner, inValue, map.size());
       map.forEach(
           (key, value) -> {
-            meet(key, owner, inValue);
-            meet(value, owner, inValue);
+            enqueue(key, owner, inValue);
+            enqueue(value, owner, inValue);
           });
     } else if (object instanceof Object[] array) {
       int filled = 0;
       for (Object element : array) {
         filled += element == null ? 0 : 1;
-        meet(element, owner, inValue);
+        enqueue(element, owner, inValue);
       }
-      holds(owner, inValue, filled);
+      countElements(owner, inValue, filled);
     } else if (object instanceof AtomicReference<?> reference) {
-      meet(reference.get(), owner, inValue);
+      enqueue(reference.get(), owner, inValue);
     } else if (object instanceof AtomicInteger || object instanceof AtomicLong) {
       counters.merge(owner, ((Number) object).longValue(), Math::max);
     } else {
@@ -180,7 +183,7 @@ public final class HeapWalker {
   }
 
   /** Ignores collections inside value objects, because they are immutable and cannot grow. */
-  private void holds(String owner, boolean inValue, int size) {
+  private void countElements(String owner, boolean inValue, int size) {
     if (!inValue) {
       elements.merge(owner, (long) size, Long::sum);
     }

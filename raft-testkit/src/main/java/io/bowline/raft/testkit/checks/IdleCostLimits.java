@@ -25,18 +25,18 @@ public record IdleCostLimits(
     long heartbeatNanos,
     long electionTimeoutNanos) {
   /** Covers a heartbeat (57 bytes) or its reply (41 bytes), plus the group name. */
-  private static final int SMALL = 128;
+  private static final int MAX_HEARTBEAT_BYTES = 128;
 
   /** Heartbeats without progress before the leader resends the first batch of a window. */
-  private static final int PATIENCE = 3;
+  private static final int INITIAL_BACKOFF_HEARTBEATS = 3;
 
   /** Replacing a file atomically takes one fsync for the file and one for its directory. */
-  private static final int FORCES_OF_A_FILE = 2;
+  private static final int FSYNCS_PER_FILE = 2;
 
-  private static final int WORDS = 20;
+  private static final int HANDSHAKE_MESSAGES_PER_PEER = 20;
 
   /** The retransmission backoff doubles up to this many heartbeat intervals. */
-  private static final int LONGEST_PATIENCE = 24;
+  private static final int MAX_BACKOFF_HEARTBEATS = 24;
 
   /** Returns the limits for a node in a healthy group. */
   public static IdleCostLimits of(
@@ -46,7 +46,7 @@ public record IdleCostLimits(
   }
 
   /** Returns a copy that also allows for connecting to and probing broken peers. */
-  public IdleCostLimits with(int peersBroken, long largestMessage) {
+  public IdleCostLimits withBrokenPeers(int peersBroken, long largestMessage) {
     return new IdleCostLimits(
         nanos, peers, peersBroken, largestMessage, groups, heartbeatNanos, electionTimeoutNanos);
   }
@@ -57,12 +57,12 @@ public record IdleCostLimits(
   }
 
   /** Batches that the leader may resend to peers that accept no entries. */
-  private long repeats() {
+  private long maxRetransmits() {
     long batches = 2;
-    long patience = PATIENCE * heartbeatNanos;
-    for (long at = patience; at < nanos; at += patience) {
+    long backoff = INITIAL_BACKOFF_HEARTBEATS * heartbeatNanos;
+    for (long at = backoff; at < nanos; at += backoff) {
       batches++;
-      patience = Math.min(2 * patience, LONGEST_PATIENCE * heartbeatNanos);
+      backoff = Math.min(2 * backoff, MAX_BACKOFF_HEARTBEATS * heartbeatNanos);
     }
     return batches * broken * groups;
   }
@@ -71,7 +71,7 @@ public record IdleCostLimits(
    * Wake-ups for the election timer, and for the snapshot check that runs every ten seconds after a
    * snapshot was in progress.
    */
-  private long looks() {
+  private long maxTimerWakeUps() {
     return groups * (2 * nanos / electionTimeoutNanos + 4);
   }
 
@@ -79,8 +79,8 @@ public record IdleCostLimits(
    * Allows each connection to be re-established once. Each side opens two, and each costs a connect
    * event and four handshake messages.
    */
-  private long words() {
-    return (long) WORDS * (peers + broken) * groups;
+  private long maxHandshakeMessages() {
+    return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + broken) * groups;
   }
 
   /** Describes the first exceeded limit, or returns {@code null} if none is exceeded. */
@@ -94,33 +94,34 @@ public record IdleCostLimits(
    */
   public @Nullable String excess(Spent spent, boolean leads) {
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
-    long wakeUps = looks() + (mayLead ? heartbeats() : 0) + greetings(spent);
+    long wakeUps = maxTimerWakeUps() + (mayLead ? heartbeats() : 0) + maxHandshakeWakeUps(spent);
     String found = above("requests", spent.asked(), (peers + broken) * heartbeats());
     long late = (long) peers * groups; // requests received just before the observation
     found = found != null ? found : above("answers", spent.answered(), spent.received() + late);
-    found = found != null ? found : above("bytes", spent.bytes(), mostBytes(spent));
-    found = found != null ? found : above("handshake messages", spent.words(), words());
+    found = found != null ? found : above("bytes", spent.bytes(), maxBytes(spent));
+    found =
+        found != null ? found : above("handshake messages", spent.words(), maxHandshakeMessages());
     found = found != null ? found : above("wake-ups", spent.wakeUps(), wakeUps);
     // Each event runs one stage, which may pass work to one other stage.
-    long heard = spent.received() + spent.words();
-    long causes = 2 * (heard + spent.wakeUps() + spent.readBacks()) + groups * 4L;
+    long received = spent.received() + spent.words();
+    long causes = 2 * (received + spent.wakeUps() + spent.readBacks()) + groups * 4L;
     found = found != null ? found : above("loop iterations", spent.turns(), causes);
-    found = found != null ? found : above("fsyncs", spent.forces(), starts(spent));
-    return found != null ? found : above("read-backs", spent.readBacks(), repeats());
+    found = found != null ? found : above("fsyncs", spent.forces(), maxBootIdFsyncs(spent));
+    return found != null ? found : above("read-backs", spent.readBacks(), maxRetransmits());
   }
 
   /** One handshake timer for each of the two re-established connections per peer. */
-  private long greetings(Spent spent) {
+  private long maxHandshakeWakeUps(Spent spent) {
     return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
   }
 
   /** A reconnected peer may have restarted, and its new boot ID must be saved durably. */
-  private long starts(Spent spent) {
-    return spent.words() == 0 ? 0 : (long) FORCES_OF_A_FILE * (peers + broken) * groups;
+  private long maxBootIdFsyncs(Spent spent) {
+    return spent.words() == 0 ? 0 : (long) FSYNCS_PER_FILE * (peers + broken) * groups;
   }
 
-  private long mostBytes(Spent spent) {
-    return SMALL * (spent.asked() + spent.answered()) + largest * repeats();
+  private long maxBytes(Spent spent) {
+    return MAX_HEARTBEAT_BYTES * (spent.asked() + spent.answered()) + largest * maxRetransmits();
   }
 
   private static @Nullable String above(String what, long spent, long allowed) {

@@ -8,7 +8,7 @@ public final class InFlightCallCounter {
    * A node retains a call until its callback returns, at most this long after the caller sees the
    * outcome.
    */
-  private static final long LATE_NANOS = 10_000_000;
+  private static final long RELEASE_DELAY_NANOS = 10_000_000;
 
   private final Simulation simulation;
   private int count;
@@ -18,18 +18,18 @@ public final class InFlightCallCounter {
    * Start of the current time window. Completed calls are counted for this window and the previous
    * one.
    */
-  private long since;
+  private long windowStart;
 
-  private int lately;
-  private long latelyBytes;
-  private int before;
-  private long beforeBytes;
+  private int recentCount;
+  private long recentBytes;
+  private int previousCount;
+  private long previousBytes;
 
   InFlightCallCounter(Simulation simulation) {
     this.simulation = simulation;
   }
 
-  void asked() {
+  void started() {
     count++;
   }
 
@@ -38,19 +38,19 @@ public final class InFlightCallCounter {
   }
 
   void ended(long length) {
-    long passed = simulation.now() - since;
-    if (passed >= LATE_NANOS) {
-      boolean counts = passed < 2 * LATE_NANOS;
-      before = counts ? lately : 0;
-      beforeBytes = counts ? latelyBytes : 0;
-      since = simulation.now();
-      lately = 0;
-      latelyBytes = 0;
+    long passed = simulation.now() - windowStart;
+    if (passed >= RELEASE_DELAY_NANOS) {
+      boolean counts = passed < 2 * RELEASE_DELAY_NANOS;
+      previousCount = counts ? recentCount : 0;
+      previousBytes = counts ? recentBytes : 0;
+      windowStart = simulation.now();
+      recentCount = 0;
+      recentBytes = 0;
     }
     count--;
     bytes -= length;
-    lately++;
-    latelyBytes += length;
+    recentCount++;
+    recentBytes += length;
   }
 
   public int count() {
@@ -61,17 +61,17 @@ public final class InFlightCallCounter {
     return bytes;
   }
 
-  private boolean isLately() {
-    return simulation.now() - since < 2 * LATE_NANOS;
+  private boolean hasRecentCompletions() {
+    return simulation.now() - windowStart < 2 * RELEASE_DELAY_NANOS;
   }
 
   /** Counts in-flight calls plus recently completed calls that a node may still retain. */
   public int heldCount() {
-    return count + (isLately() ? lately + before : 0);
+    return count + (hasRecentCompletions() ? recentCount + previousCount : 0);
   }
 
   /** Returns the bytes of the calls in {@link #heldCount()}. */
   public long heldBytes() {
-    return bytes + (isLately() ? latelyBytes + beforeBytes : 0);
+    return bytes + (hasRecentCompletions() ? recentBytes + previousBytes : 0);
   }
 }

@@ -13,21 +13,21 @@ import io.bowline.raft.testkit.simulation.Simulation;
  */
 public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
   /** Allowance for scheduling delay in the leader's stages. */
-  private static final long LATE_NANOS = 100_000_000L;
+  private static final long SLACK_NANOS = 100_000_000L;
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final long[] patience;
+  private final long[] stepDownNanos;
 
   /** Time of the last append or heartbeat reply, by receiver and sender. */
-  private final long[][] heard;
+  private final long[][] lastReplyAt;
 
   /** Time of the last heartbeat reply, by receiver and sender. */
-  private final long[][] confirmed;
+  private final long[][] lastHeartbeatReplyAt;
 
   private final long[] term;
   private final long[] leadsSince;
-  private final long[] lookedAt;
+  private final long[] lastCheckedAt;
   private boolean checksQuorum = true;
 
   public LeaderStepDownChecks(
@@ -35,25 +35,25 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     this.simulation = simulation;
     this.protocol = protocol;
     int nodes = settings.length;
-    this.heard = new long[nodes][nodes];
-    this.confirmed = new long[nodes][nodes];
+    this.lastReplyAt = new long[nodes][nodes];
+    this.lastHeartbeatReplyAt = new long[nodes][nodes];
     this.term = new long[nodes];
     this.leadsSince = new long[nodes];
-    this.lookedAt = new long[nodes];
-    this.patience = new long[nodes];
+    this.lastCheckedAt = new long[nodes];
+    this.stepDownNanos = new long[nodes];
     for (int slot = 0; slot < nodes; slot++) { // The node's clock may run 5% slow.
       long timeout = settings[slot].electionTimeoutNanos();
-      patience[slot] = timeout + timeout / 10 + 30 * settings[slot].stageNanos() + LATE_NANOS;
+      stepDownNanos[slot] = timeout + timeout / 10 + 30 * settings[slot].stageNanos() + SLACK_NANOS;
     }
   }
 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
     if (message instanceof Message.HeartbeatReply || message instanceof Message.AppendReply) {
-      heard[to][from] = simulation.now();
+      lastReplyAt[to][from] = simulation.now();
     }
     if (message instanceof Message.HeartbeatReply) {
-      confirmed[to][from] = simulation.now();
+      lastHeartbeatReplyAt[to][from] = simulation.now();
     }
   }
 
@@ -61,7 +61,7 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
    * Checks that a quorum acknowledged a heartbeat after the read was requested (Raft thesis,
    * section 6.4).
    */
-  public void read(int slot, long askedAt) {
+  public void checkRead(int slot, long askedAt) {
     if (!isConfirmed(slot, askedAt)) {
       throw protocol.fail(
           "READ_CONFIRMED",
@@ -74,50 +74,50 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void sent(int from, int to, Message message) {
-    if (!(message instanceof Message.Heartbeat) || lookedAt[from] == simulation.now()) {
+    if (!(message instanceof Message.Heartbeat) || lastCheckedAt[from] == simulation.now()) {
       return;
     }
-    lookedAt[from] = simulation.now();
+    lastCheckedAt[from] = simulation.now();
     if (message.term() > term[from]) {
       term[from] = message.term();
       leadsSince[from] = simulation.now();
     }
-    long lately = simulation.now() - patience[from];
+    long cutoff = simulation.now() - stepDownNanos[from];
     if (checksQuorum
-        && leadsSince[from] < lately
-        && protocol.promises().ranSince(from, lately)
-        && !hasQuorum(from, heard[from], lately)) {
+        && leadsSince[from] < cutoff
+        && protocol.persistence().ranSince(from, cutoff)
+        && !hasQuorum(from, lastReplyAt[from], cutoff)) {
       throw protocol.fail(
           "LOST_QUORUM",
           from,
           "is still leader of term "
               + term[from]
               + ", but no quorum has replied since "
-              + lately / 1e9
+              + cutoff / 1e9
               + " s");
     }
   }
 
   /** Whether the node has received heartbeat replies from a quorum since the given time. */
   boolean isConfirmed(int slot, long since) {
-    return hasQuorum(slot, confirmed[slot], since);
+    return hasQuorum(slot, lastHeartbeatReplyAt[slot], since);
   }
 
   /** Disables the step-down check for runs without check-quorum. Reads are still checked. */
-  public void leadersMayLeadOn() {
+  public void disableStepDownCheck() {
     checksQuorum = false;
   }
 
   /** Returns when the leader last received a reply from the peer. */
-  long heard(int leader, int peer) {
-    return heard[leader][peer];
+  long lastReplyAt(int leader, int peer) {
+    return lastReplyAt[leader][peer];
   }
 
   /**
    * Whether the node and the peers that replied since the given time form a quorum, under any
    * membership that the node may have used.
    */
-  private boolean hasQuorum(int slot, long[] ofEach, long since) {
-    return protocol.isQuorumWith(slot, since, voter -> ofEach[voter] >= since);
+  private boolean hasQuorum(int slot, long[] replyTimes, long since) {
+    return protocol.isQuorumWith(slot, since, voter -> replyTimes[voter] >= since);
   }
 }

@@ -28,15 +28,15 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   /** Ten election timeouts, less an allowance for a fast clock and scheduling delay. */
   private static final int YIELD_TIMEOUTS = 9;
 
-  private static final long LATE_NANOS = 100_000_000L;
+  private static final long SLACK_NANOS = 100_000_000L;
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   /** One node's newest term as a leader. */
-  private static final class Lead {
+  private static final class LeaderState {
     final long term;
     final long[] matched;
     final boolean[] released;
-    final boolean[] wasTold;
+    final boolean[] timeoutNowSent;
 
     /** Time of the election, or of the last attempted transfer by priority. */
     long steadySince;
@@ -44,13 +44,13 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     long yieldedAt = NEVER;
     long hadReasonAt = NEVER;
     long diskWasBadAt = NEVER;
-    boolean wasPromised;
+    boolean leaseGranted;
 
-    Lead(long term, int nodes, long now) {
+    LeaderState(long term, int nodes, long now) {
       this.term = term;
       this.matched = new long[nodes];
       this.released = new boolean[nodes];
-      this.wasTold = new boolean[nodes];
+      this.timeoutNowSent = new boolean[nodes];
       this.steadySince = now;
     }
   }
@@ -59,8 +59,8 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   private final ProtocolChecks protocol;
   private final ConfiguredNodeLimits[] settings;
   private final IntPredicate hasReason;
-  private final Lead[] leads;
-  private final int[][] told;
+  private final LeaderState[] leads;
+  private final int[][] timeoutNowCount;
 
   /**
    * Creates the checker.
@@ -77,45 +77,48 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     this.protocol = protocol;
     this.settings = settings;
     this.hasReason = hasReason;
-    this.leads = new Lead[settings.length];
-    this.told = new int[settings.length][settings.length];
-    Arrays.setAll(leads, slot -> new Lead(0, settings.length, 0));
+    this.leads = new LeaderState[settings.length];
+    this.timeoutNowCount = new int[settings.length][settings.length];
+    Arrays.setAll(leads, slot -> new LeaderState(0, settings.length, 0));
   }
 
   /**
    * Counts the TimeoutNow messages from the leader to the successor in all terms, except those sent
    * while the leader was being removed or demoted.
    */
-  public int told(int leader, int successor) {
-    return told[leader][successor];
+  public int timeoutNowCount(int leader, int successor) {
+    return timeoutNowCount[leader][successor];
   }
 
   @Override
   public void sent(int from, int to, Message message) {
-    boolean handsOver = message instanceof Message.Release || message instanceof Message.TimeoutNow;
-    if (!handsOver
+    boolean isTransfer =
+        message instanceof Message.Release || message instanceof Message.TimeoutNow;
+    if (!isTransfer
         && !(message instanceof Message.Heartbeat || message instanceof Message.AppendEntries)) {
       return;
     }
     if (message.term() > leads[from].term) {
-      leads[from] = new Lead(message.term(), settings.length, simulation.now());
+      leads[from] = new LeaderState(message.term(), settings.length, simulation.now());
     }
-    Lead lead = leads[from];
+    LeaderState lead = leads[from];
     noteReasons(from, lead);
-    if (handsOver && !goes(from)) {
+    if (isTransfer && !isLosingVote(from)) {
       requireReason(from, to, lead, message);
       if (message instanceof Message.TimeoutNow) {
         requireReady(from, to, lead);
-        simulation.marks().hitIf(lead.wasTold[to], LeadershipTransferCoverage.TIMEOUT_NOW_AGAIN);
-        lead.wasTold[to] = true;
-        told[from][to]++;
+        simulation
+            .marks()
+            .hitIf(lead.timeoutNowSent[to], LeadershipTransferCoverage.TIMEOUT_NOW_AGAIN);
+        lead.timeoutNowSent[to] = true;
+        timeoutNowCount[from][to]++;
       }
     }
   }
 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
-    Lead lead = leads[to];
+    LeaderState lead = leads[to];
     if (message instanceof Message.TimeoutNow) {
       simulation
           .marks()
@@ -127,7 +130,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     } else if (message instanceof Message.AppendReply reply && reply.matched()) {
       lead.matched[from] = Math.max(lead.matched[from], reply.matchIndex());
     } else if (message instanceof Message.HeartbeatReply reply) {
-      lead.wasPromised |= reply.promisedNanos() > 0;
+      lead.leaseGranted |= reply.promisedNanos() > 0;
     } else if (message instanceof Message.ReleaseReply) {
       lead.released[from] = true;
     }
@@ -141,17 +144,17 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
    * Returns the earliest start time of a transfer that could still be running, allowing for a slow
    * clock.
    */
-  private long lately(int slot) {
-    return simulation.now() - timeout(slot) * 11 / 10 - LATE_NANOS;
+  private long transferCutoff(int slot) {
+    return simulation.now() - timeout(slot) * 11 / 10 - SLACK_NANOS;
   }
 
-  private void noteReasons(int slot, Lead lead) {
+  private void noteReasons(int slot, LeaderState lead) {
     long now = simulation.now();
     WriteOrderChecks disk = protocol.node(slot).writes();
     if (disk.busySince() < now - timeout(slot) || disk.fullSince() != Long.MAX_VALUE) {
       lead.diskWasBadAt = now;
       lead.hadReasonAt = now;
-    } else if (hasReason.test(slot) || !protocol.promises().ranSince(slot, now - LATE_NANOS)) {
+    } else if (hasReason.test(slot) || !protocol.persistence().ranSince(slot, now - SLACK_NANOS)) {
       lead.hadReasonAt = now;
     }
   }
@@ -160,35 +163,36 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
    * Whether the leader is being removed or demoted, in which case it transfers without waiting
    * (Raft paper, section 6). The change may not be on its own disk yet.
    */
-  private boolean goes(int slot) {
+  private boolean isLosingVote(int slot) {
     List<Membership> all = new ArrayList<>(protocol.members().since(simulation.now()));
-    Optional.ofNullable(protocol.node(slot).effective()).ifPresent(all::add);
+    Optional.ofNullable(protocol.node(slot).effectiveMembership()).ifPresent(all::add);
     return all.stream()
         .map(members -> members.member(Names.id(slot)))
         .anyMatch(self -> self == null || self.role() != Member.Role.VOTER);
   }
 
-  private void requireReason(int from, int to, Lead lead, Message message) {
-    boolean isLastWord = message instanceof Message.TimeoutNow;
-    if (lead.hadReasonAt >= lately(from)) {
+  private void requireReason(int from, int to, LeaderState lead, Message message) {
+    boolean isTimeoutNow = message instanceof Message.TimeoutNow;
+    if (lead.hadReasonAt >= transferCutoff(from)) {
       simulation
           .marks()
           .hitIf(
-              isLastWord && lead.diskWasBadAt >= lately(from),
+              isTimeoutNow && lead.diskWasBadAt >= transferCutoff(from),
               LeadershipTransferCoverage.HANDED_OVER_FOR_ITS_DISK);
       return;
     }
-    if (!protocol.members().since(lately(from)).stream()
+    if (!protocol.members().since(transferCutoff(from)).stream()
         .anyMatch(
             members ->
-                prefers(members, from, voter -> !isLastWord || Names.slot(voter.id()) == to))) {
+                hasHigherPriorityVoter(
+                    members, from, voter -> !isTimeoutNow || Names.slot(voter.id()) == to))) {
       throw protocol.fail(
           "HAND_OVER_HAS_REASON",
           from,
           "sent " + message + " to " + Names.id(to) + " without a reason to transfer leadership");
     }
     long longAgo = simulation.now() - YIELD_TIMEOUTS * timeout(from);
-    if (lead.yieldedAt < lately(from)) {
+    if (lead.yieldedAt < transferCutoff(from)) {
       if (lead.steadySince > longAgo) {
         throw protocol.fail(
             "YIELDS_SELDOM",
@@ -202,7 +206,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       lead.steadySince = simulation.now();
     }
     long started = protocol.elections().startedAt(to);
-    if (isLastWord && started > longAgo && started < lately(from)) {
+    if (isTimeoutNow && started > longAgo && started < transferCutoff(from)) {
       throw protocol.fail(
           "YIELDS_TO_THE_STEADY",
           from,
@@ -212,18 +216,19 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
               + started / 1e9
               + " s");
     }
-    simulation.marks().hitIf(isLastWord, LeadershipTransferCoverage.YIELDED_BY_PRIORITY);
+    simulation.marks().hitIf(isTimeoutNow, LeadershipTransferCoverage.YIELDED_BY_PRIORITY);
   }
 
   /** Whether any voter that matches the predicate has a higher priority than the leader. */
-  public static boolean prefers(Membership members, int leader, Predicate<Member> meant) {
+  public static boolean hasHigherPriorityVoter(
+      Membership members, int leader, Predicate<Member> eligible) {
     Member self = members.member(Names.id(leader));
     return self != null
         && ReferenceQuorum.incoming(members).stream()
-            .anyMatch(other -> other.priority() > self.priority() && meant.test(other));
+            .anyMatch(other -> other.priority() > self.priority() && eligible.test(other));
   }
 
-  private void requireReady(int from, int to, Lead lead) {
+  private void requireReady(int from, int to, LeaderState lead) {
     long last = protocol.node(from).log().last();
     if (lead.matched[to] < last) {
       throw protocol.fail(
@@ -236,13 +241,13 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
               + " is below the last index "
               + last);
     }
-    if (lead.wasPromised
-        && !protocol.isQuorumWith(from, lately(from), voter -> lead.released[voter])) {
+    if (lead.leaseGranted
+        && !protocol.isQuorumWith(from, transferCutoff(from), voter -> lead.released[voter])) {
       throw protocol.fail(
           "RELEASED_FIRST",
           from,
           "sent TimeoutNow to " + Names.id(to) + " before a quorum released its lease grants");
     }
-    simulation.marks().hitIf(lead.wasPromised, LeadershipTransferCoverage.PROMISES_RELEASED);
+    simulation.marks().hitIf(lead.leaseGranted, LeadershipTransferCoverage.PROMISES_RELEASED);
   }
 }

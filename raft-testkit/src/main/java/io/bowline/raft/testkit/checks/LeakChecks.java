@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record LeakChecks(
     int peers, int groups, int clients, long files, long terms, long tailBytes, boolean allAnswer) {
-  private static final int FEW = 24;
-  private static final int FOR_EACH_PEER = 8;
-  private static final long FEW_BYTES = 64 << 10;
+  private static final int BASE_ELEMENTS = 24;
+  private static final int ELEMENTS_PER_PEER = 8;
+  private static final long BASE_BYTES = 64 << 10;
 
   /** Each log has one staging buffer, which grows with the size of a group commit. */
   private static final long STAGING_BYTES = 1 << 20;
@@ -31,7 +31,7 @@ public record LeakChecks(
   private static final long CHUNK_BYTES = 256 << 10;
 
   private static final Set<String> CHUNKS =
-      Set.of("SnapshotReceiver$Arriving.chunk", "SnapshotReader.chunk");
+      Set.of("SnapshotReceiver$Transfer.chunk", "SnapshotReader.chunk");
 
   /** The cached entry batches. Each also retains the message in which it arrived. */
   private static final String FRAMES = "TailCache.ring";
@@ -49,13 +49,13 @@ public record LeakChecks(
   private static final Set<String> FILES =
       Set.of(
           "SparseLogIndex.segment",
-          "SegmentFileCache$Open",
+          "SegmentFileCache$CachedFile",
           "SegmentFileCache.open",
           "Segment",
           "SealedSegments.kept");
 
   /** Name prefixes of the objects that exist once per client connection. */
-  private static final List<String> OF_A_CONNECTION =
+  private static final List<String> PER_CONNECTION_PREFIXES =
       List.of("MembershipPublisher", "Greetings", "ReplyBuffer");
 
   /** Counters of cumulative totals or armed timers, which need not return to zero. */
@@ -70,18 +70,18 @@ public record LeakChecks(
           "GuardedEnvironment.timers");
 
   /** Non-atomic counters of pending work, which must be zero when idle. */
-  public static final List<String> WAITING =
+  public static final List<String> PENDING_COUNTERS =
       List.of("UnackedBatches.bytes", "ReadQueue.count", "TailCache.undurableBytes");
 
   /** Describes the first leak found, or returns {@code null} if there is none. */
-  public @Nullable String leak(HeapWalker held) {
+  public @Nullable String findLeak(HeapWalker held) {
     for (Map.Entry<String, Long> of : held.elements().entrySet()) {
-      if (of.getValue() > elements(of.getKey())) {
-        return text(of, " elements", elements(of.getKey()));
+      if (of.getValue() > maxElements(of.getKey())) {
+        return text(of, " elements", maxElements(of.getKey()));
       }
     }
     for (Map.Entry<String, Long> of : held.bytes().entrySet()) {
-      long allowed = bytes(of.getKey());
+      long allowed = maxBytes(of.getKey());
       if (of.getKey().equals(FRAMES)) {
         allowed += MESSAGE_BYTES * held.elements().getOrDefault(FRAMES, 0L);
       }
@@ -94,7 +94,7 @@ public record LeakChecks(
         return text(of, " pending items", 0);
       }
     }
-    for (String counter : WAITING) {
+    for (String counter : PENDING_COUNTERS) {
       boolean isOfPeers = counter.equals("UnackedBatches.bytes");
       if (held.numbers().getOrDefault(counter, 0L) != 0 && (allAnswer || !isOfPeers)) {
         return counter + " is " + held.numbers().get(counter) + " although nothing is pending";
@@ -113,18 +113,20 @@ public record LeakChecks(
     return of.getKey() + " has " + of.getValue() + what + ", above the limit of " + allowed;
   }
 
-  private long elements(String name) {
+  private long maxElements(String name) {
     if (SESSIONS.contains(name) || name.equals(FRAMES)) {
       return Long.MAX_VALUE;
     }
-    long usual = FEW + (long) FOR_EACH_PEER * peers * groups;
+    long usual = BASE_ELEMENTS + (long) ELEMENTS_PER_PEER * peers * groups;
     return usual
         + (FILES.contains(name) ? files : 0)
-        + (OF_A_CONNECTION.stream().anyMatch(name::startsWith) ? (long) clients * groups : 0)
+        + (PER_CONNECTION_PREFIXES.stream().anyMatch(name::startsWith)
+            ? (long) clients * groups
+            : 0)
         + (name.equals("TermAndMembershipIndex.runs") ? terms : 0);
   }
 
-  private long bytes(String name) {
+  private long maxBytes(String name) {
     if (name.equals(FRAMES)) {
       return groups * tailBytes;
     } else if (name.equals("BlockWriter.staging")) {
@@ -132,6 +134,6 @@ public record LeakChecks(
     } else if (CHUNKS.contains(name)) {
       return (long) Math.max(1, peers) * groups * CHUNK_BYTES;
     }
-    return SESSIONS.contains(name) ? Long.MAX_VALUE : groups * FEW_BYTES;
+    return SESSIONS.contains(name) ? Long.MAX_VALUE : groups * BASE_BYTES;
   }
 }

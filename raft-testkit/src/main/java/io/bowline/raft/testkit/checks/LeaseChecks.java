@@ -24,80 +24,80 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   /**
    * A replica's latest lease grant, and the earliest time at which it can expire given clock drift.
    */
-  private record Promise(@Nullable Peer directory, int life, long term, long until) {}
+  private record Grant(@Nullable Peer directory, int life, long term, long until) {}
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final HeartbeatRoundTimes rounds;
-  private final @Nullable Promise[] promises;
+  private final @Nullable Grant[] grants;
 
   /** Per node, the latest term for which it received a Release message. */
   private final long[] released;
 
   /** The latest time until which a lease grant may be relied on, by leader and voter. */
-  private final long[][] counted;
+  private final long[][] validUntil;
 
   /** Per leader, when its lease was last invalidated. Earlier heartbeat rounds no longer count. */
   private final long[] endedAt;
 
   /** Per node, the latest term in which it was leader. */
-  private final long[] led;
+  private final long[] leaderTerm;
 
-  private final long[] gaveUp;
+  private final long[] releaseSentTerm;
 
   LeaseChecks(
       Simulation simulation, ProtocolChecks protocol, HeartbeatRoundTimes rounds, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
     this.rounds = rounds;
-    this.promises = new Promise[nodes];
+    this.grants = new Grant[nodes];
     this.released = new long[nodes];
-    this.counted = new long[nodes][nodes];
+    this.validUntil = new long[nodes][nodes];
     this.endedAt = new long[nodes];
-    this.led = new long[nodes];
-    this.gaveUp = new long[nodes];
+    this.leaderTerm = new long[nodes];
+    this.releaseSentTerm = new long[nodes];
     protocol.members().watch(entry -> membershipAppended(entry.id().term()));
   }
 
   /** Whether the leader may have held a lease at any moment since the given time. */
-  boolean mayHaveHeld(int leader, long since) {
-    return protocol.isQuorumWith(leader, since, voter -> counted[leader][voter] >= since);
+  boolean mayHaveHeldLease(int leader, long since) {
+    return protocol.isQuorumWith(leader, since, voter -> validUntil[leader][voter] >= since);
   }
 
   @Override
   public void sent(int from, int to, Message message) {
-    if (message instanceof Message.Heartbeat && message.term() > led[from]) {
-      led[from] = message.term();
-      ends(from);
+    if (message instanceof Message.Heartbeat && message.term() > leaderTerm[from]) {
+      leaderTerm[from] = message.term();
+      invalidateLease(from);
     } else if (message instanceof Message.HeartbeatReply reply && reply.promisedNanos() > 0) {
-      promises(from, reply);
+      onLeaseGranted(from, reply);
     } else if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
-      gaveUp[from] = message.term();
-      ends(from);
+      releaseSentTerm[from] = message.term();
+      invalidateLease(from);
     } else if (isForANewLeader(message)) {
-      Promise promise = running(from);
-      if (promise != null && message.term() > promise.term()) {
+      Grant grant = activeGrant(from);
+      if (grant != null && message.term() > grant.term()) {
         throw protocol.fail(
             "PROMISE_KEPT",
             from,
             "sent "
                 + message
                 + ", but its lease grant of term "
-                + promise.term()
+                + grant.term()
                 + " lasts until "
-                + promise.until() / 1e9
+                + grant.until() / 1e9
                 + " s");
       }
     }
   }
 
   private static boolean isForANewLeader(Message message) {
-    return isAsking(message)
+    return isVoteRequest(message)
         || (message instanceof Message.PreVoteReply pre && pre.granted())
         || (message instanceof Message.VoteReply vote && vote.granted());
   }
 
-  private static boolean isAsking(Message message) {
+  private static boolean isVoteRequest(Message message) {
     return message instanceof Message.PreVote || message instanceof Message.RequestVote;
   }
 
@@ -105,36 +105,39 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   public void received(int from, int to, boolean fromTheDead, Message message) {
     if (message instanceof Message.HeartbeatReply reply && reply.promisedNanos() > 0) {
       long sentAt = rounds.sentAt(reply);
-      if (reply.term() == led[to] && gaveUp[to] < led[to] && sentAt >= endedAt[to]) {
+      if (reply.term() == leaderTerm[to]
+          && releaseSentTerm[to] < leaderTerm[to]
+          && sentAt >= endedAt[to]) {
         // The leader uses 90% of the grant, and its clock may run 5% slow.
-        counted[to][from] = Math.max(counted[to][from], sentAt + reply.promisedNanos() * 19 / 20);
+        validUntil[to][from] =
+            Math.max(validUntil[to][from], sentAt + reply.promisedNanos() * 19 / 20);
       }
     } else if (message instanceof Message.Release) {
       released[to] = Math.max(released[to], message.term());
-    } else if (isAsking(message)) {
-      Promise promise = running(to);
-      simulation.marks().hitIf(promise != null, ReadCoverage.ASKED_TO_VOTE_INSIDE_A_PROMISE);
+    } else if (isVoteRequest(message)) {
+      Grant grant = activeGrant(to);
+      simulation.marks().hitIf(grant != null, ReadCoverage.ASKED_TO_VOTE_INSIDE_A_PROMISE);
       simulation
           .marks()
           .hitIf(
-              promise != null && promise.life() < protocol.elections().lives(to),
+              grant != null && grant.life() < protocol.elections().startCount(to),
               ReadCoverage.PROMISE_OUTLIVED_ITS_PROCESS);
     }
   }
 
-  private @Nullable Promise running(int slot) {
-    Promise promise = promises[slot];
+  private @Nullable Grant activeGrant(int slot) {
+    Grant grant = grants[slot];
     boolean runs =
-        promise != null
-            && promise.until() > simulation.now()
-            && promise.term() > released[slot]
-            && !protocol.isSpoilt(slot)
-            && Objects.equals(promise.directory(), protocol.foundings().directory(slot));
-    return runs ? promise : null;
+        grant != null
+            && grant.until() > simulation.now()
+            && grant.term() > released[slot]
+            && !protocol.isCorrupted(slot)
+            && Objects.equals(grant.directory(), protocol.bootstrap().replica(slot));
+    return runs ? grant : null;
   }
 
-  private void promises(int slot, Message.HeartbeatReply reply) {
-    if (!isAllowed(slot, reply.promisedNanos()) && !protocol.isSpoilt(slot)) {
+  private void onLeaseGranted(int slot, Message.HeartbeatReply reply) {
+    if (!isAllowed(slot, reply.promisedNanos()) && !protocol.isCorrupted(slot)) {
       throw protocol.fail(
           "PROMISE_IS_DURABLE",
           slot,
@@ -143,12 +146,12 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     long until =
         // The voter's clock may run 5% fast.
         rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20;
-    Promise before = running(slot);
+    Grant before = activeGrant(slot);
     if (before == null || before.until() < until) {
-      promises[slot] =
-          new Promise(
-              protocol.foundings().directory(slot),
-              protocol.elections().lives(slot),
+      grants[slot] =
+          new Grant(
+              protocol.bootstrap().replica(slot),
+              protocol.elections().startCount(slot),
               reply.term(),
               until);
     }
@@ -156,26 +159,27 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
 
   /** Whether a restart would recover a lease bound of at least this duration. */
   private boolean isAllowed(int slot, long nanos) {
-    Membership founding = protocol.members().founding();
+    Membership founding = protocol.members().bootstrapRecord();
     if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {
       return true;
     }
     LogTermModel durable = protocol.node(slot).durable().log();
-    return protocol.members().in(durable, 0, durable.last()).stream()
+    return protocol.members().inLog(durable, 0, durable.last()).stream()
         .anyMatch(at -> at.membership().settings().leaseBoundNanos() >= nanos);
   }
 
   private void membershipAppended(long term) {
     int leader = protocol.elections().leaderOf(term);
-    if (leader >= 0 && led[leader] == term) {
-      boolean ran = Arrays.stream(counted[leader]).anyMatch(until -> until > simulation.now());
+    if (leader >= 0 && leaderTerm[leader] == term) {
+      boolean ran = Arrays.stream(validUntil[leader]).anyMatch(until -> until > simulation.now());
       simulation.marks().hitIf(ran, ReadCoverage.LEASE_ENDED_BY_A_MEMBERSHIP);
-      ends(leader);
+      invalidateLease(leader);
     }
   }
 
-  private void ends(int leader) {
+  private void invalidateLease(int leader) {
     endedAt[leader] = simulation.now();
-    Arrays.setAll(counted[leader], voter -> Math.min(counted[leader][voter], simulation.now()));
+    Arrays.setAll(
+        validUntil[leader], voter -> Math.min(validUntil[leader][voter], simulation.now()));
   }
 }

@@ -17,7 +17,7 @@ public final class LogHintChecks {
   private final SimulatedDisk disk;
   private final int slot;
   private long applied;
-  private long noted;
+  private long commitHint;
   private boolean written;
   private long readBacks;
 
@@ -34,7 +34,7 @@ public final class LogHintChecks {
   /** Resets the state when a new process opens the log. */
   void opened() {
     applied = 0;
-    noted = 0;
+    commitHint = 0;
     written = false;
   }
 
@@ -49,7 +49,7 @@ public final class LogHintChecks {
   }
 
   /** Counts one read of entries from storage. */
-  void readsBack() {
+  void onLogRead() {
     readBacks++;
   }
 
@@ -59,18 +59,18 @@ public final class LogHintChecks {
   }
 
   /** Checks and records the commit hint of an append. */
-  void notes(long commitIndex, long durable) {
+  void checkCommitHint(long commitIndex, long durable) {
     if (commitIndex < Math.min(applied, durable)) { // a snapshot may be ahead of the log
       throw fail(
           "HINTS_KEEP_UP",
           "wrote commit hint " + commitIndex + ", below its applied index " + applied);
     }
-    noted = commitIndex;
+    commitHint = commitIndex;
     written = true;
   }
 
   /** Checks that the idle log ends in a block that proves it durable up to index {@code last}. */
-  public void requireProof(Path directory, long last) {
+  public void requireDurabilityProof(Path directory, long last) {
     if (!written) {
       return;
     }
@@ -78,7 +78,7 @@ public final class LogHintChecks {
       LastLogBlock newest = LastLogBlock.of(disk, directory);
       boolean proven =
           newest == null // In a new segment, the previous segment's footer is the proof.
-              || (newest.isProof() && newest.last() == last && newest.commit() >= noted);
+              || (newest.isSyncBlock() && newest.last() == last && newest.commit() >= commitHint);
       if (!proven) {
         throw fail(
             "IDLE_IS_PROVEN",
@@ -87,7 +87,7 @@ public final class LogHintChecks {
                 + " does not prove last index "
                 + last
                 + " and commit hint "
-                + noted);
+                + commitHint);
       }
     } catch (IOException e) {
       throw fail("IDLE_IS_PROVEN", "is idle with an unreadable log: " + e);

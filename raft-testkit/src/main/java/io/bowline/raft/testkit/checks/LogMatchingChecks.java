@@ -33,19 +33,19 @@ final class LogMatchingChecks {
   }
 
   /** Registers the session model to receive each new entry. */
-  void tell(SessionModel model) {
+  void register(SessionModel model) {
     sessions = model;
   }
 
   /** Registers the membership history to receive each new membership entry. */
-  void tell(MemberIncarnations named) {
+  void register(MemberIncarnations named) {
     members = named;
   }
 
   /** Sums the frame sizes from the first index (exclusive) to the second (inclusive). */
-  long bytesBetween(long behind, long last) {
+  long bytesBetween(long afterIndex, long last) {
     long bytes = 0;
-    for (long index = behind + 1; index <= last && index < frameBytes.length; index++) {
+    for (long index = afterIndex + 1; index <= last && index < frameBytes.length; index++) {
       bytes += frameBytes[(int) index];
     }
     return bytes;
@@ -63,7 +63,7 @@ final class LogMatchingChecks {
     return entries.size();
   }
 
-  void entry(EntryBatch.Cursor cursor, long prevTerm) {
+  void checkEntry(EntryBatch.Cursor cursor, long prevTerm) {
     long id = Prng.mix(cursor.index() * 0x9e3779b97f4a7c15L + cursor.term()) | 1;
     long content = simulation.checksum(cursor.payload());
     content = Prng.mix(content + cursor.time() * 31 + cursor.type().code());

@@ -29,12 +29,12 @@ public final class MembershipChangeChecks {
   private final ProtocolChecks protocol;
   private final MemberIncarnations members;
   private final VoterReadinessChecks readiness;
-  private final List<RequestedMembershipChange> wishes = new ArrayList<>();
+  private final List<RequestedMembershipChange> requests = new ArrayList<>();
 
   /** For each membership entry, the requests that may have caused it. */
-  private final Map<EntryId, List<RequestedMembershipChange>> steps = new HashMap<>();
+  private final Map<EntryId, List<RequestedMembershipChange>> requestsByEntry = new HashMap<>();
 
-  private boolean knowsAllWishes;
+  private boolean allRequestsKnown;
 
   /** Creates the checker and subscribes it to new membership entries. */
   public MembershipChangeChecks(
@@ -53,22 +53,22 @@ public final class MembershipChangeChecks {
    * Declares that all requests are reported to this checker, so an unrequested change is a
    * violation.
    */
-  public void knowsAllWishes() {
-    knowsAllWishes = true;
+  public void forbidUnrequestedChanges() {
+    allRequestsKnown = true;
   }
 
   /** Records an operator's request for a membership change. */
-  public void asked(RequestedMembershipChange wish) {
-    wishes.add(wish);
-    protocol.foundings().invited(wish.newcomers());
+  public void onRequested(RequestedMembershipChange request) {
+    requests.add(request);
+    protocol.bootstrap().onAdditionRequested(request.newcomers());
   }
 
   /**
    * Samples the commit index, to check later that promoted learners had caught up. Called
    * periodically.
    */
-  public void census() {
-    readiness.census();
+  public void sampleCommitIndex() {
+    readiness.sampleCommitIndex();
   }
 
   private void appended(MembershipAt entry) {
@@ -80,49 +80,57 @@ public final class MembershipChangeChecks {
     List<Membership> earlier = new ArrayList<>();
     earlier.add(
         Objects.requireNonNull(
-            members.founding(), "a membership entry was written before bootstrap completed"));
+            members.bootstrapRecord(),
+            "a membership entry was written before bootstrap completed"));
     chain.forEach(at -> earlier.add(at.membership()));
     Membership before = earlier.get(earlier.size() - 1);
-    String wrong = MembershipTransitionRules.wrong(earlier, entry.id().index(), entry.membership());
+    String wrong =
+        MembershipTransitionRules.findViolation(earlier, entry.id().index(), entry.membership());
     if (wrong != null) {
       throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " follows " + before);
     }
     if (before.isJoint()) {
       EntryId joint = chain.get(chain.size() - 1).id();
-      steps.put(entry.id(), steps.getOrDefault(joint, List.of()));
+      requestsByEntry.put(entry.id(), requestsByEntry.getOrDefault(joint, List.of()));
       simulation
           .marks()
           .hitIf(joint.term() < entry.id().term(), MembershipCoverage.JOINT_ENDED_BY_NEXT_LEADER);
-    } else if (knowsAllWishes && differs(before, entry.membership())) {
-      requireWish(chain, before, entry);
+    } else if (allRequestsKnown && differs(before, entry.membership())) {
+      requireRequested(chain, before, entry);
     }
-    marks(entry);
+    recordCoverage(entry);
   }
 
   private static boolean differs(Membership before, Membership after) {
     return !before.members().equals(after.members())
-        || !RequestedMembershipChange.hasBounds(before.settings(), after.settings());
+        || !RequestedMembershipChange.haveSameLimits(before.settings(), after.settings());
   }
 
-  private void requireWish(List<MembershipAt> chain, Membership before, MembershipAt entry) {
+  private void requireRequested(List<MembershipAt> chain, Membership before, MembershipAt entry) {
     int leader = protocol.elections().leaderOf(entry.id().term());
-    List<RequestedMembershipChange> meant =
-        wishes.stream()
-            .filter(wish -> wish.mayBeDoneBy(leader) && wish.explains(before, entry.membership()))
+    List<RequestedMembershipChange> matching =
+        requests.stream()
+            .filter(
+                request ->
+                    request.mayBeDoneBy(leader) && request.explains(before, entry.membership()))
             .toList();
-    if (meant.isEmpty()) {
+    if (matching.isEmpty()) {
       throw simulation.failure(
           "CHANGE_IS_WISHED",
           "no pending request explains the change from " + before + " to " + entry);
     }
     List<RequestedMembershipChange> current =
-        meant.stream().filter(wish -> isCurrent(wish, chain)).toList();
+        matching.stream().filter(request -> isCurrent(request, chain)).toList();
     if (current.isEmpty()) {
       throw simulation.failure(
           "COMPARE_AND_SET",
-          entry + " was appended for " + meant + ", whose expected index is older than " + before);
+          entry
+              + " was appended for "
+              + matching
+              + ", whose expected index is older than "
+              + before);
     }
-    steps.put(entry.id(), current);
+    requestsByEntry.put(entry.id(), current);
     if (current.size() == 1 && entry.membership().isJoint()) {
       current.get(0).decided();
     }
@@ -130,38 +138,40 @@ public final class MembershipChangeChecks {
         && current.stream().noneMatch(RequestedMembershipChange::isForced)) {
       long askedAt =
           current.stream().mapToLong(RequestedMembershipChange::askedAt).min().orElseThrow();
-      readiness.require(leader, askedAt, entry);
+      readiness.requireReady(leader, askedAt, entry);
     }
   }
 
   /**
    * Whether no different request has changed the membership since this request's expected index.
    */
-  private boolean isCurrent(RequestedMembershipChange wish, List<MembershipAt> chain) {
-    return wish.readIndex() < 0
+  private boolean isCurrent(RequestedMembershipChange request, List<MembershipAt> chain) {
+    return request.readIndex() < 0
         || chain.stream()
-            .filter(at -> at.id().index() > wish.readIndex())
-            .map(at -> steps.get(at.id()))
-            .allMatch(of -> of == null || of.stream().anyMatch(wish::isLike));
+            .filter(at -> at.id().index() > request.readIndex())
+            .map(at -> requestsByEntry.get(at.id()))
+            .allMatch(of -> of == null || of.stream().anyMatch(request::hasSameChanges));
   }
 
-  private void marks(MembershipAt entry) {
-    Membership founding = Objects.requireNonNull(members.founding());
+  private void recordCoverage(MembershipAt entry) {
+    Membership founding = Objects.requireNonNull(members.bootstrapRecord());
     boolean noneIsLeft =
         founding.members().stream()
             .allMatch(
-                founder -> MembershipTransitionRules.same(entry.membership(), founder) == null);
+                founder ->
+                    MembershipTransitionRules.findReplica(entry.membership(), founder) == null);
     simulation.marks().hitIf(noneIsLeft, MembershipCoverage.NO_FOUNDER_LEFT);
   }
 
   /** Checks the outcome that a node returned for the request. */
-  public void told(RequestedMembershipChange wish, MembershipOutcome outcome) {
+  public void checkOutcome(RequestedMembershipChange request, MembershipOutcome outcome) {
     if (outcome instanceof Done done) {
-      requireDone(wish, done);
+      requireDone(request, done);
     } else if (outcome instanceof Conflict conflict) {
-      requireConflict(wish, conflict);
-    } else if (outcome instanceof Refused && wish.isDecidedAtOnce()) {
-      throw simulation.failure("REFUSAL_IS_TRUE", wish + " is in the log, but returned " + outcome);
+      requireConflict(request, conflict);
+    } else if (outcome instanceof Refused && request.wasAppendedOnOnlyAttempt()) {
+      throw simulation.failure(
+          "REFUSAL_IS_TRUE", request + " is in the log, but returned " + outcome);
     }
   }
 
@@ -174,15 +184,16 @@ public final class MembershipChangeChecks {
     }
   }
 
-  private void requireDone(RequestedMembershipChange wish, Done done) {
+  private void requireDone(RequestedMembershipChange request, Done done) {
     requireCommitted(done);
-    if (!wish.isTrueOf(done.membership())) {
-      throw simulation.failure("DONE_IS_TRUE", wish + " is not satisfied by its outcome " + done);
+    if (!request.isSatisfiedBy(done.membership())) {
+      throw simulation.failure(
+          "DONE_IS_TRUE", request + " is not satisfied by its outcome " + done);
     }
   }
 
-  private void requireConflict(RequestedMembershipChange wish, Conflict conflict) {
-    List<MembershipAt> since = members.all(Math.max(0, wish.readIndex()), conflict.index());
+  private void requireConflict(RequestedMembershipChange request, Conflict conflict) {
+    List<MembershipAt> since = members.all(Math.max(0, request.readIndex()), conflict.index());
     boolean isWritten =
         since.stream()
             .anyMatch(
@@ -190,24 +201,27 @@ public final class MembershipChangeChecks {
                     at.id().index() == conflict.index()
                         && at.membership().equals(conflict.membership()));
     boolean areItsOwn =
-        since.stream().allMatch(at -> isOnlyOf(wish, steps.getOrDefault(at.id(), List.of())));
-    if (!isWritten || (knowsAllWishes && areItsOwn)) {
+        since.stream()
+            .allMatch(
+                at -> isCausedOnlyBy(request, requestsByEntry.getOrDefault(at.id(), List.of())));
+    if (!isWritten || (allRequestsKnown && areItsOwn)) {
       throw simulation.failure(
           "CONFLICT_IS_TRUE",
-          wish + " returned a conflict that the log does not show: " + conflict);
+          request + " returned a conflict that the log does not show: " + conflict);
     }
   }
 
-  private static boolean isOnlyOf(
-      RequestedMembershipChange wish, List<RequestedMembershipChange> meant) {
-    return !meant.isEmpty()
-        && meant.stream()
-            .allMatch(other -> wish.isLike(other) && other.readIndex() == wish.readIndex());
+  private static boolean isCausedOnlyBy(
+      RequestedMembershipChange request, List<RequestedMembershipChange> matching) {
+    return !matching.isEmpty()
+        && matching.stream()
+            .allMatch(
+                other -> request.hasSameChanges(other) && other.readIndex() == request.readIndex());
   }
 
   /** Checks a node's report that the entry at the index removed it. */
-  public void removed(int slot, long index) {
-    long truth = protocol.foundings().removedAt(slot);
+  public void checkRemoval(int slot, long index) {
+    long truth = protocol.bootstrap().removedAt(slot);
     if (truth == 0 || truth != index) {
       throw protocol.fail(
           "REMOVED_BY_PROOF",

@@ -34,7 +34,7 @@ final class MembershipLogChecks {
   /** Checks that recovery found exactly the membership entries that the recovered log contains. */
   void opened(LogTermModel recovered, LogShape read) {
     held.clear();
-    List<MembershipAt> expected = in(recovered, read.before().index());
+    List<MembershipAt> expected = membershipsIn(recovered, read.before().index());
     for (MembershipAt at : expected) {
       held.put(at.id().index(), at.membership());
     }
@@ -49,9 +49,9 @@ final class MembershipLogChecks {
    * Returns the membership entries written by this node that the log contains after the index,
    * oldest first.
    */
-  private List<MembershipAt> in(LogTermModel log, long behind) {
+  private List<MembershipAt> membershipsIn(LogTermModel log, long afterIndex) {
     return everWritten.stream()
-        .filter(at -> at.id().index() > behind && log.holds(at.id().index(), at.id().term()))
+        .filter(at -> at.id().index() > afterIndex && log.contains(at.id().index(), at.id().term()))
         .sorted(Comparator.comparingLong(at -> at.id().index()))
         .toList();
   }
@@ -71,9 +71,9 @@ final class MembershipLogChecks {
   }
 
   /** Checks a membership entry that the node writes while in the given term. */
-  void appends(MembershipAt at, long term) {
+  void onAppend(MembershipAt at, long term) {
     long before = held.isEmpty() ? 0 : held.lastKey();
-    boolean leads = protocol.leads(slot, term);
+    boolean leads = protocol.isLeader(slot, term);
     if (leads && protocol.committed().lastTerm() < term) {
       throw fail(
           "CHANGE_IN_OWN_TERM",

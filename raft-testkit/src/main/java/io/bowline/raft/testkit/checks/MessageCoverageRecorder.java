@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /** Records the coverage points that can be detected from network messages. */
 public final class MessageCoverageRecorder implements SimulatedNetwork.Observer {
-  private static final int MANY = 16;
+  private static final int LARGE_BATCH_ENTRIES = 16;
 
   private final Marks marks;
   private final ProtocolChecks protocol;
@@ -22,22 +22,22 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   private final TreeMap<Long, TreeSet<Integer>> candidates = new TreeMap<>();
   private final TreeMap<String, Long> matches = new TreeMap<>();
   private final long[] refusedInTerm;
-  private final Path[][] paths;
+  private final LinkState[][] paths;
   private final long[] heardLeaderAt;
   private long position;
 
   /** The state needed to detect coverage points in the messages from one node to another. */
-  private static final class Path {
+  private static final class LinkState {
     private long term;
     private int replication;
     private long askedTerm;
     private long askedAt;
-    private int chunksIn;
+    private int snapshotStream;
 
     /** Whether a new connection begins in the middle of a snapshot. */
-    boolean goesOn(Message.SnapshotChunk chunk) {
-      boolean isFirst = chunk.replication() != chunksIn;
-      chunksIn = chunk.replication();
+    boolean isResumedTransfer(Message.SnapshotChunk chunk) {
+      boolean isFirst = chunk.replication() != snapshotStream;
+      snapshotStream = chunk.replication();
       return isFirst && chunk.offset() > 0;
     }
 
@@ -45,7 +45,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
      * Records the replication stream's number and returns whether a newer stream has started in the
      * same term.
      */
-    boolean isOver(long ofTerm, int number) {
+    boolean isSuperseded(long ofTerm, int number) {
       if (ofTerm > term) {
         term = ofTerm;
         replication = number;
@@ -62,9 +62,9 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     this.preVotes = new int[nodes];
     this.refusedInTerm = new long[nodes];
     this.heardLeaderAt = new long[nodes];
-    this.paths = new Path[nodes][nodes];
-    for (Path[] ofOne : paths) {
-      Arrays.setAll(ofOne, to -> new Path());
+    this.paths = new LinkState[nodes][nodes];
+    for (LinkState[] ofOne : paths) {
+      Arrays.setAll(ofOne, to -> new LinkState());
     }
   }
 
@@ -72,19 +72,20 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   public void sent(int from, int to, Message message) {
     if (message instanceof Message.SnapshotChunk chunk) {
       marks.hit(SnapshotCoverage.SNAPSHOT_PART_SENT);
-      marks.hitIf(paths[from][to].goesOn(chunk), SnapshotCoverage.TRANSFER_RESUMED);
+      marks.hitIf(paths[from][to].isResumedTransfer(chunk), SnapshotCoverage.TRANSFER_RESUMED);
     }
     marks.hitIf(message instanceof Message.StateLostReply, SnapshotCoverage.STATE_LOST);
     if (message instanceof Message.AppendEntries append) {
       marks.hit(ReplicationCoverage.APPEND_SENT);
-      marks.hitIf(append.entries().count() >= MANY, ReplicationCoverage.APPEND_OF_MANY);
-      boolean over = paths[from][to].isOver(append.term(), append.replication());
+      marks.hitIf(
+          append.entries().count() >= LARGE_BATCH_ENTRIES, ReplicationCoverage.APPEND_OF_MANY);
+      boolean over = paths[from][to].isSuperseded(append.term(), append.replication());
       marks.hitIf(
           over && !append.entries().isEmpty(), ReplicationCoverage.READ_BACK_OF_OLD_REPLICATION);
-      leads(from, append.term());
+      onLeaderMessage(from, append.term());
     } else if (message instanceof Message.Heartbeat beat) {
-      leads(from, beat.term());
-      paths[from][to].isOver(beat.term(), beat.replication());
+      onLeaderMessage(from, beat.term());
+      paths[from][to].isSuperseded(beat.term(), beat.replication());
     } else if (message instanceof Message.AppendReply reply && !reply.matched()) {
       marks.hit(ReplicationCoverage.APPEND_REFUSED);
       marks.hitIf(refusedInTerm[from] == reply.term(), ReplicationCoverage.APPEND_REFUSED_TWICE);
@@ -98,7 +99,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     } else if (message instanceof Message.PreVote) {
       marks.hitIf(++preVotes[from] > 2 * nodes, ElectionCoverage.PREVOTE_AGAIN);
     } else if (message instanceof Message.RequestVote ask) {
-      asks(from, ask);
+      onVoteRequest(from, ask);
       paths[from][to].askedTerm = ask.term();
       paths[from][to].askedAt = ++position;
     }
@@ -113,12 +114,12 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
         && !protocol.hasLeader(candidates.lastKey());
   }
 
-  private void leads(int from, long term) {
+  private void onLeaderMessage(int from, long term) {
     preVotes[from] = 0;
     marks.hitIf(term < marks.newestTerm, ElectionCoverage.LEADERS_OVERLAP);
   }
 
-  private void asks(int from, Message.RequestVote ask) {
+  private void onVoteRequest(int from, Message.RequestVote ask) {
     preVotes[from] = 0;
     if (!candidates.isEmpty() && ask.term() > candidates.lastKey()) {
       long before = candidates.lastKey();
@@ -133,7 +134,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
     marks.hitIf(fromTheDead, ReplicationCoverage.MESSAGE_OF_EARLIER_LIFE);
-    marks.hitIf(protocol.isSpoilt(from), ReplicationCoverage.MESSAGE_OF_SPOILT_NODE);
+    marks.hitIf(protocol.isCorrupted(from), ReplicationCoverage.MESSAGE_OF_SPOILT_NODE);
     long own = protocol.node(to).durable().ballot().term();
     boolean late = message.term() < own;
     if (message instanceof Message.AppendEntries append) {
@@ -153,7 +154,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
       marks.hitIf(late, ElectionCoverage.VOTE_GRANTED_LATE);
     } else if (message instanceof Message.RequestVote ask && ask.term() > own) {
-      Path path = paths[from][to];
+      LinkState path = paths[from][to];
       boolean heard = path.askedTerm == ask.term() && heardLeaderAt[to] > path.askedAt;
       marks.hitIf(heard, ElectionCoverage.VOTE_ASKED_LATE);
     }
@@ -165,9 +166,9 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     }
     LogTermModel held = protocol.node(to).durable().log();
     long first = append.entries().firstIndex();
-    boolean hasFirst = held.holds(first, append.entries().termAt(first));
+    boolean hasFirst = held.contains(first, append.entries().termAt(first));
     long last = append.entries().lastIndex();
-    boolean hasLast = held.holds(last, append.entries().termAt(last));
+    boolean hasLast = held.contains(last, append.entries().termAt(last));
     marks.hitIf(hasLast, ReplicationCoverage.APPEND_AGAIN);
     marks.hitIf(hasFirst && !hasLast, ReplicationCoverage.APPEND_OVERLAPS_TAIL);
   }

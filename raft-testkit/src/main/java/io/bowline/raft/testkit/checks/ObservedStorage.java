@@ -36,7 +36,7 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   /** Wraps a provider so that every storage that it opens is observed. */
-  public static StorageProvider provider(StorageProvider place, StorageChecks checks) {
+  public static StorageProvider provider(StorageProvider delegate, StorageChecks checks) {
     return new StorageProvider() {
       /** Must be deterministic because it is logged and so becomes part of the trace. */
       @Override
@@ -46,33 +46,33 @@ public final class ObservedStorage implements RaftStorage {
 
       @Override
       public boolean exists() throws StorageException {
-        return place.exists();
+        return delegate.exists();
       }
 
       @Override
       public Identity owner() throws StorageException {
-        return place.owner();
+        return delegate.owner();
       }
 
       @Override
       public RaftStorage bootstrap(
           ClusterId cluster, GroupId group, NodeId node, Membership initial, RandomGenerator random)
           throws StorageException {
-        return opened(place.bootstrap(cluster, group, node, initial, random));
+        return opened(delegate.bootstrap(cluster, group, node, initial, random));
       }
 
       @Override
       public RaftStorage join(
           ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
           throws StorageException {
-        return opened(place.join(cluster, group, node, self, random));
+        return opened(delegate.join(cluster, group, node, self, random));
       }
 
       @Override
       public RaftStorage resume(
           ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
           throws StorageException {
-        return opened(place.resume(cluster, group, node, random));
+        return opened(delegate.resume(cluster, group, node, random));
       }
 
       private RaftStorage opened(RaftStorage storage) {
@@ -89,8 +89,8 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void saveFounding(Founding next) throws StorageException {
-    checks.aside(() -> storage.saveFounding(next));
-    checks.founded(next);
+    checks.writeMetadata(() -> storage.saveFounding(next));
+    checks.onBootstrapSaved(next);
   }
 
   @Override
@@ -107,15 +107,15 @@ public final class ObservedStorage implements RaftStorage {
   public @Nullable Incarnation remember(
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     @Nullable Incarnation[] forgotten = new Incarnation[1];
-    checks.aside(() -> forgotten[0] = storage.remember(of, pair, isMember));
+    checks.writeMetadata(() -> forgotten[0] = storage.remember(of, pair, isMember));
     StartPair newest = storage.remembered().get(of);
-    checks.remembers(of, newest == null ? pair : newest);
+    checks.onPeerBootIdSaved(of, newest == null ? pair : newest);
     return forgotten[0];
   }
 
   @Override
   public void fence(String why) throws StorageException {
-    checks.aside(() -> storage.fence(why));
+    checks.writeMetadata(() -> storage.fence(why));
     checks.fenced();
   }
 
@@ -136,23 +136,23 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void saveBallot(Ballot ballot, Completion done) {
-    storage.saveBallot(ballot, checks.savesBallot(ballot, done));
+    storage.saveBallot(ballot, checks.onSaveBallot(ballot, done));
   }
 
   @Override
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
-    Completion told = checks.appends(batches, commitIndex, done);
-    checks.writes().lacksRoom(() -> storage.append(batches, commitIndex, told));
+    Completion checked = checks.onAppend(batches, commitIndex, done);
+    checks.writes().runAndDetectFullDisk(() -> storage.append(batches, commitIndex, checked));
   }
 
   @Override
   public void idle(Completion done) {
-    storage.idle(checks.syncs(done));
+    storage.idle(checks.onSync(done));
   }
 
   @Override
   public void onRoom(RoomListener listener) {
-    storage.onRoom(checks.writes().hearsOfRoom(listener));
+    storage.onRoom(checks.writes().observeFreeSpace(listener));
   }
 
   @Override
@@ -167,7 +167,7 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
-    checks.hints().readsBack();
+    checks.hints().onLogRead();
     return storage.read(firstIndex, maxBytes);
   }
 
@@ -178,7 +178,7 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void compact(long upTo) {
-    checks.compacts(storage, upTo);
+    checks.compactAndCheck(storage, upTo);
   }
 
   @Override
@@ -198,12 +198,12 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void beginBehind(SnapshotMeta snapshot, Completion done) {
-    storage.beginBehind(snapshot, checks.installs(snapshot, done));
+    storage.beginBehind(snapshot, checks.onInstall(snapshot, done));
   }
 
   @Override
   public void close() {
-    checks.closes();
+    checks.onClose();
     storage.close();
   }
 }

@@ -45,22 +45,22 @@ final class PeerBootIdChecks {
   }
 
   /** Records that the node has saved a peer's boot ID durably. */
-  void remembers(int slot, Incarnation of, StartPair start) {
-    remembered.get(slot).put(of, start);
+  void onBootIdSaved(int slot, Incarnation of, StartPair bootId) {
+    remembered.get(slot).put(of, bootId);
   }
 
   /** Clears the node's accepted boot IDs after its disk was replaced. */
-  void forgot(int slot) {
+  void onDiskReplaced(int slot) {
     Arrays.fill(newest[slot], null);
     Arrays.fill(directory[slot], null);
   }
 
   /** Checks the delivery of a message whose sender is still running. */
-  void heard(int from, int to) {
-    StorageChecks speaker = protocol.node(from);
-    Incarnation incarnation = speaker.incarnation();
-    StartPair start = speaker.start();
-    if (incarnation == null || start == null) {
+  void onDelivered(int from, int to) {
+    StorageChecks sender = protocol.node(from);
+    Incarnation incarnation = sender.incarnation();
+    StartPair bootId = sender.bootId();
+    if (incarnation == null || bootId == null) {
       return;
     }
     if (!incarnation.equals(directory[to][from])) {
@@ -68,25 +68,25 @@ final class PeerBootIdChecks {
       newest[to][from] = null;
     }
     StartPair before = newest[to][from];
-    if (before != null && !speaker.holds(before)) {
+    if (before != null && !sender.hasBootId(before)) {
       throw simulation.failure(
           "COPY_ACCEPTED",
           Names.id(to)
               + " accepted boot ID "
-              + start
+              + bootId
               + " of "
               + Names.id(from)
               + ", whose boot history lacks the previously accepted "
               + before);
     }
-    newest[to][from] = start;
+    newest[to][from] = bootId;
     StartPair durable = remembered.get(to).get(incarnation);
-    if (!start.equals(durable)) {
+    if (!bootId.equals(durable)) {
       throw simulation.failure(
           "START_REMEMBERED",
           Names.id(to)
               + " accepted boot ID "
-              + start
+              + bootId
               + " of "
               + Names.id(from)
               + ", but the boot ID saved on its disk is "

@@ -26,16 +26,16 @@ public final class PersistBeforeSendChecks {
   private final ProtocolChecks protocol;
   private final long[] failedAt;
   private final long[] awakeSince;
-  private final long[] clockGoesSince;
-  private final long[] patience;
+  private final long[] clockRunningSince;
+  private final long[] maxStallNanos;
 
   PersistBeforeSendChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
     this.failedAt = new long[nodes];
     this.awakeSince = new long[nodes];
-    this.clockGoesSince = new long[nodes];
-    this.patience = new long[nodes];
+    this.clockRunningSince = new long[nodes];
+    this.maxStallNanos = new long[nodes];
   }
 
   /**
@@ -44,7 +44,7 @@ public final class PersistBeforeSendChecks {
    */
   public void electionTimeout(int slot, long nanos) {
     // The clock may run 5% slow, and the leader may notice only at its next heartbeat.
-    patience[slot] = 2 * nanos + nanos / 5 + HAND_OFF_NANOS;
+    maxStallNanos[slot] = 2 * nanos + nanos / 5 + HAND_OFF_NANOS;
   }
 
   void recovered(int slot) {
@@ -55,8 +55,8 @@ public final class PersistBeforeSendChecks {
   /**
    * Records that the node's clock is stopped until the given time, so it cannot detect timeouts.
    */
-  public void clockStands(int slot, long until) {
-    clockGoesSince[slot] = Math.max(clockGoesSince[slot], until);
+  public void onClockStopped(int slot, long until) {
+    clockRunningSince[slot] = Math.max(clockRunningSince[slot], until);
   }
 
   /** Records that the node's process is paused until the given time. */
@@ -68,7 +68,7 @@ public final class PersistBeforeSendChecks {
    * Checks that a new leader's vote for itself is durable, even if it is the only voter (durability
    * O4).
    */
-  public void leads(int slot, long term) {
+  public void checkNewLeader(int slot, long term) {
     Ballot ballot = ballot(slot);
     boolean votedForItself = ballot.isFor(Names.id(slot));
     if (ballot.term() < term || (ballot.term() == term && !votedForItself)) {
@@ -86,12 +86,12 @@ public final class PersistBeforeSendChecks {
 
   /** Whether both the process and its clock have run continuously since the given time. */
   boolean ranSince(int slot, long time) {
-    return isAwakeSince(slot, time) && clockGoesSince[slot] < time;
+    return isAwakeSince(slot, time) && clockRunningSince[slot] < time;
   }
 
   /** Whether the node's clock has run continuously since the given time. */
-  boolean clockWentSince(int slot, long time) {
-    return clockGoesSince[slot] <= Math.max(0, time);
+  boolean clockRanSince(int slot, long time) {
+    return clockRunningSince[slot] <= Math.max(0, time);
   }
 
   boolean isPaused(int slot) {
@@ -99,15 +99,15 @@ public final class PersistBeforeSendChecks {
   }
 
   void sent(int from, int to, Message message) {
-    fence(from, message);
+    requireSilentAfterFailure(from, message);
     if (message instanceof Message.VoteReply reply) {
-      voteReply(from, to, reply);
+      checkVoteReply(from, to, reply);
     } else if (message instanceof Message.RequestVote ask) {
       requireVote(from, ask.term(), Names.id(from), message);
     } else if (message instanceof Message.AppendReply reply) {
       requireTerm(from, message);
       if (reply.matched()) {
-        matched(from, reply);
+        checkMatchIndex(from, reply);
       }
     } else if (message instanceof Message.HeartbeatReply) {
       requireTerm(from, message);
@@ -121,7 +121,7 @@ public final class PersistBeforeSendChecks {
     return protocol.node(slot).durable().ballot();
   }
 
-  private void voteReply(int from, int to, Message.VoteReply reply) {
+  private void checkVoteReply(int from, int to, Message.VoteReply reply) {
     if (reply.granted()) {
       requireVote(from, reply.term(), Names.id(to), reply);
     } else {
@@ -133,42 +133,43 @@ public final class PersistBeforeSendChecks {
     Ballot ballot = ballot(from);
     boolean holds = ballot.term() > term || (ballot.term() == term && ballot.isFor(candidate));
     if (!holds) {
-      throw broken(from, message, "its durable term and vote are " + ballot);
+      throw violation(from, message, "its durable term and vote are " + ballot);
     }
   }
 
   private void requireTerm(int from, Message message) {
     if (ballot(from).term() < message.term()) {
-      throw broken(from, message, "its durable term and vote are " + ballot(from));
+      throw violation(from, message, "its durable term and vote are " + ballot(from));
     }
   }
 
   /**
    * Checks that the follower's durable log matches the leader's log up to the acknowledged index.
    */
-  private void matched(int from, Message.AppendReply reply) {
+  private void checkMatchIndex(int from, Message.AppendReply reply) {
     long match = reply.matchIndex();
     if (match == 0 || ballot(from).term() > reply.term()) {
       return;
     }
     LogTermModel held = protocol.node(from).durable().log();
     long wanted = protocol.leadersTermAt(reply.term(), match);
-    boolean holds = wanted == 0 ? match <= held.last() : held.holds(match, wanted);
-    long behind = held.last() > match ? held.termAt(match + 1) : reply.term();
+    boolean holds = wanted == 0 ? match <= held.last() : held.contains(match, wanted);
+    long nextEntryTerm = held.last() > match ? held.termAt(match + 1) : reply.term();
     boolean isOthers =
-        behind != reply.term() && behind != protocol.leadersTermAt(reply.term(), match + 1);
+        nextEntryTerm != reply.term()
+            && nextEntryTerm != protocol.leadersTermAt(reply.term(), match + 1);
     protocol.marks().hitIf(isOthers, ReplicationCoverage.MATCHED_BEFORE_OTHERS_ENTRIES);
-    if (!holds && !protocol.isSpoilt(from)) {
-      throw broken(
+    if (!holds && !protocol.isCorrupted(from)) {
+      throw violation(
           from, reply, "its durable log is " + held + " and the leader's entry has term " + wanted);
     }
   }
 
-  private SimulationFailure broken(int from, Message message, String what) {
+  private SimulationFailure violation(int from, Message message, String what) {
     return protocol.fail("PERSIST_BEFORE_SEND", from, "sent " + message + ", but " + what);
   }
 
-  private void fence(int from, Message message) {
+  private void requireSilentAfterFailure(int from, Message message) {
     if (!protocol.node(from).hasFailed()) {
       return;
     }
@@ -184,18 +185,19 @@ public final class PersistBeforeSendChecks {
   /** Checks that a leader with a stalled or full disk steps down in time. */
   private void requireWritable(int from, Message message) {
     WriteOrderChecks disk = protocol.node(from).writes();
-    requireLeadsNotSince(
-        from, disk.busySince(), patience[from], message, "a write has been pending");
-    long fullPatience = (patience[from] + HAND_OFF_NANOS) / 2 + HAND_OFF_NANOS;
-    requireLeadsNotSince(from, disk.fullSince(), fullPatience, message, "its disk has been full");
+    requireTimelyStepDown(
+        from, disk.busySince(), maxStallNanos[from], message, "a write has been pending");
+    long maxDiskFullNanos = (maxStallNanos[from] + HAND_OFF_NANOS) / 2 + HAND_OFF_NANOS;
+    requireTimelyStepDown(
+        from, disk.fullSince(), maxDiskFullNanos, message, "its disk has been full");
   }
 
-  private void requireLeadsNotSince(
+  private void requireTimelyStepDown(
       int from, long since, long atMost, Message message, String why) {
     if (since == Long.MAX_VALUE) {
       return;
     }
-    long counts = Math.max(since, Math.max(awakeSince[from], clockGoesSince[from]));
+    long counts = Math.max(since, Math.max(awakeSince[from], clockRunningSince[from]));
     if (simulation.now() - counts > atMost) {
       String kind = message.getClass().getSimpleName();
       throw protocol.fail(

@@ -38,16 +38,16 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final WireChecks wire;
   private final StorageChecks[] nodes;
-  private final RetainedLogTracker kept;
-  private final PersistBeforeSendChecks promises;
+  private final RetainedLogTracker retainedLogs;
+  private final PersistBeforeSendChecks persistence;
   private final ElectionChecks elections;
-  private final DiskCorruptionBudget budget;
-  private final ResourceLimitChecks bounds;
-  private final PeerBootIdChecks starts;
+  private final DiskCorruptionBudget corruptionBudget;
+  private final ResourceLimitChecks resourceLimits;
+  private final PeerBootIdChecks peerBootIds;
   private final SessionTableChecks sessions = new SessionTableChecks(this);
   private final LogTermModel committed = new LogTermModel();
   private final MemberIncarnations members;
-  private final BootstrapChecks foundings;
+  private final BootstrapChecks bootstrap;
   private final CommitQuorumChecks commits;
   private final RoleChangeDetector roles;
   private final AppliedIndexTracker applied;
@@ -56,21 +56,21 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   public ProtocolChecks(Simulation simulation, WireChecks wire, ConfiguredNodeLimits[] settings) {
     int nodes = settings.length;
-    this.bounds = new ResourceLimitChecks(simulation, settings);
-    this.starts = new PeerBootIdChecks(simulation, this, nodes);
+    this.resourceLimits = new ResourceLimitChecks(simulation, settings);
+    this.peerBootIds = new PeerBootIdChecks(simulation, this, nodes);
     this.simulation = simulation;
     this.wire = wire;
     this.nodes = new StorageChecks[nodes];
-    this.kept = new RetainedLogTracker(nodes);
-    this.promises = new PersistBeforeSendChecks(simulation, this, nodes);
+    this.retainedLogs = new RetainedLogTracker(nodes);
+    this.persistence = new PersistBeforeSendChecks(simulation, this, nodes);
     this.elections = new ElectionChecks(simulation, this, nodes);
-    this.budget = new DiskCorruptionBudget(simulation, this, nodes);
+    this.corruptionBudget = new DiskCorruptionBudget(simulation, this, nodes);
     this.roles = new RoleChangeDetector(simulation, nodes);
     this.marks = simulation.marks();
     this.applied = new AppliedIndexTracker(this, nodes);
     this.members = new MemberIncarnations(simulation, committed);
-    wire.entries().tell(members);
-    this.foundings = new BootstrapChecks(simulation, members, nodes);
+    wire.entries().register(members);
+    this.bootstrap = new BootstrapChecks(simulation, members, nodes);
     this.commits = new CommitQuorumChecks(this, nodes);
   }
 
@@ -90,24 +90,24 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return elections;
   }
 
-  PeerBootIdChecks starts() {
-    return starts;
+  PeerBootIdChecks peerBootIds() {
+    return peerBootIds;
   }
 
-  public DiskCorruptionBudget budget() {
-    return budget;
+  public DiskCorruptionBudget corruptionBudget() {
+    return corruptionBudget;
   }
 
-  public ResourceLimitChecks bounds() {
-    return bounds;
+  public ResourceLimitChecks resourceLimits() {
+    return resourceLimits;
   }
 
   public AppliedIndexTracker applied() {
     return applied;
   }
 
-  public PersistBeforeSendChecks promises() {
-    return promises;
+  public PersistBeforeSendChecks persistence() {
+    return persistence;
   }
 
   /** Returns the highest index that any node has reported as committed. */
@@ -129,8 +129,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * Records that the node's disk was erased, replaced or corrupted, so its contents cannot be
    * relied on.
    */
-  public void spoilt(int slot) {
-    budget.spoilt(slot);
+  public void markCorrupted(int slot) {
+    corruptionBudget.markCorrupted(slot);
     wire.forget(slot);
   }
 
@@ -139,28 +139,28 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * replaced or erased.
    */
   public void replaced(int slot) {
-    foundings.wiped(slot);
-    starts.forgot(slot);
+    bootstrap.wiped(slot);
+    peerBootIds.onDiskReplaced(slot);
     wire.forget(slot);
   }
 
-  public RetainedLogTracker kept() {
-    return kept;
+  public RetainedLogTracker retainedLogs() {
+    return retainedLogs;
   }
 
-  public boolean isSpoilt(int slot) {
-    return budget.isSpoilt(slot);
+  public boolean isCorrupted(int slot) {
+    return corruptionBudget.isCorrupted(slot);
   }
 
   // Restarts.
 
   void recovered(int slot, LogTermModel log, long term) {
-    promises.recovered(slot);
+    persistence.recovered(slot);
     elections.started(slot);
-    int lives = elections.lives(slot);
-    marks.hitIf(lives == 10, LogCoverage.TENTH_LIFE);
-    marks.hitIf(lives > 1 && log.last() == 0, LogCoverage.RECOVERED_EMPTY);
-    marks.hitIf(lives > 1 && marks.newestTerm > term, LogCoverage.STARTED_IN_OTHER_TERM);
+    int startCount = elections.startCount(slot);
+    marks.hitIf(startCount == 10, LogCoverage.TENTH_LIFE);
+    marks.hitIf(startCount > 1 && log.last() == 0, LogCoverage.RECOVERED_EMPTY);
+    marks.hitIf(startCount > 1 && marks.newestTerm > term, LogCoverage.STARTED_IN_OTHER_TERM);
     RunObserver observer = simulation.observer();
     roles.started(slot, term);
     observer.log(simulation.now(), slot, log.last(), log.lastTerm(), log.last());
@@ -169,7 +169,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   // Logs.
 
   void entry(EntryBatch.Cursor cursor, long prevTerm) {
-    wire.entries().entry(cursor, prevTerm);
+    wire.entries().checkEntry(cursor, prevTerm);
   }
 
   /**
@@ -178,16 +178,16 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * from an old leader can reach it before any from the committing leader (Raft paper, section
    * 5.4.3).
    */
-  void truncates(int slot, long first, LogTermModel log, EntryBatch batch) {
-    truncationMarks(slot, first, log, batch);
+  void checkTruncation(int slot, long first, LogTermModel log, EntryBatch batch) {
+    recordTruncationCoverage(slot, first, log, batch);
     long term = nodes[slot].term();
-    if (leads(slot, term)) {
+    if (isLeader(slot, term)) {
       throw fail(
           "LEADER_APPENDS_ONLY",
           slot,
           "overwrote its log from index " + first + " as leader of term " + term);
     }
-    if (first <= elections.committedUpTo(term) && committed.holds(first, log.termAt(first))) {
+    if (first <= elections.committedUpTo(term) && committed.contains(first, log.termAt(first))) {
       throw fail(
           "COMMITTED_STAYS",
           slot,
@@ -195,7 +195,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  private void truncationMarks(int slot, long first, LogTermModel log, EntryBatch batch) {
+  private void recordTruncationCoverage(int slot, long first, LogTermModel log, EntryBatch batch) {
     marks.hit(LogCoverage.TRUNCATED);
     marks.hitIf(first == 1, LogCoverage.TRUNCATED_FROM_THE_FIRST);
     marks.hitIf(log.last() - first >= 9, LogCoverage.TRUNCATED_MANY);
@@ -212,14 +212,15 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return elections.hasLeader(term);
   }
 
-  boolean leads(int slot, long term) {
-    return elections.leads(slot, term);
+  boolean isLeader(int slot, long term) {
+    return elections.isLeader(slot, term);
   }
 
   private void elected(int slot, long term) {
     if (elections.elected(slot, term)) {
-      bounds.leadsNoLonger(slot); // entries of earlier terms do not count against the limit
-      roles.is(slot, "LEADER", term);
+      resourceLimits.resetUncommitted(
+          slot); // entries of earlier terms do not count against the limit
+      roles.updateRole(slot, "LEADER", term);
     }
   }
 
@@ -233,50 +234,51 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {
     if (message instanceof Message.AppendEntries append) {
       elected(from, append.term());
-      commits(from, append.term(), append.commit());
+      onLeaderCommit(from, append.term(), append.commit());
     } else if (message instanceof Message.Heartbeat beat
         && leadersTermAt(beat.term(), beat.commit()) == beat.term()) {
       elected(from, beat.term());
-      commits(from, beat.term(), beat.commit());
+      onLeaderCommit(from, beat.term(), beat.commit());
     } else if (message instanceof Message.Heartbeat beat) {
       elected(from, beat.term());
     } else if (message instanceof Message.RequestVote ask) {
-      elections.asks(from, ask);
+      elections.onVoteRequested(from, ask);
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
       elections.votes().granted(from, to, reply.term());
     }
     if (simulation.isObserved()) {
       roles.sent(from, message);
     }
-    promises.sent(from, to, message);
+    persistence.sent(from, to, message);
   }
 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
     if (!fromTheDead) {
-      starts.heard(from, to);
+      peerBootIds.onDelivered(from, to);
     }
     if (message instanceof Message.VoteReply reply && reply.granted()) {
-      elections.votes().heard(from, to, reply.term());
+      elections.votes().onVoteReceived(from, to, reply.term());
     }
   }
 
   /** Checks the commit index in a leader's message. */
-  private void commits(int slot, long term, long index) {
+  private void onLeaderCommit(int slot, long term, long index) {
     if (index > committed.last()) {
-      firstReport(slot, term, index);
+      checkNewCommit(slot, term, index);
     }
   }
 
   /** A node's own commit index has grown. */
   public void committed(int slot, long index) {
     if (index > committed.last()) {
-      firstReport(slot, termLedBy(slot, index), index);
+      checkNewCommit(slot, termLedBy(slot, index), index);
     }
     if (index > nodes[slot].durable().log().last()) {
       marks.hit(ReplicationCoverage.COMMIT_AHEAD_OF_DISK);
       LogTermModel written = nodes[slot].log();
-      boolean isAnother = index <= written.last() && !committed.holds(index, written.termAt(index));
+      boolean isAnother =
+          index <= written.last() && !committed.contains(index, written.termAt(index));
       marks.hitIf(isAnother, ReplicationCoverage.COMMIT_OVER_ENTRY_IN_FORCE);
     }
     simulation.observer().commit(simulation.now(), slot, index);
@@ -288,7 +290,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    */
   private long termLedBy(int slot, long index) {
     Ballot own = nodes[slot].durable().ballot();
-    if (own.isFor(Names.id(slot)) && !hasLeader(own.term()) && elections.votes().isAlone(slot)) {
+    if (own.isFor(Names.id(slot))
+        && !hasLeader(own.term())
+        && elections.votes().isSoleVoter(slot)) {
       elected(slot, own.term());
     }
     long term = elections.newestTermOf(slot);
@@ -304,15 +308,16 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   /**
    * Checks that a newly committed entry is durable on a quorum and present on all later leaders.
    */
-  private void firstReport(int slot, long term, long index) {
+  private void checkNewCommit(int slot, long term, long index) {
     LogTermModel sample = commits.requireQuorum(slot, term, index);
     long before = committed.last();
     committed.extendFrom(sample, index);
     members.committed(before);
-    commits.marks(slot, term, before);
-    elections.reported(term, index);
-    for (Map.Entry<Long, ElectionChecks.Lead> later : elections.after(term).entrySet()) {
-      if (!later.getValue().atElection().holds(index, term)) {
+    commits.recordCoverage(slot, term, before);
+    elections.onCommitReported(term, index);
+    for (Map.Entry<Long, ElectionChecks.ElectedLeader> later :
+        elections.leadersAfter(term).entrySet()) {
+      if (!later.getValue().atElection().contains(index, term)) {
         throw fail(
             "LEADER_COMPLETENESS",
             later.getValue().slot(),
@@ -330,9 +335,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * Whether the condition holds for every voter set of some membership that the node may have used
    * since the given time.
    */
-  boolean wentBy(int slot, long since, Predicate<List<Member>> isSo) {
-    Membership own = nodes[slot].effective();
-    if (own != null && ReferenceQuorum.sides(own).stream().allMatch(isSo)) {
+  boolean holdsForRecentMembership(int slot, long since, Predicate<List<Member>> condition) {
+    Membership own = nodes[slot].effectiveMembership();
+    if (own != null && ReferenceQuorum.voterSets(own).stream().allMatch(condition)) {
       return true;
     }
     List<MembershipAt> pending = members.pending();
@@ -341,8 +346,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       // written.
       boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
       if (isCommitted
-          ? isSo.test(ReferenceQuorum.incoming(other))
-          : ReferenceQuorum.sides(other).stream().allMatch(isSo)) {
+          ? condition.test(ReferenceQuorum.incoming(other))
+          : ReferenceQuorum.voterSets(other).stream().allMatch(condition)) {
         return true;
       }
     }
@@ -353,22 +358,23 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * Whether the node and the selected slots form a quorum of a membership that the node may have
    * used since the given time.
    */
-  boolean isQuorumWith(int slot, long since, IntPredicate isSo) {
+  boolean isQuorumWith(int slot, long since, IntPredicate condition) {
     Predicate<Member> counts =
-        member -> Names.slot(member.id()) == slot || isSo.test(Names.slot(member.id()));
-    return wentBy(slot, since, voters -> ReferenceQuorum.agree(voters, counts));
+        member -> Names.slot(member.id()) == slot || condition.test(Names.slot(member.id()));
+    return holdsForRecentMembership(
+        slot, since, voters -> ReferenceQuorum.hasMajority(voters, counts));
   }
 
-  public BootstrapChecks foundings() {
-    return foundings;
+  public BootstrapChecks bootstrap() {
+    return bootstrap;
   }
 
   /** Checks and records a bootstrap state that has become durable. */
-  void wrote(int slot, Founding next) {
-    foundings.wrote(slot, next);
+  void onBootstrapSaved(int slot, Founding next) {
+    bootstrap.onBootstrapSaved(slot, next);
     Membership record = next.record();
     if (next.isComplete() && record != null) {
-      members.founded(record);
+      members.onBootstrapped(record);
     }
   }
 
@@ -380,8 +386,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   /** Checks that the applied index is committed and durable on this node (durability O5). */
   public void applied(int slot, long index) {
     LogTermModel held = nodes[slot].durable().log();
-    boolean durable = held.termAt(index) == committed.termAt(index) || budget.isSpoilt(slot);
-    if (index > committed.last() || !(durable || kept.isSnapshot(slot, index))) {
+    boolean durable =
+        held.termAt(index) == committed.termAt(index) || corruptionBudget.isCorrupted(slot);
+    if (index > committed.last() || !(durable || retainedLogs.hasSnapshotAt(slot, index))) {
       throw fail(
           "APPLIED_IS_DURABLE",
           slot,
@@ -392,7 +399,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
               + " and its durable log is "
               + held);
     }
-    if (members.founding() == null) {
+    if (members.bootstrapRecord() == null) {
       throw fail(
           "FOUNDED_FIRST",
           slot,
@@ -404,22 +411,22 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   /** Checks that nodes at the same applied index have the same session table (I13). */
   public void sessions(int slot, long index, long hash) {
-    sessions.kept(slot, index, hash);
+    sessions.checkHash(slot, index, hash);
   }
 
   /** Sets the reference model for the nodes' session tables. */
   public void sessions(SessionModel model) {
     sessions.model(model);
-    wire.entries().tell(model);
+    wire.entries().register(model);
   }
 
   /** Records the size of the node's tail cache at the given applied index. */
   public void cached(int slot, long index, long bytes) {
-    nodes[slot].cached(index, bytes);
+    nodes[slot].recordCacheSize(index, bytes);
   }
 
   /** Whether the node's durable log contains every committed entry. */
-  public boolean hasAll(int slot) {
+  public boolean hasAllCommitted(int slot) {
     long last = committed.last();
     return nodes[slot].durable().log().termAt(last) == committed.termAt(last);
   }
@@ -428,8 +435,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * Checks that the node has every committed entry on disk. Called at the end of a run, after all
    * nodes have caught up.
    */
-  public void requireWhole(int slot) {
-    if (!hasAll(slot)) {
+  public void requireAllCommitted(int slot) {
+    if (!hasAllCommitted(slot)) {
       LogTermModel held = nodes[slot].durable().log();
       throw fail(
           "DURABILITY",

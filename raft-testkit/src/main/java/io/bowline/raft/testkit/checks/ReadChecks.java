@@ -22,7 +22,7 @@ import java.util.Map;
  */
 public final class ReadChecks implements SimulatedNetwork.Observer {
   /** Identifies a ReadIndex request at the leader that received it. */
-  private record Question(int leader, int asker, long number) {}
+  private record RequestKey(int leader, int asker, long number) {}
 
   /** The time and the commit index when a ReadIndex request first arrived. */
   private record Arrival(long at, long committed) {}
@@ -37,9 +37,9 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   private final LeaseChecks leases;
 
   /** ReadIndex requests by sender and request number, across restarts. */
-  private final Map<Integer, Map<Long, Departure>> asked = new HashMap<>();
+  private final Map<Integer, Map<Long, Departure>> sentRequests = new HashMap<>();
 
-  private final Map<Question, Arrival> arrivals = new HashMap<>();
+  private final Map<RequestKey, Arrival> arrivals = new HashMap<>();
 
   /** Send time of the latest acknowledged heartbeat round, by leader and peer. */
   private final long[][] answeredRoundOf;
@@ -62,13 +62,13 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   }
 
   /** Checks that the node was entitled to serve a read requested at {@code askedAt}. */
-  public void read(int slot, long askedAt, ReadMode mode) {
+  public void checkRead(int slot, long askedAt, ReadMode mode) {
     if (mode instanceof ReadMode.Lease && !contact.isConfirmed(slot, askedAt)) {
-      if (!leases.mayHaveHeld(slot, askedAt)
+      if (!leases.mayHaveHeldLease(slot, askedAt)
           && misledUntil[slot] < askedAt
           && protocol
-              .promises()
-              .clockWentSince(slot, askedAt - ReplyOrderChecks.LONGEST_LEASE_NANOS)) {
+              .persistence()
+              .clockRanSince(slot, askedAt - ReplyOrderChecks.MAX_LEASE_NANOS)) {
         throw protocol.fail(
             "LEASE_IN_HAND",
             slot,
@@ -78,7 +78,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
       }
       simulation.marks().hit(ReadCoverage.READ_BY_LEASE);
     } else if (mode instanceof ReadMode.AnyMember && answeredAt[slot] >= askedAt) {
-      Membership members = protocol.node(slot).effective();
+      Membership members = protocol.node(slot).effectiveMembership();
       Member self = members == null ? null : members.member(Names.id(slot));
       simulation
           .marks()
@@ -87,7 +87,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
                   ? ReadCoverage.READ_ON_A_LEARNER
                   : ReadCoverage.READ_ON_A_FOLLOWER);
     } else if (mode instanceof ReadMode.Linearizable || mode instanceof ReadMode.AnyMember) {
-      contact.read(slot, askedAt);
+      contact.checkRead(slot, askedAt);
     }
   }
 
@@ -96,48 +96,49 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
     if (message instanceof Message.Heartbeat beat) {
       rounds.sent(beat, simulation.now());
     } else if (message instanceof Message.ReadIndex ask) {
-      left(from, ask);
+      onRequestSent(from, ask);
     } else if (message instanceof Message.ReadIndexReply reply) {
-      Arrival came = arrivals.get(new Question(from, to, reply.question()));
-      if (came != null && !isConfirmedByAsker(from, to, came, reply)) {
-        requireRound(from, came, reply);
+      Arrival arrival = arrivals.get(new RequestKey(from, to, reply.question()));
+      if (arrival != null && !isConfirmedByRequester(from, to, arrival, reply)) {
+        requireRound(from, arrival, reply);
       }
     }
     leases.sent(from, to, message);
   }
 
-  private void left(int asker, Message.ReadIndex ask) {
+  private void onRequestSent(int asker, Message.ReadIndex ask) {
     Departure now = new Departure(ask.term(), protocol.commitIndex());
-    if (asked.computeIfAbsent(asker, slot -> new HashMap<>()).put(ask.question(), now) != null) {
+    if (sentRequests.computeIfAbsent(asker, slot -> new HashMap<>()).put(ask.question(), now)
+        != null) {
       throw protocol.fail("QUESTION_IS_NEW", asker, "reused a ReadIndex request number: " + ask);
     }
   }
 
-  private boolean isConfirmedByAsker(
-      int leader, int asker, Arrival came, Message.ReadIndexReply reply) {
-    Departure left = asked.getOrDefault(asker, Map.of()).get(reply.question());
-    return left != null
-        && left.term() == reply.term()
-        && reply.index() >= left.committed()
-        && protocol.isQuorumWith(leader, came.at(), peer -> peer == asker);
+  private boolean isConfirmedByRequester(
+      int leader, int asker, Arrival arrival, Message.ReadIndexReply reply) {
+    Departure departure = sentRequests.getOrDefault(asker, Map.of()).get(reply.question());
+    return departure != null
+        && departure.term() == reply.term()
+        && reply.index() >= departure.committed()
+        && protocol.isQuorumWith(leader, arrival.at(), peer -> peer == asker);
   }
 
-  private void requireRound(int leader, Arrival came, Message.ReadIndexReply reply) {
-    if (misledUntil[leader] >= came.at()) {
+  private void requireRound(int leader, Arrival arrival, Message.ReadIndexReply reply) {
+    if (misledUntil[leader] >= arrival.at()) {
       return; // The request number or a round number may have been corrupted.
     }
-    if (reply.index() < came.committed()
+    if (reply.index() < arrival.committed()
         || !protocol.isQuorumWith(
-            leader, came.at(), peer -> answeredRoundOf[leader][peer] >= came.at())) {
+            leader, arrival.at(), peer -> answeredRoundOf[leader][peer] >= arrival.at())) {
       throw protocol.fail(
           "QUESTION_CONFIRMED",
           leader,
           "sent "
               + reply
               + " for a request received at "
-              + came.at() / 1e9
+              + arrival.at() / 1e9
               + " s with commit index "
-              + came.committed()
+              + arrival.committed()
               + ": the read index is too low, or no quorum acknowledged a later heartbeat"
               + " round");
     }
@@ -149,7 +150,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
       answeredRoundOf[to][from] = Math.max(answeredRoundOf[to][from], rounds.sentAt(reply));
     } else if (message instanceof Message.ReadIndex ask) {
       arrivals.putIfAbsent(
-          new Question(to, from, ask.question()),
+          new RequestKey(to, from, ask.question()),
           new Arrival(simulation.now(), protocol.commitIndex()));
     } else if (message instanceof Message.ReadIndexReply) {
       answeredAt[to] = simulation.now();
@@ -158,7 +159,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   }
 
   @Override
-  public void misheard(int from, int to) {
-    misledUntil[to] = simulation.now() + ReplyOrderChecks.LONGEST_LEASE_NANOS;
+  public void altered(int from, int to) {
+    misledUntil[to] = simulation.now() + ReplyOrderChecks.MAX_LEASE_NANOS;
   }
 }

@@ -30,7 +30,7 @@ public final class ReadModeGenerator {
   /**
    * Sets how to find out whether leases are enabled. Without leases, lease reads are rarely chosen.
    */
-  public void leasesAre(BooleanSupplier on) {
+  public void setLeasesEnabled(BooleanSupplier on) {
     hasLeases = on;
   }
 
@@ -67,12 +67,12 @@ public final class ReadModeGenerator {
       return ReadMode.anyMember();
     }
     return drawn < 17
-        ? near(newest)
+        ? perturb(newest)
         : new ReadMode.AtMostOld(random.logUniform(5 * MILLI, 3_000 * MILLI));
   }
 
   /** Usually returns {@code newest}; occasionally a future index or a different bootstrap ID. */
-  private ReadMode near(ReadMode.AtLeast newest) {
+  private ReadMode perturb(ReadMode.AtLeast newest) {
     FoundingId here = newest.founding();
     return switch (random.nextInt(16)) {
       case 0 -> new ReadMode.AtLeast(here, newest.index() + 1 + random.nextInt(3));

@@ -11,18 +11,18 @@ public final class RecordedCall<C> {
   final int slot;
   final long invoked;
   final long acknowledgedBefore;
-  final long asked;
-  long answered;
+  final long invokePosition;
+  long returnPosition;
   long returned;
   long frozenBefore;
-  long within = Long.MAX_VALUE;
+  long timeoutNanos = Long.MAX_VALUE;
   long index;
   long bytes;
   @Nullable Object reply;
   CheckedCallHistory.State state = CheckedCallHistory.State.PENDING;
   long termBefore;
-  long cutsBefore;
-  FaultFreeCallListener.@Nullable Asked inCalm;
+  long powerCutsBefore;
+  FaultFreeCallListener.@Nullable TrackedCall faultFreeCall;
   ReadMode mode = ReadMode.linearizable();
 
   boolean mayBeStale;
@@ -33,13 +33,13 @@ public final class RecordedCall<C> {
       int slot,
       long invoked,
       long acknowledgedBefore,
-      long asked) {
+      long invokePosition) {
     this.serial = serial;
     this.request = request;
     this.slot = slot;
     this.invoked = invoked;
     this.acknowledgedBefore = acknowledgedBefore;
-    this.asked = asked;
+    this.invokePosition = invokePosition;
   }
 
   Request<C> request() {
@@ -65,13 +65,13 @@ public final class RecordedCall<C> {
   }
 
   /** Returns the position of the invocation among all invocations and returns. */
-  public long asked() {
-    return asked;
+  public long invokePosition() {
+    return invokePosition;
   }
 
   /** Returns the position of the return among all invocations and returns, or 0 while pending. */
-  public long answered() {
-    return answered;
+  public long returnPosition() {
+    return returnPosition;
   }
 
   public @Nullable Object reply() {
@@ -83,14 +83,14 @@ public final class RecordedCall<C> {
   }
 
   /** Sets the call's timeout. Time during which the caller's machine is paused does not count. */
-  public void endsWithin(long nanos) {
-    within = nanos;
+  public void setTimeout(long nanos) {
+    timeoutNanos = nanos;
   }
 
   /** Sets the category under which the call is measured in a fault-free phase. */
-  public void isAsked(FaultFreeCallListener.Kind kind, FaultFreeCallListener.Caller caller) {
-    if (inCalm != null) {
-      inCalm.is(kind, caller);
+  public void classify(FaultFreeCallListener.Kind kind, FaultFreeCallListener.Caller caller) {
+    if (faultFreeCall != null) {
+      faultFreeCall.classify(kind, caller);
     }
   }
 

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplyOrderChecks<C, R> {
   /** Upper bound on a lease, which is always shorter than the leader's election timeout. */
-  static final long LONGEST_LEASE_NANOS = 2_000_000_000L;
+  static final long MAX_LEASE_NANOS = 2_000_000_000L;
 
   private final Simulation simulation;
-  private final ReferenceLog<C, R> ghost;
-  private final PauseTracker still;
+  private final ReferenceLog<C, R> referenceLog;
+  private final PauseTracker pauses;
 
   /** The highest acknowledged index, keyed by the time at which it was reached. */
   private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
   private ReadMode.@Nullable AtLeast newest;
 
-  ReplyOrderChecks(Simulation simulation, ReferenceLog<C, R> ghost, PauseTracker still) {
+  ReplyOrderChecks(Simulation simulation, ReferenceLog<C, R> referenceLog, PauseTracker pauses) {
     this.simulation = simulation;
-    this.ghost = ghost;
-    this.still = still;
+    this.referenceLog = referenceLog;
+    this.pauses = pauses;
   }
 
   /**
@@ -49,14 +49,14 @@ final class ReplyOrderChecks<C, R> {
   /** Whether a healthy group can serve a read in this mode without further writes. */
   boolean canBeServed(ReadMode mode) {
     return !(mode instanceof ReadMode.AtLeast least)
-        || (isHere(least) && least.index() <= acknowledged());
+        || (hasSameBootstrapId(least) && least.index() <= acknowledged());
   }
 
-  private boolean isHere(ReadMode.AtLeast least) {
+  private boolean hasSameBootstrapId(ReadMode.AtLeast least) {
     return newest != null && newest.founding().equals(least.founding());
   }
 
-  void require(RecordedCall<C> call, Outcome.Committed<R> done) {
+  void checkReply(RecordedCall<C> call, Outcome.Committed<R> done) {
     if (newest != null && !newest.founding().equals(done.founding())) {
       throw simulation.failure(
           "ONE_FOUNDING",
@@ -78,7 +78,7 @@ final class ReplyOrderChecks<C, R> {
   }
 
   /** Checks that a refusal is consistent with the call's read mode. */
-  void refused(RecordedCall<C> call, Refusal refusal) {
+  void checkRefusal(RecordedCall<C> call, Refusal refusal) {
     ReadMode.AtLeast least = call.mode() instanceof ReadMode.AtLeast asked ? asked : null;
     boolean isFalse = false;
     if (refusal instanceof Refusal.NotYet notYet) {
@@ -99,7 +99,7 @@ final class ReplyOrderChecks<C, R> {
   }
 
   private void requireCommand(RecordedCall<C> call, Outcome.Committed<R> done) {
-    ghost.acknowledged(call.serial(), done.index(), call.value(), done.reply());
+    referenceLog.acknowledged(call.serial(), done.index(), call.value(), done.reply());
     if (done.index() <= call.acknowledgedBefore()) {
       throw simulation.failure(
           "LINEARIZABLE",
@@ -124,9 +124,9 @@ final class ReplyOrderChecks<C, R> {
           .hitIf(
               least.index() > query.acknowledgedBefore(), ReadCoverage.READ_WAITED_FOR_ITS_INDEX);
     } else if (query.mode() instanceof ReadMode.AtMostOld old) {
-      requireYoung(query, old.ageNanos(), done.index());
+      requireMaxAge(query, old.ageNanos(), done.index());
       simulation.marks().hitIf(isStale, ReadCoverage.READ_STALE_WITHIN_ITS_AGE);
-    } else if (isStale && isOutsideTheBound(query)) {
+    } else if (isStale && isLeaseReadWithStoppedClock(query)) {
       query.mayBeStale = true;
       simulation.marks().hit(ReadCoverage.LEASE_READ_STALE_BY_A_STOOD_CLOCK);
     } else if (isStale) {
@@ -139,30 +139,32 @@ final class ReplyOrderChecks<C, R> {
               + query.acknowledgedBefore()
               + " had been acknowledged before it");
     }
-    if (!ghost.mayAnswer(done.index(), query.value(), done.reply())) {
+    if (!referenceLog.mayAnswer(done.index(), query.value(), done.reply())) {
       throw simulation.failure(
           "LINEARIZABLE",
           query
               + " returned "
               + done
               + ", which is not the state at that index: "
-              + ghost.whyNot(done.index(), query.value()));
+              + referenceLog.describeExpected(done.index(), query.value()));
     }
   }
 
-  private boolean isOutsideTheBound(RecordedCall<C> query) {
+  private boolean isLeaseReadWithStoppedClock(RecordedCall<C> query) {
     return query.mode() instanceof ReadMode.Lease
-        && still.mayHaveStoodSince(query.slot(), query.invoked - LONGEST_LEASE_NANOS);
+        && pauses.clockMayHaveStoppedSince(query.slot(), query.invoked - MAX_LEASE_NANOS);
   }
 
   /**
    * Checks a read with bounded staleness. The node measures age by its own clock, which may run 5%
    * slow.
    */
-  private void requireYoung(RecordedCall<C> query, long ageNanos, long index) {
+  private void requireMaxAge(RecordedCall<C> query, long ageNanos, long index) {
     long oldest = query.invoked - ageNanos - ageNanos / 16;
     Map.Entry<Long, Long> then = acknowledged.lowerEntry(oldest);
-    if (then != null && index < then.getValue() && !still.mayHaveStoodSince(query.slot(), oldest)) {
+    if (then != null
+        && index < then.getValue()
+        && !pauses.clockMayHaveStoppedSince(query.slot(), oldest)) {
       throw simulation.failure(
           "READ_AGE",
           query

@@ -15,12 +15,12 @@ import java.util.ArrayDeque;
  */
 public final class ResourceLimitChecks {
   /** A node's stages, disk and transport need only a few timers each, regardless of load. */
-  static final int MOST_TIMERS = 24;
+  static final int MAX_TIMERS = 24;
 
-  /** A queue may exceed this length for at most {@link #PATIENCE_NANOS}. */
+  /** A queue may exceed this length for at most {@link #MAX_BACKLOG_NANOS}. */
   static final int SHORT_QUEUE = 64;
 
-  static final long PATIENCE_NANOS = 30_000_000_000L;
+  static final long MAX_BACKLOG_NANOS = 30_000_000_000L;
 
   private final Simulation simulation;
   private final ConfiguredNodeLimits[] settings;
@@ -49,7 +49,7 @@ public final class ResourceLimitChecks {
   /** Checks the limit on uncommitted bytes when a leader appends a batch. */
   void appended(int leader, EntryBatch batch, long committed) {
     committed(leader, committed);
-    if (isOwn(batch)) {
+    if (isInternalEntry(batch)) {
       return; // No-op and membership entries do not count against the limit.
     }
     long bytes = batch.byteLength();
@@ -70,7 +70,7 @@ public final class ResourceLimitChecks {
     uncommittedBytes[leader] += bytes;
   }
 
-  private static boolean isOwn(EntryBatch batch) {
+  private static boolean isInternalEntry(EntryBatch batch) {
     EntryBatch.Cursor cursor = batch.cursor();
     return cursor.next()
         && (cursor.type() == EntryType.NO_OP || cursor.type() == EntryType.MEMBERSHIP);
@@ -87,7 +87,7 @@ public final class ResourceLimitChecks {
   }
 
   /** Resets the node's uncommitted bytes after a leadership change or restart. */
-  void leadsNoLonger(int slot) {
+  void resetUncommitted(int slot) {
     uncommitted[slot].clear();
     uncommittedBytes[slot] = 0;
   }
@@ -99,7 +99,7 @@ public final class ResourceLimitChecks {
    *
    * @param largest bytes of the largest batch that the node has written
    */
-  void cached(int slot, long bytes, long largest) {
+  void checkTailCache(int slot, long bytes, long largest) {
     if (bytes > Math.max(settings[slot].tailCacheBytes(), largest)) {
       throw fail(
           "TAIL_BOUND",
@@ -113,13 +113,13 @@ public final class ResourceLimitChecks {
   }
 
   /** Checks the timer count and queue length of a running process. Called periodically. */
-  public void census(int slot, int timers, int waiting, boolean isPaused) {
-    if (timers > MOST_TIMERS) {
+  public void checkTimersAndQueue(int slot, int timers, int waiting, boolean isPaused) {
+    if (timers > MAX_TIMERS) {
       throw fail("TIMERS_BOUND", slot, "has " + timers + " timers");
     }
     if (isPaused || waiting <= SHORT_QUEUE) {
       drainedAt[slot] = simulation.now();
-    } else if (simulation.now() - drainedAt[slot] > PATIENCE_NANOS) {
+    } else if (simulation.now() - drainedAt[slot] > MAX_BACKLOG_NANOS) {
       throw fail(
           "QUEUE_BOUND",
           slot,

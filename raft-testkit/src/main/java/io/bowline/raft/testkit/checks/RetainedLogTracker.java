@@ -7,11 +7,11 @@ import java.util.function.Supplier;
 
 /** Tracks where each node's log starts and which snapshots the node retains. */
 public final class RetainedLogTracker {
-  private final long[] logBegins;
+  private final long[] compactedIndex;
   private final List<Supplier<List<EntryId>>> snapshots = new ArrayList<>();
 
   RetainedLogTracker(int nodes) {
-    this.logBegins = new long[nodes];
+    this.compactedIndex = new long[nodes];
     for (int slot = 0; slot < nodes; slot++) {
       snapshots.add(List::of);
     }
@@ -21,19 +21,19 @@ public final class RetainedLogTracker {
     snapshots.set(slot, kept);
   }
 
-  void logBegins(int slot, long behind) {
-    logBegins[slot] = behind;
+  void compactedIndex(int slot, long index) {
+    compactedIndex[slot] = index;
   }
 
   /** Returns the index just before the node's first retained entry. */
-  public long logBegins(int slot) {
-    return logBegins[slot];
+  public long compactedIndex(int slot) {
+    return compactedIndex[slot];
   }
 
   /**
    * Whether the node has a snapshot at the index. A snapshot is durable before it becomes visible.
    */
-  boolean isSnapshot(int slot, long index) {
+  boolean hasSnapshotAt(int slot, long index) {
     return snapshots.get(slot).get().stream().anyMatch(last -> last.index() == index);
   }
 }

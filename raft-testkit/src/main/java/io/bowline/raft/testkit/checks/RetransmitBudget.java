@@ -107,7 +107,7 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
   }
 
   @Override
-  public void misheard(int from, int to) {
+  public void altered(int from, int to) {
     buckets[to][from].tokens = BURST;
   }
 }

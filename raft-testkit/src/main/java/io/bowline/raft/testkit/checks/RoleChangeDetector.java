@@ -18,10 +18,10 @@ final class RoleChangeDetector {
   void started(int slot, long term) {
     roles[slot] = "";
     terms[slot] = 0;
-    is(slot, "FOLLOWER", term);
+    updateRole(slot, "FOLLOWER", term);
   }
 
-  void is(int slot, String role, long term) {
+  void updateRole(int slot, String role, long term) {
     if (term > terms[slot] || (term == terms[slot] && !role.equals(roles[slot]))) {
       roles[slot] = role;
       terms[slot] = term;
@@ -32,13 +32,13 @@ final class RoleChangeDetector {
   /** Infers the sender's term and role from a message, where possible. */
   void sent(int from, Message message) {
     if (message instanceof Message.RequestVote) {
-      is(from, "CANDIDATE", message.term());
+      updateRole(from, "CANDIDATE", message.term());
     } else if (message instanceof Message.AppendReply
         || message instanceof Message.HeartbeatReply
         || (message instanceof Message.VoteReply reply && reply.granted())) {
-      is(from, "FOLLOWER", message.term());
+      updateRole(from, "FOLLOWER", message.term());
     } else if (message instanceof Message.VoteReply && message.term() > terms[from]) {
-      is(from, "FOLLOWER", message.term());
+      updateRole(from, "FOLLOWER", message.term());
     }
   }
 }

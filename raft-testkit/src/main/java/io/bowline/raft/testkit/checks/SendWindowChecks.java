@@ -64,8 +64,8 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
     Window window = window(from, to);
     EntryBatch entries = append.entries();
     long[] newest = window.sent.peekLast();
-    boolean another = window.term != append.term() || window.replication != append.replication();
-    if (!another
+    boolean newStream = window.term != append.term() || window.replication != append.replication();
+    if (!newStream
         && entries.isEmpty()
         && newest != null
         && newest[1] > 0
@@ -73,12 +73,15 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
       simulation.marks().hit(ReplicationCoverage.WINDOW_DOUBTED);
       return; // This probe only asks whether the window arrived; the entries stay in flight.
     }
-    boolean again = newest != null && append.prev().index() < newest[0];
+    boolean retransmit = newest != null && append.prev().index() < newest[0];
     boolean probed = newest != null && newest[1] == 0; // a probe is the only message in its window
-    if (another || again || probed || entries.isEmpty()) { // the leader considers the window lost
+    if (newStream
+        || retransmit
+        || probed
+        || entries.isEmpty()) { // the leader considers the window lost
       window.clear();
     }
-    if (another) {
+    if (newStream) {
       window.term = append.term();
       window.replication = append.replication();
       window.matched = 0;
@@ -102,11 +105,11 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
     if (entries.isEmpty() || last > window.matched) {
       window.sent.add(new long[] {last, entries.byteLength()});
       window.bytes += entries.byteLength();
-      marks(window, bounds);
+      recordCoverage(window, bounds);
     }
   }
 
-  private void marks(Window window, ConfiguredNodeLimits bounds) {
+  private void recordCoverage(Window window, ConfiguredNodeLimits bounds) {
     Marks marks = simulation.marks();
     marks.hitIf(
         window.bytes >= bounds.maxInflightBytes(), ReplicationCoverage.LIMIT_INFLIGHT_BYTES);

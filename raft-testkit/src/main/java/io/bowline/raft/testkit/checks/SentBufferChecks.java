@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * sixteen.
  */
 public final class SentBufferChecks implements SimulatedNetwork.Observer {
-  static final int HELD = 64;
+  static final int RETAINED_BATCHES = 64;
 
   private final Simulation simulation;
-  private final @Nullable EntryBatch[] held = new EntryBatch[HELD];
-  private final long[] hashes = new long[HELD];
+  private final @Nullable EntryBatch[] held = new EntryBatch[RETAINED_BATCHES];
+  private final long[] hashes = new long[RETAINED_BATCHES];
   private int next;
 
   public SentBufferChecks(Simulation simulation) {
@@ -24,7 +24,7 @@ public final class SentBufferChecks implements SimulatedNetwork.Observer {
   }
 
   /** Whether this check is enabled for the run. */
-  public static boolean isOnIn(Simulation simulation) {
+  public static boolean isEnabledIn(Simulation simulation) {
     return simulation.random("sent buffers").nextInt(16) == 0;
   }
 
@@ -36,7 +36,7 @@ public final class SentBufferChecks implements SimulatedNetwork.Observer {
     check(next);
     held[next] = append.entries();
     hashes[next] = hash(append.entries());
-    next = (next + 1) % HELD;
+    next = (next + 1) % RETAINED_BATCHES;
   }
 
   private void check(int at) {

@@ -31,7 +31,7 @@ public final class ServiceRunContext<C, R> {
   private final GroupId group;
   private final Served<C, R> application;
   private final SerialCodec<C> commands;
-  private final ReferenceLog<C, R> ghost;
+  private final ReferenceLog<C, R> referenceLog;
   private final CheckedCallHistory<C, R> history;
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
 
@@ -45,7 +45,7 @@ public final class ServiceRunContext<C, R> {
     this.simulation = simulation;
     this.application = application;
     this.commands = new SerialCodec<>(simulation, application.commands());
-    this.ghost = new ReferenceLog<>(simulation, application);
+    this.referenceLog = new ReferenceLog<>(simulation, application);
     this.history = new CheckedCallHistory<>(this);
   }
 
@@ -65,8 +65,8 @@ public final class ServiceRunContext<C, R> {
     return commands;
   }
 
-  public ReferenceLog<C, R> ghost() {
-    return ghost;
+  public ReferenceLog<C, R> referenceLog() {
+    return referenceLog;
   }
 
   public CheckedCallHistory<C, R> history() {
@@ -122,7 +122,7 @@ public final class ServiceRunContext<C, R> {
   public List<ClientCall<C, R>> calls() {
     List<ClientCall<C, R>> calls = new ArrayList<>();
     for (RecordedCall<C> call : history.calls()) {
-      calls.add(history.told(call));
+      calls.add(history.toClientCall(call));
     }
     return calls;
   }
@@ -149,14 +149,14 @@ public final class ServiceRunContext<C, R> {
   }
 
   /** Enables read checks. Used for the group whose messages are observed. */
-  public void readsAreConfirmedBy(ReadChecks seen) {
+  public void setReadChecks(ReadChecks seen) {
     reads = seen;
   }
 
   /** Reports that the node served a read requested at {@code askedAt}. */
-  public void read(int slot, long askedAt, ReadMode mode) {
+  public void onReadServed(int slot, long askedAt, ReadMode mode) {
     if (reads != null) {
-      reads.read(slot, askedAt, mode);
+      reads.checkRead(slot, askedAt, mode);
     }
   }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionTableChecks {
   /** The gauge reports only the top 52 bits of the hash, so that a double holds it exactly. */
-  private static final int BITS_LEFT = 12;
+  private static final int DROPPED_BITS = 12;
 
   private final ProtocolChecks protocol;
   private final LongTable hashes = new LongTable();
@@ -26,7 +26,7 @@ final class SessionTableChecks {
   }
 
   /** Checks the hash of a node's session table at an applied index. */
-  void kept(int slot, long index, long hash) {
+  void checkHash(int slot, long index, long hash) {
     long known = hashes.putIfAbsent(index, hash + 1);
     if (known != 0 && known != hash + 1) {
       throw protocol.fail(
@@ -36,7 +36,7 @@ final class SessionTableChecks {
     }
     protocol.marks().hitIf(known != 0, LogCoverage.SESSIONS_COMPARED);
     SessionModel held = known == 0 ? model : null;
-    if (held != null && held.hashAt(index, protocol.committed()) >>> BITS_LEFT != hash) {
+    if (held != null && held.hashAt(index, protocol.committed()) >>> DROPPED_BITS != hash) {
       throw protocol.fail(
           "SESSIONS_MODEL",
           slot,

@@ -33,17 +33,17 @@ final class SnapshotChecks {
   }
 
   /** Returns the log with its compacted prefix filled in. */
-  LogTermModel whole(LogShape found) {
-    LogTermModel whole = upTo(found.before());
-    whole.append(found.runs());
-    return whole;
+  LogTermModel withCompactedPrefix(LogShape found) {
+    LogTermModel fullLog = committedPrefix(found.before());
+    fullLog.append(found.runs());
+    return fullLog;
   }
 
   /** Returns the committed log up to the entry. Fails if the entry is not committed. */
-  LogTermModel upTo(EntryId last) {
+  LogTermModel committedPrefix(EntryId last) {
     LogTermModel runs = new LogTermModel();
     if (last.index() > 0) {
-      if (!protocol.committed().holds(last.index(), last.term())) {
+      if (!protocol.committed().contains(last.index(), last.term())) {
         throw protocol.fail(
             "SNAPSHOT_IS_COMMITTED",
             slot,
@@ -58,15 +58,15 @@ final class SnapshotChecks {
   void opened(RaftStorage storage) {
     long before = storage.log().before().index();
     marks.hitIf(before > 0, SnapshotCoverage.RECOVERED_COMPACTED);
-    protocol.kept().opened(slot, () -> kept(storage));
-    requireJoined(storage, before);
+    protocol.retainedLogs().opened(slot, () -> retainedSnapshots(storage));
+    requireNoGap(storage, before);
   }
 
-  private void requireJoined(RaftStorage storage, long before) {
-    List<EntryId> kept = kept(storage);
-    protocol.kept().logBegins(slot, before);
+  private void requireNoGap(RaftStorage storage, long before) {
+    List<EntryId> kept = retainedSnapshots(storage);
+    protocol.retainedLogs().compactedIndex(slot, before);
     boolean joins = before == 0 || (!kept.isEmpty() && kept.get(0).index() >= before);
-    if (!joins && !protocol.isSpoilt(slot) && disk.counts().rotten == 0) {
+    if (!joins && !protocol.isCorrupted(slot) && disk.counts().snapshotsCorrupted == 0) {
       throw protocol.fail(
           "SNAPSHOT_JOINS_LOG",
           slot,
@@ -77,7 +77,7 @@ final class SnapshotChecks {
     }
   }
 
-  private static List<EntryId> kept(RaftStorage storage) {
+  private static List<EntryId> retainedSnapshots(RaftStorage storage) {
     SnapshotFiles snapshots = storage.snapshots();
     return snapshots == null ? List.of() : snapshots.kept();
   }
@@ -86,13 +86,13 @@ final class SnapshotChecks {
    * Compacts the log and checks that it still reaches back to the oldest retained snapshot
    * (durability F7).
    */
-  void compacts(RaftStorage storage, long upTo) {
+  void compactAndCheck(RaftStorage storage, long upTo) {
     long before = storage.beginsBehind();
     storage.compact(upTo);
     long now = storage.beginsBehind();
     marks.hitIf(now > before, SnapshotCoverage.LOG_COMPACTED);
-    protocol.kept().logBegins(slot, now);
-    List<EntryId> kept = kept(storage);
+    protocol.retainedLogs().compactedIndex(slot, now);
+    List<EntryId> kept = retainedSnapshots(storage);
     long oldest = kept.isEmpty() ? 0 : kept.get(kept.size() - 1).index();
     if (now > before && now > oldest) {
       throw protocol.fail(
@@ -106,9 +106,9 @@ final class SnapshotChecks {
    * Checks that installing a snapshot discards the log only if the log lacks the snapshot's last
    * entry.
    */
-  LogTermModel installs(SnapshotMeta snapshot, LogTermModel log) {
+  LogTermModel onInstall(SnapshotMeta snapshot, LogTermModel log) {
     EntryId last = snapshot.last();
-    if (log.holds(last.index(), last.term())) {
+    if (log.contains(last.index(), last.term())) {
       throw protocol.fail(
           "SUFFIX_STAYS",
           slot,
@@ -116,7 +116,7 @@ final class SnapshotChecks {
     }
     requireDurable();
     marks.hit(SnapshotCoverage.SNAPSHOT_INSTALLED);
-    return upTo(last);
+    return committedPrefix(last);
   }
 
   /**
@@ -125,7 +125,7 @@ final class SnapshotChecks {
   private void requireDurable() {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(directory)) {
-      SimulatedFile file = disk.named(directory.resolve(name));
+      SimulatedFile file = disk.fileAt(directory.resolve(name));
       if (name.endsWith(".snapshot") && file != null && !file.isOnDisk(0, file.size())) {
         throw protocol.fail(
             "SNAPSHOT_IS_DURABLE", slot, "discarded its log before " + name + " was durable");

@@ -8,13 +8,13 @@ import java.util.Arrays;
  * while it lasts and for a short time afterwards. Queries and commands are tracked separately.
  */
 public final class StarvationChecks {
-  private static final int LEAST = 3;
+  private static final int MIN_REJECTIONS = 3;
 
   /** If no other caller is served for this long, the group is unavailable rather than unfair. */
   private static final long PAUSE_NANOS = 1_000_000_000L;
 
   /** Time allowed for finding the leader and backing off after a rejection. */
-  private static final long SETTLES_NANOS = 2_000_000_000L;
+  private static final long GRACE_NANOS = 2_000_000_000L;
 
   private static final int ATTEMPTS = 8;
 
@@ -37,10 +37,10 @@ public final class StarvationChecks {
   /** Consecutive rejections of one caller's queries or commands while others were served. */
   private static final class Streak {
     private long since;
-    private long othersAt;
+    private long othersServedAt;
     private int refused;
 
-    void begins(long now) {
+    void reset(long now) {
       since = now;
       refused = 0;
     }
@@ -51,23 +51,23 @@ public final class StarvationChecks {
   }
 
   /** Resets the caller's streaks because a current fault may prevent it from being served. */
-  public void explained(int caller) {
-    streak(caller, false).begins(simulation.now());
-    streak(caller, true).begins(simulation.now());
+  public void excuseByFault(int caller) {
+    streak(caller, false).reset(simulation.now());
+    streak(caller, true).reset(simulation.now());
   }
 
   /** Records a successful call. */
   public void served(int caller, boolean query, long askedAt) {
     long now = simulation.now();
-    streak(caller, query).begins(now);
+    streak(caller, query).reset(now);
     for (int other = 0; other < attempts.length; other++) {
       if (other != caller) {
         Streak streak = streak(other, query);
         boolean slow = now - askedAt > attempts[other] / 4;
-        if (slow || now - streak.othersAt > PAUSE_NANOS) {
-          streak.begins(now);
+        if (slow || now - streak.othersServedAt > PAUSE_NANOS) {
+          streak.reset(now);
         }
-        streak.othersAt = now;
+        streak.othersServedAt = now;
       }
     }
   }
@@ -76,17 +76,17 @@ public final class StarvationChecks {
   public void refused(int caller, boolean query, long askedAt) {
     long now = simulation.now();
     Streak streak = streak(caller, query);
-    if (now - streak.othersAt > PAUSE_NANOS) {
-      streak.begins(now);
+    if (now - streak.othersServedAt > PAUSE_NANOS) {
+      streak.reset(now);
     }
     streak.refused += askedAt >= streak.since ? 1 : 0;
-    long most = SETTLES_NANOS + ATTEMPTS * attempts[caller];
-    if (streak.refused >= LEAST && now - streak.since > most) {
+    long limit = GRACE_NANOS + ATTEMPTS * attempts[caller];
+    if (streak.refused >= MIN_REJECTIONS && now - streak.since > limit) {
       throw simulation.failure(
           "REFUSED_TOO_LONG",
           ("machine " + caller + " was refused " + streak.refused)
               + (query ? " queries" : " commands")
-              + (" in a row for " + (now - streak.since) / 1e9 + " s (limit " + most / 1e9)
+              + (" in a row for " + (now - streak.since) / 1e9 + " s (limit " + limit / 1e9)
               + " s), while others were served");
     }
   }

@@ -41,7 +41,7 @@ public final class StorageChecks {
   private static final long HAND_OFF_NANOS = 500_000_000L;
 
   /** No run reaches this term, because nodes ignore terms more than 2^32 above their own. */
-  private static final long MOST_TERM = 1L << 33;
+  private static final long MAX_TERM = 1L << 33;
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
@@ -59,7 +59,7 @@ public final class StorageChecks {
   private boolean syncing;
   private final WriteOrderChecks writes;
   private final MembershipLogChecks memberships;
-  private final BootCounterChecks starts = new BootCounterChecks();
+  private final BootCounterChecks bootCounter = new BootCounterChecks();
   private final LogHintChecks hints;
   private final SnapshotChecks snapshots;
   private @Nullable Identity identity;
@@ -76,7 +76,7 @@ public final class StorageChecks {
     this.memberships = new MembershipLogChecks(simulation, protocol, slot);
     this.hints = new LogHintChecks(simulation, disk, slot);
     this.snapshots = new SnapshotChecks(protocol, disk, slot);
-    durable.looksOn();
+    durable.startObserving();
   }
 
   /** Returns the state that the node would recover after a power cut. */
@@ -106,8 +106,8 @@ public final class StorageChecks {
     return hints;
   }
 
-  public BootCounterChecks starts() {
-    return starts;
+  public BootCounterChecks bootCounter() {
+    return bootCounter;
   }
 
   /** Returns the replica's incarnation, or {@code null} before the first start. */
@@ -116,18 +116,18 @@ public final class StorageChecks {
   }
 
   /** Returns the current boot ID, or {@code null} before the first start. */
-  @Nullable StartPair start() {
+  @Nullable StartPair bootId() {
     return identity == null ? null : identity.current();
   }
 
   /** Whether the boot ID is the replica's current one or in its boot history. */
-  boolean holds(StartPair start) {
-    return identity != null && identity.holds(start);
+  boolean hasBootId(StartPair bootId) {
+    return identity != null && identity.holds(bootId);
   }
 
   /** Returns the latest membership in the node's log, or {@code null} before bootstrap. */
-  public @Nullable Membership effective() {
-    return protocol.members().inForce(log, log.last());
+  public @Nullable Membership effectiveMembership() {
+    return protocol.members().effectiveAt(log, log.last());
   }
 
   WriteOrderChecks writes() {
@@ -146,8 +146,9 @@ public final class StorageChecks {
     failed = false;
     syncing = false;
     writes.opened();
-    LogTermModel recovered = snapshots.whole(storage.log());
-    String wrong = durable.recovered(recovered, storage.log().before(), storage.ballot(), marks);
+    LogTermModel recovered = snapshots.withCompactedPrefix(storage.log());
+    String wrong =
+        durable.checkRecovery(recovered, storage.log().before(), storage.ballot(), marks);
     if (wrong != null) {
       throw fail("RECOVERED_LOG", wrong);
     }
@@ -155,17 +156,17 @@ public final class StorageChecks {
     log = recovered;
     largestBatch = 0;
     cachedIndex = -1;
-    protocol.bounds().leadsNoLonger(slot);
+    protocol.resourceLimits().resetUncommitted(slot);
     Identity found = storage.identity();
-    String uncounted = starts.opened(found, disk.counts().replaced);
+    String uncounted = bootCounter.checkOnOpen(found, disk.counts().replaced);
     if (uncounted != null) {
       throw fail("STARTS_COUNTED", uncounted);
     }
     hints.opened();
     identity = found;
-    protocol.starts().opened(slot, storage.remembered());
-    protocol.foundings().opened(slot, found.incarnation());
-    protocol.wrote(slot, found.founding());
+    protocol.peerBootIds().opened(slot, storage.remembered());
+    protocol.bootstrap().opened(slot, found.incarnation());
+    protocol.onBootstrapSaved(slot, found.founding());
     snapshots.opened(storage);
     memberships.opened(recovered, storage.log());
   }
@@ -177,9 +178,10 @@ public final class StorageChecks {
   public void requireDurableRecovery(Path directory, StorageOptions options) {
     try {
       RaftStorage twin =
-          new SegmentedStorage(disk.onDisk(new Prng(1)).mount(), directory, options, Runnable::run)
+          new SegmentedStorage(
+                  disk.durableCopy(new Prng(1)).mount(), directory, options, Runnable::run)
               .resume(Names.CLUSTER, Names.GROUP, Names.id(slot), new Prng(2));
-      if (!snapshots.whole(twin.log()).isSameAs(durable.log())
+      if (!snapshots.withCompactedPrefix(twin.log()).isSameAs(durable.log())
           || !durable.mayBeRead(twin.ballot())) {
         throw fail(
             "RECOVERED_IS_DURABLE",
@@ -204,7 +206,7 @@ public final class StorageChecks {
   // Memory.
 
   /** Records the tail cache size at the given applied index. */
-  void cached(long index, long bytes) {
+  void recordCacheSize(long index, long bytes) {
     hints.applied(index);
     cachedAt = simulation.now();
     cachedIndex = index;
@@ -225,38 +227,38 @@ public final class StorageChecks {
    * Checks the last reported tail cache size, provided that all entries were durable and no write
    * was queued at that time.
    */
-  public void census() {
+  public void checkTailCache() {
     long quiet = simulation.now() - HAND_OFF_NANOS;
-    boolean rested = !writes.isBusy() && !syncing && appendedAt < cachedAt && cachedAt < quiet;
-    if (rested && cachedIndex == log.last() && protocol.promises().isAwakeSince(slot, cachedAt)) {
-      protocol.bounds().cached(slot, cachedBytes, largestBatch);
+    boolean idle = !writes.isBusy() && !syncing && appendedAt < cachedAt && cachedAt < quiet;
+    if (idle && cachedIndex == log.last() && protocol.persistence().isAwakeSince(slot, cachedAt)) {
+      protocol.resourceLimits().checkTailCache(slot, cachedBytes, largestBatch);
     }
   }
 
   // Writes.
 
   /** A write to a metadata file other than the log and the term-and-vote file. */
-  interface Aside {
+  interface MetadataWrite {
     void write() throws StorageException;
   }
 
-  void aside(Aside call) throws StorageException {
-    durable.aside(true);
+  void writeMetadata(MetadataWrite call) throws StorageException {
+    durable.writingMetadata(true);
     try {
       call.write();
     } finally {
-      durable.aside(false);
+      durable.writingMetadata(false);
     }
   }
 
   /** Records a bootstrap state that has become durable. */
-  void founded(Founding next) {
-    protocol.wrote(slot, next);
+  void onBootstrapSaved(Founding next) {
+    protocol.onBootstrapSaved(slot, next);
   }
 
   /** Records that a peer's boot ID has become durable. */
-  void remembers(Incarnation directory, StartPair start) {
-    protocol.starts().remembers(slot, directory, start);
+  void onPeerBootIdSaved(Incarnation directory, StartPair bootId) {
+    protocol.peerBootIds().onBootIdSaved(slot, directory, bootId);
   }
 
   /**
@@ -265,20 +267,20 @@ public final class StorageChecks {
    */
   void fenced() {
     marks.hit(LogCoverage.COPY_FENCED);
-    if (!protocol.isSpoilt(slot)) {
+    if (!protocol.isCorrupted(slot)) {
       throw fail("COPY_FENCED", "was fenced as a restored copy, but its disk was never replaced");
     }
   }
 
-  private void requireFounded(String what) {
-    if (!protocol.foundings().isComplete(slot)) {
+  private void requireBootstrapped(String what) {
+    if (!protocol.bootstrap().isComplete(slot)) {
       throw fail("FOUNDED_FIRST", "wrote " + what + " before completing bootstrap");
     }
   }
 
-  Completion savesBallot(Ballot ballot, Completion done) {
-    requireFounded("its term and vote");
-    if (ballot.term() > MOST_TERM) {
+  Completion onSaveBallot(Ballot ballot, Completion done) {
+    requireBootstrapped("its term and vote");
+    if (ballot.term() > MAX_TERM) {
       throw fail("TERM_BURNT", "entered an impossibly high term: " + ballot);
     }
     Ballot before = durable.ballot();
@@ -293,54 +295,54 @@ public final class StorageChecks {
     marks.hitIf(ballot.votedFor() == null, LogCoverage.BALLOT_WITHOUT_VOTE);
     boolean entered = ballot.term() == before.term() && before.votedFor() == null;
     marks.hitIf(entered, LogCoverage.VOTE_IN_TERM_ENTERED_BEFORE);
-    durable.begins(ballot);
-    return writes.once(ended(done), List.of(), LogCoverage.BALLOT_WRITE_FAILED);
+    durable.beginWrite(ballot);
+    return writes.beginWrite(recordingResult(done), List.of(), LogCoverage.BALLOT_WRITE_FAILED);
   }
 
-  Completion appends(List<EntryBatch> batches, long commitIndex, Completion done) {
+  Completion onAppend(List<EntryBatch> batches, long commitIndex, Completion done) {
     if (commitIndex > durable.log().last()) {
       throw fail(
           "HINTS_ARE_DURABLE",
           "commit hint " + commitIndex + " is beyond the durable log " + durable.log());
     }
-    hints.notes(commitIndex, durable.log().last());
-    requireFounded("entries");
+    hints.checkCommitHint(commitIndex, durable.log().last());
+    requireBootstrapped("entries");
     for (EntryBatch batch : batches) {
       if (!batch.isEmpty()) {
         requireBallotFirst(batch.last());
-        appends(batch);
+        onAppend(batch);
       }
     }
-    durable.begins(batches);
-    return writes.once(ended(done), batches, LogCoverage.LOG_WRITE_FAILED);
+    durable.beginWrite(batches);
+    return writes.beginWrite(recordingResult(done), batches, LogCoverage.LOG_WRITE_FAILED);
   }
 
-  void compacts(RaftStorage storage, long upTo) {
+  void compactAndCheck(RaftStorage storage, long upTo) {
     durable.log(); // update the model before compaction deletes files
-    snapshots.compacts(storage, upTo);
+    snapshots.compactAndCheck(storage, upTo);
   }
 
   /** Checks a snapshot installation that discards the entire log. */
-  Completion installs(SnapshotMeta snapshot, Completion done) {
-    log = snapshots.installs(snapshot, log);
+  Completion onInstall(SnapshotMeta snapshot, Completion done) {
+    log = snapshots.onInstall(snapshot, log);
     memberships.installed(snapshot.membership());
-    durable.beginsWith(log);
-    return writes.once(ended(done), List.of(), LogCoverage.LOG_WRITE_FAILED);
+    durable.resetToSnapshot(log);
+    return writes.beginWrite(recordingResult(done), List.of(), LogCoverage.LOG_WRITE_FAILED);
   }
 
-  Completion syncs(Completion done) {
-    durable.beginsSync();
+  Completion onSync(Completion done) {
+    durable.detachCurrentWrite();
     syncing = true;
     return failure -> {
       syncing = false;
       appendedAt = simulation.now(); // appends queued during the sync start now
       marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
-      ended(done).completed(failure);
+      recordingResult(done).completed(failure);
     };
   }
 
-  void closes() {
-    durable.beginsSync();
+  void onClose() {
+    durable.detachCurrentWrite();
   }
 
   /**
@@ -359,13 +361,13 @@ public final class StorageChecks {
     }
   }
 
-  private void appends(EntryBatch batch) {
+  private void onAppend(EntryBatch batch) {
     long first = batch.firstIndex();
     if (first > log.last() + 1) {
       throw fail("LOG_WITHOUT_GAP", "writing index " + first + " leaves a gap after " + log);
     }
     if (first <= log.last()) {
-      protocol.truncates(slot, first, log, batch);
+      protocol.checkTruncation(slot, first, log, batch);
       if (log.termAt(first) == batch.termAt(first)) {
         throw fail("WRITTEN_ONCE", first + "@" + batch.termAt(first) + " is written again");
       }
@@ -378,18 +380,18 @@ public final class StorageChecks {
       prevTerm = cursor.term();
     }
     for (EntryBatch.MembershipAt at : batch.memberships()) {
-      memberships.appends(at, term());
+      memberships.onAppend(at, term());
     }
     log.append(batch.termRuns());
     largestBatch = Math.max(largestBatch, batch.byteLength());
     appendedAt = simulation.now();
-    if (protocol.leads(slot, term())) {
-      protocol.bounds().appended(slot, batch, protocol.commitIndex());
+    if (protocol.isLeader(slot, term())) {
+      protocol.resourceLimits().appended(slot, batch, protocol.commitIndex());
     }
-    tell();
+    notifyObserver();
   }
 
-  private void tell() {
+  private void notifyObserver() {
     if (simulation.isObserved()) {
       RunObserver observer = simulation.observer();
       observer.log(simulation.now(), slot, log.last(), log.lastTerm(), durable.log().last());
@@ -397,14 +399,14 @@ public final class StorageChecks {
   }
 
   /** Wraps a completion to record the write's result before the node sees it. */
-  private Completion ended(Completion done) {
+  private Completion recordingResult(Completion done) {
     return failure -> {
       failed |= failure != null;
       if (failure != null) {
-        boolean led = protocol.leads(slot, marks.newestTerm);
+        boolean led = protocol.isLeader(slot, marks.newestTerm);
         marks.hit(led ? LogCoverage.FORCE_FAILED_ON_LEADER : LogCoverage.FORCE_FAILED_ON_FOLLOWER);
       }
-      tell();
+      notifyObserver();
       done.completed(failure);
     };
   }

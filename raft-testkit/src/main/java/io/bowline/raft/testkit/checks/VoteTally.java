@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class VoteTally {
   /** The votes of one term. */
-  private static final class Term {
+  private static final class TermVotes {
     /** The incarnation that granted the vote, by voter and candidate. */
     final @Nullable Incarnation[][] sent;
 
     /** Whether the vote counts, by voter and candidate. */
     final boolean[][] counted;
 
-    Term(int nodes) {
+    TermVotes(int nodes) {
       sent = new Incarnation[nodes][nodes];
       counted = new boolean[nodes][nodes];
     }
@@ -38,38 +38,38 @@ final class VoteTally {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final int nodes;
-  private final TreeMap<Long, Term> terms = new TreeMap<>();
+  private final TreeMap<Long, TermVotes> terms = new TreeMap<>();
 
   /** The newest term in which each node has asked for votes. */
-  private final long[] asking;
+  private final long[] campaignTerm;
 
   VoteTally(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
     this.nodes = nodes;
-    this.asking = new long[nodes];
+    this.campaignTerm = new long[nodes];
   }
 
-  private Term term(long number) {
-    return terms.computeIfAbsent(number, t -> new Term(nodes));
+  private TermVotes term(long number) {
+    return terms.computeIfAbsent(number, t -> new TermVotes(nodes));
   }
 
   /**
    * Records a campaign and counts the candidate's own vote, which is durable before it requests
    * others.
    */
-  void asks(int candidate, long number) {
-    asking[candidate] = number;
-    counts(candidate, candidate, number, protocol.node(candidate).incarnation());
+  void onCampaign(int candidate, long number) {
+    campaignTerm[candidate] = number;
+    countVote(candidate, candidate, number, protocol.node(candidate).incarnation());
   }
 
   /** Whether the node is the only voter in its membership, and so wins without requesting votes. */
-  boolean isAlone(int slot) {
-    Membership effective = protocol.node(slot).effective();
-    Peer own = protocol.foundings().directory(slot);
+  boolean isSoleVoter(int slot) {
+    Membership effective = protocol.node(slot).effectiveMembership();
+    Peer own = protocol.bootstrap().replica(slot);
     return effective != null
         && own != null
-        && ReferenceQuorum.agree(effective, voter -> ReferenceQuorum.is(voter, own));
+        && ReferenceQuorum.hasMajority(effective, voter -> ReferenceQuorum.isReplica(voter, own));
   }
 
   void granted(int voter, int candidate, long number) {
@@ -77,23 +77,23 @@ final class VoteTally {
   }
 
   /** Records that a granted vote has reached the candidate. */
-  void heard(int voter, int candidate, long number) {
-    Incarnation directory = term(number).sent[voter][candidate];
-    if (asking[candidate] == number && directory != null) {
-      counts(voter, candidate, number, directory);
+  void onVoteReceived(int voter, int candidate, long number) {
+    Incarnation incarnation = term(number).sent[voter][candidate];
+    if (campaignTerm[candidate] == number && incarnation != null) {
+      countVote(voter, candidate, number, incarnation);
     }
   }
 
-  private void counts(int voter, int candidate, long number, @Nullable Incarnation directory) {
-    if (!isNamed(voter, candidate, directory)) {
+  private void countVote(int voter, int candidate, long number, @Nullable Incarnation incarnation) {
+    if (!isMember(voter, candidate, incarnation)) {
       return;
     }
-    Term votes = term(number);
+    TermVotes votes = term(number);
     votes.counted[voter][candidate] = true;
-    votes.sent[voter][candidate] = directory;
+    votes.sent[voter][candidate] = incarnation;
     for (int other = 0; other < nodes; other++) {
       boolean twice = other != candidate && votes.counted[voter][other];
-      if (twice && Objects.equals(votes.sent[voter][other], directory)) {
+      if (twice && Objects.equals(votes.sent[voter][other], incarnation)) {
         throw simulation.failure(
             "ONE_VOTE_COUNTED",
             "the vote of "
@@ -112,14 +112,14 @@ final class VoteTally {
    * Whether the candidate's membership contains this incarnation of the voter. Avoids the core's
    * own lookup, which is under test.
    */
-  private boolean isNamed(int voter, int candidate, @Nullable Incarnation directory) {
-    Membership effective = protocol.node(candidate).effective();
+  private boolean isMember(int voter, int candidate, @Nullable Incarnation incarnation) {
+    Membership effective = protocol.node(candidate).effectiveMembership();
     if (effective == null) { // Another check detects votes before bootstrap.
       return true;
     }
     return effective.members().stream()
         .filter(member -> member.id().equals(Names.id(voter)))
-        .anyMatch(member -> directory != null && directory.equals(member.incarnation()));
+        .anyMatch(member -> incarnation != null && incarnation.equals(member.incarnation()));
   }
 
   /**
@@ -127,18 +127,18 @@ final class VoteTally {
    * joint.
    */
   void requireQuorum(int slot, long number) {
-    if (isAlone(slot)) {
-      asks(slot, number);
+    if (isSoleVoter(slot)) {
+      onCampaign(slot, number);
     }
-    Term votes = term(number);
-    Membership effective = protocol.node(slot).effective();
+    TermVotes votes = term(number);
+    Membership effective = protocol.node(slot).effectiveMembership();
     Predicate<Member> counts =
         member -> {
           int voter = Names.slot(member.id());
           return votes.counted[voter][slot]
               && Objects.equals(votes.sent[voter][slot], member.incarnation());
         };
-    if (effective == null || !ReferenceQuorum.agree(effective, counts)) {
+    if (effective == null || !ReferenceQuorum.hasMajority(effective, counts)) {
       List<NodeId> voters =
           IntStream.range(0, nodes)
               .filter(voter -> votes.counted[voter][slot])

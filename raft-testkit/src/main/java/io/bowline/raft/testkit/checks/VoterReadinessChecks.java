@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  */
 final class VoterReadinessChecks {
   /** Allowance for scheduling delay and the replies that it holds up. */
-  private static final long LATE_NANOS = 300_000_000L;
+  private static final long SLACK_NANOS = 300_000_000L;
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
@@ -41,37 +41,37 @@ final class VoterReadinessChecks {
     this.settings = settings;
   }
 
-  void census() {
+  void sampleCommitIndex() {
     committed.put(simulation.now(), protocol.commitIndex());
   }
 
   /**
    * Checks a joint configuration that the leader appended for a request made at {@code askedAt}.
    */
-  void require(int leader, long askedAt, MembershipAt entry) {
+  void requireReady(int leader, long askedAt, MembershipAt entry) {
     long timeout = settings[leader].electionTimeoutNanos();
-    long lately = askedAt - timeout - timeout / 10 - LATE_NANOS;
-    if (!protocol.promises().ranSince(leader, lately - timeout)) {
+    long cutoff = askedAt - timeout - timeout / 10 - SLACK_NANOS;
+    if (!protocol.persistence().ranSince(leader, cutoff - timeout)) {
       return; // After a pause or a stopped clock, old replies may look recent to the leader.
     }
     List<Member> voters = ReferenceQuorum.incoming(entry.membership());
     Predicate<Member> answered =
         member -> {
           int slot = Names.slot(member.id());
-          return slot == leader || contact.heard(leader, slot) >= lately;
+          return slot == leader || contact.lastReplyAt(leader, slot) >= cutoff;
         };
-    if (!ReferenceQuorum.agree(voters, answered)) {
+    if (!ReferenceQuorum.hasMajority(voters, answered)) {
       throw protocol.fail(
           "NEW_QUORUM_LIVES",
           leader,
           "appended " + entry + " without recent replies from a majority of the new voters");
     }
-    Map.Entry<Long, Long> then = committed.floorEntry(lately - timeout);
-    long least = then == null ? 0 : then.getValue();
+    Map.Entry<Long, Long> then = committed.floorEntry(cutoff - timeout);
+    long minIndex = then == null ? 0 : then.getValue();
     for (Member member : voters) {
-      if (member.role() == Role.JOINING && !protocol.budget().isLost(member)) {
+      if (member.role() == Role.JOINING && !protocol.corruptionBudget().isLost(member)) {
         LogTermModel held = protocol.node(Names.slot(member.id())).durable().log();
-        if (held.last() < least || !answered.test(member)) {
+        if (held.last() < minIndex || !answered.test(member)) {
           throw protocol.fail(
               "PROMOTED_CAUGHT_UP",
               leader,
@@ -82,7 +82,7 @@ final class VoterReadinessChecks {
                   + ", but that node has not replied recently or its log "
                   + held
                   + " ends before index "
-                  + least);
+                  + minIndex);
         }
       }
     }

@@ -21,16 +21,16 @@ public final class WatchChecks {
     private final int slot;
     private final long index;
     private final Reach reach;
-    private final long within;
+    private final long timeoutNanos;
     private final long askedAt = simulation.now();
     private final long frozenBefore;
 
-    private Watch(int slot, long index, Reach reach, long within) {
+    private Watch(int slot, long index, Reach reach, long timeoutNanos) {
       this.slot = slot;
       this.index = index;
       this.reach = reach;
-      this.within = within;
-      this.frozenBefore = still.frozen(slot);
+      this.timeoutNanos = timeoutNanos;
+      this.frozenBefore = pauses.frozen(slot);
     }
 
     /** Checks the outcome that the node returned. */
@@ -39,10 +39,10 @@ public final class WatchChecks {
         throw simulation.failure(
             "THREE_OUTCOMES", this + " completed twice or without an outcome: " + outcome);
       }
-      underWay.ended(0);
+      inFlight.ended(0);
       requireInTime();
       if (outcome instanceof Outcome.Committed && applied != null) {
-        applied.require(slot, index, reach, askedAt);
+        applied.requireApplied(slot, index, reach, askedAt);
         simulation
             .marks()
             .hit(
@@ -57,9 +57,9 @@ public final class WatchChecks {
     }
 
     private void requireInTime() {
-      if (PauseTracker.isLate(still.ran(slot, askedAt, frozenBefore), within)) {
+      if (PauseTracker.isLate(pauses.runningNanos(slot, askedAt, frozenBefore), timeoutNanos)) {
         throw simulation.failure(
-            "ENDS_IN_TIME", this + " exceeded its timeout of " + within / 1e9 + " s");
+            "ENDS_IN_TIME", this + " exceeded its timeout of " + timeoutNanos / 1e9 + " s");
       }
     }
 
@@ -70,40 +70,40 @@ public final class WatchChecks {
   }
 
   private final Simulation simulation;
-  private final InFlightCallCounter underWay;
-  private final PauseTracker still;
+  private final InFlightCallCounter inFlight;
+  private final PauseTracker pauses;
   private final List<Watch> open = new ArrayList<>();
   private @Nullable AppliedIndexTracker applied;
 
-  WatchChecks(Simulation simulation, InFlightCallCounter underWay, PauseTracker still) {
+  WatchChecks(Simulation simulation, InFlightCallCounter inFlight, PauseTracker pauses) {
     this.simulation = simulation;
-    this.underWay = underWay;
-    this.still = still;
+    this.inFlight = inFlight;
+    this.pauses = pauses;
   }
 
   /** Enables the applied-index check. Used for the group whose nodes are observed. */
-  public void areHeldAgainst(AppliedIndexTracker seen) {
+  public void setAppliedIndexTracker(AppliedIndexTracker seen) {
     applied = seen;
   }
 
   /** Records a new watch on the node, with its timeout. */
-  public Watch asked(int slot, long index, Reach reach, long withinNanos) {
+  public Watch started(int slot, long index, Reach reach, long withinNanos) {
     Watch watch = new Watch(slot, index, reach, withinNanos);
     open.add(watch);
-    underWay.asked();
+    inFlight.started();
     return watch;
   }
 
   void abandoned(int slot) {
-    open.stream().filter(watch -> watch.slot == slot).forEach(watch -> underWay.ended(0));
+    open.stream().filter(watch -> watch.slot == slot).forEach(watch -> inFlight.ended(0));
     open.removeIf(watch -> watch.slot == slot);
   }
 
-  void census() {
+  void checkDeadlines() {
     open.forEach(Watch::requireInTime);
   }
 
-  void requireAllTold(int slot) {
+  void requireAllCompleted(int slot) {
     for (Watch watch : open) {
       if (watch.slot == slot) {
         throw simulation.failure(

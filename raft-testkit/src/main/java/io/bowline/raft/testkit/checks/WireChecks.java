@@ -60,19 +60,19 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     }
     terms[from] = message.term();
     if (message instanceof Message.AppendEntries append) {
-      leads(from, message.term());
+      recordLeader(from, message.term());
       sentEntries(append);
     } else if (message instanceof Message.Heartbeat) {
-      leads(from, message.term());
+      recordLeader(from, message.term());
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {
-      votes(from, to, message.term());
+      recordVote(from, to, message.term());
     } else if (message instanceof Message.RequestVote) {
-      votes(from, from, message.term());
+      recordVote(from, from, message.term());
     }
   }
 
   /** Records the node as the term's leader. Fails if the term has a different leader. */
-  public void leads(int slot, long term) {
+  public void recordLeader(int slot, long term) {
     Integer other = leaders.putIfAbsent(term, slot);
     if (other != null && other != slot) {
       throw simulation.failure(
@@ -81,7 +81,7 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  private void votes(int voter, int candidate, long term) {
+  private void recordVote(int voter, int candidate, long term) {
     int[] ofTerm = votes.computeIfAbsent(term, t -> new int[nodes]);
     if (ofTerm[voter] == NOBODY) {
       ofTerm[voter] = candidate + 1;
@@ -103,7 +103,7 @@ public final class WireChecks implements SimulatedNetwork.Observer {
     long prevTerm = append.prev().term();
     EntryBatch.Cursor cursor = append.entries().cursor();
     while (cursor.next()) {
-      entries.entry(cursor, prevTerm);
+      entries.checkEntry(cursor, prevTerm);
       prevTerm = cursor.term();
     }
   }
@@ -114,8 +114,8 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   }
 
   /** Sums the entry sizes from the first index (exclusive) to the second (inclusive). */
-  public long bytesBetween(long behind, long last) {
-    return entries.bytesBetween(behind, last);
+  public long bytesBetween(long afterIndex, long last) {
+    return entries.bytesBetween(afterIndex, last);
   }
 
   /**

@@ -19,7 +19,7 @@ import java.util.List;
  */
 final class WriteOrderChecks {
   /** Hashing every write is slow, so only one machine in this many does it. */
-  private static final int ONE_IN = 16;
+  private static final int HASH_ONE_IN = 16;
 
   private final Simulation simulation;
   private final SimulatedDisk disk;
@@ -28,7 +28,7 @@ final class WriteOrderChecks {
   private final Marks marks;
   private final boolean hashesBuffers;
   private boolean busy;
-  private boolean waitsForRoom;
+  private boolean waitsForSpace;
   private long busySince;
   private long fullSince = Long.MAX_VALUE;
 
@@ -38,7 +38,7 @@ final class WriteOrderChecks {
     this.durable = durable;
     this.slot = slot;
     this.marks = simulation.marks();
-    this.hashesBuffers = simulation.random("hashed buffers " + slot).nextInt(ONE_IN) == 0;
+    this.hashesBuffers = simulation.random("hashed buffers " + slot).nextInt(HASH_ONE_IN) == 0;
   }
 
   /** Whether a write has not completed. */
@@ -58,11 +58,11 @@ final class WriteOrderChecks {
   void opened() {
     busy = false;
     fullSince = Long.MAX_VALUE;
-    waitsForRoom = false;
+    waitsForSpace = false;
   }
 
   /** Wraps the listener to record when the disk has no space for another segment. */
-  RaftStorage.RoomListener hearsOfRoom(RaftStorage.RoomListener listener) {
+  RaftStorage.RoomListener observeFreeSpace(RaftStorage.RoomListener listener) {
     return lack -> {
       fullSince = lack == null ? Long.MAX_VALUE : simulation.now();
       listener.room(lack);
@@ -78,10 +78,10 @@ final class WriteOrderChecks {
   }
 
   /** Starts the write and records whether it must wait for disk space. */
-  void lacksRoom(Runnable write) {
-    long before = disk.counts().lacks;
+  void runAndDetectFullDisk(Runnable write) {
+    long before = disk.counts().diskFullErrors;
     write.run();
-    waitsForRoom = busy && disk.counts().lacks > before;
+    waitsForSpace = busy && disk.counts().diskFullErrors > before;
   }
 
   /**
@@ -91,15 +91,15 @@ final class WriteOrderChecks {
    * @param batches the entries to write; empty for a term-and-vote write
    * @return the completion to pass to the storage
    */
-  Completion once(Completion done, List<EntryBatch> batches, Mark ifFailed) {
+  Completion beginWrite(Completion done, List<EntryBatch> batches, Mark ifFailed) {
     if (busy) {
       throw fail("WRITES_IN_ORDER", "a write started before the previous one completed");
     }
     busy = true;
     busySince = simulation.now();
     long hash = hashesBuffers && !batches.isEmpty() ? hash(batches) : 0;
-    int forces = batches.isEmpty() ? 2 : 1; // term and vote are stored twice (durability F5)
-    long most = disk.counts().logForces - disk.counts().logFiles + forces;
+    int fsyncs = batches.isEmpty() ? 2 : 1; // term and vote are stored twice (durability F5)
+    long maxFsyncs = disk.counts().logFsyncs - disk.counts().logFiles + fsyncs;
     boolean[] completed = new boolean[1];
     return failure -> {
       if (completed[0]) {
@@ -107,16 +107,16 @@ final class WriteOrderChecks {
       }
       completed[0] = true;
       busy = false;
-      durable.beginsSync();
-      if (disk.counts().logForces - disk.counts().logFiles > most) {
+      durable.detachCurrentWrite();
+      if (disk.counts().logFsyncs - disk.counts().logFiles > maxFsyncs) {
         throw fail("FORCED_ONCE", "a group commit used more than one fsync");
       }
       if (failure == null && hash != 0 && hash != hash(batches)) {
         throw fail("BUFFERS_STAY", "entries were changed while they were written");
       }
       marks.hitIf(failure != null, ifFailed);
-      marks.hitIf(waitsForRoom && failure == null, LogCoverage.WRITE_HELD_FOR_ROOM);
-      waitsForRoom = false;
+      marks.hitIf(waitsForSpace && failure == null, LogCoverage.WRITE_HELD_FOR_ROOM);
+      waitsForSpace = false;
       done.completed(failure);
     };
   }

@@ -26,10 +26,10 @@ public record ClientSettings(
   private static final long MILLI = 1_000_000;
 
   /** Upper bound on the timeout of any call in a simulation. */
-  public static final long LONGEST_CALL_NANOS = 10_000 * MILLI;
+  public static final long MAX_CALL_NANOS = 10_000 * MILLI;
 
-  private static final int MANY = 2_048;
-  private static final long MANY_BYTES = 64 << 20;
+  private static final int LARGE_CALL_LIMIT = 2_048;
+  private static final long LARGE_BYTE_LIMIT = 64 << 20;
 
   /** Draws a steady workload that stays within the client's limits. */
   static ClientSettings steady(Prng random) {
@@ -40,13 +40,13 @@ public record ClientSettings(
         0.2,
         10_000 * MILLI,
         1_000 * MILLI,
-        MANY,
-        MANY_BYTES);
+        LARGE_CALL_LIMIT,
+        LARGE_BYTE_LIMIT);
   }
 
-  static ClientSettings calm() {
+  static ClientSettings faultFree() {
     return new ClientSettings(
-        50 * MILLI, 1, 0, 0.2, 10_000 * MILLI, 1_000 * MILLI, MANY, MANY_BYTES);
+        50 * MILLI, 1, 0, 0.2, 10_000 * MILLI, 1_000 * MILLI, LARGE_CALL_LIMIT, LARGE_BYTE_LIMIT);
   }
 
   static ClientSettings draw(Prng random) {
@@ -55,11 +55,13 @@ public record ClientSettings(
         random.nextInt(5) == 0 ? 2 + random.nextInt(14) : 1,
         random.split("in callbacks").nextInt(3) == 0 ? 0.5 : 0,
         random.nextDouble() * 0.5,
-        random.logUniform(500 * MILLI, LONGEST_CALL_NANOS),
+        random.logUniform(500 * MILLI, MAX_CALL_NANOS),
         random.logUniform(100 * MILLI, 1_500 * MILLI),
-        random.split("calls").nextInt(4) == 0 ? 1 + random.split("few calls").nextInt(8) : MANY,
+        random.split("calls").nextInt(4) == 0
+            ? 1 + random.split("few calls").nextInt(8)
+            : LARGE_CALL_LIMIT,
         random.split("bytes").nextInt(4) == 0
             ? random.split("few bytes").logUniform(32, 4_096)
-            : MANY_BYTES);
+            : LARGE_BYTE_LIMIT);
   }
 }

@@ -40,14 +40,14 @@ public final class Cluster {
     void applied(int node, int client);
   }
 
-  private static final long CENSUS_NANOS = 1_000_000_000L;
+  private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
 
   private final Simulation simulation;
   private final SimulatedNetwork network;
   private final WireChecks wire;
   private final ProtocolChecks protocol;
-  private final MessageCoverageRecorder messageMarks;
-  private final CrashCoverageRecorder deaths = new CrashCoverageRecorder(this);
+  private final MessageCoverageRecorder messageCoverage;
+  private final CrashCoverageRecorder crashCoverage = new CrashCoverageRecorder(this);
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final ServiceRunContext<?, ?> service;
   private final @Nullable ServiceRunContext<?, ?> neighbour;
@@ -60,15 +60,15 @@ public final class Cluster {
   private final int machines;
 
   private boolean healed;
-  private final FaultFreePhases calm;
+  private final FaultFreePhases faultFreePhases;
 
   private final MembershipOperators operators;
   private @Nullable Listener listener;
 
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
     this.simulation = simulation;
-    int asking = settings.clients().size() + (settings.neighbour() ? 1 : 0);
-    this.machines = settings.nodes().size() + asking;
+    int clientCount = settings.clients().size() + (settings.neighbour() ? 1 : 0);
+    this.machines = settings.nodes().size() + clientCount;
     this.service = new ServiceRunContext<>(simulation, application, Names.GROUP);
     this.neighbour =
         settings.neighbour()
@@ -83,30 +83,32 @@ public final class Cluster {
     ConfiguredNodeLimits[] bounds =
         settings.nodes().stream().map(NodeSettings::bounds).toArray(ConfiguredNodeLimits[]::new);
     this.protocol = new ProtocolChecks(simulation, wire, bounds);
-    protocol.foundings().founders(settings.founders());
-    protocol.sessions(new SessionModel(settings.group(), service.ghost()));
-    this.calm = new FaultFreePhases(this, settings);
-    LeaderStepDownChecks contact = new LeaderStepDownChecks(simulation, protocol, bounds);
-    WireObservers.add(this, contact, bounds);
-    this.operators = new MembershipOperators(this, contact, bounds);
-    calm.holdToServing();
+    protocol.bootstrap().initialMemberCount(settings.initialMemberCount());
+    protocol.sessions(new SessionModel(settings.group(), service.referenceLog()));
+    this.faultFreePhases = new FaultFreePhases(this, settings);
+    LeaderStepDownChecks stepDownChecks = new LeaderStepDownChecks(simulation, protocol, bounds);
+    WireObservers.add(this, stepDownChecks, bounds);
+    this.operators = new MembershipOperators(this, stepDownChecks, bounds);
+    faultFreePhases.registerChecks();
     for (CheckedCallHistory<?, ?> calls : histories) {
-      calls.still().nodes(bounds.length);
+      calls.pauses().nodes(bounds.length);
       calls
-          .modes()
-          .leasesAre(() -> protocol.members().settings(settings.group()).leaseBoundNanos() > 0);
+          .readModes()
+          .setLeasesEnabled(
+              () -> protocol.members().settings(settings.group()).leaseBoundNanos() > 0);
     }
-    this.messageMarks =
+    this.messageCoverage =
         new MessageCoverageRecorder(simulation.marks(), protocol, settings.nodes().size());
-    network.observe(messageMarks);
+    network.observe(messageCoverage);
 
     for (int slot = 0; slot < settings.nodes().size(); slot++) {
       network.listen(Names.address(slot), slot);
       network.listen(Names.alias(slot), slot);
-      nodes.add(new SimulatedNode(this, slot, settings.nodes().get(slot), settings.initial()));
+      nodes.add(
+          new SimulatedNode(this, slot, settings.nodes().get(slot), settings.initialMembership()));
     }
     if (settings.onlyCommands()) {
-      history().questions().onlyCommands();
+      history().requestGenerator().onlyCommands();
     }
     for (ClientSettings client : settings.clients()) {
       int slot = nodes.size() + clients.size();
@@ -136,8 +138,8 @@ public final class Cluster {
     return neighbour;
   }
 
-  public ReferenceLog<?, ?> ghost() {
-    return service.ghost();
+  public ReferenceLog<?, ?> referenceLog() {
+    return service.referenceLog();
   }
 
   /** Returns the history of calls to the main group and their outcomes. */
@@ -210,21 +212,22 @@ public final class Cluster {
     nodes.forEach(SimulatedNode::start);
     clients.forEach(SimulatedClient::start);
     neighbourClients.forEach(SimulatedClient::start);
-    census();
+    runPeriodicChecks();
   }
 
-  private void census() {
-    nodes.forEach(SimulatedNode::census);
-    histories.forEach(CheckedCallHistory::census);
-    operators.checks().census();
-    simulation.world(simulation.now() + CENSUS_NANOS, -1, "census", this::census);
+  private void runPeriodicChecks() {
+    nodes.forEach(SimulatedNode::checkResourceLimits);
+    histories.forEach(CheckedCallHistory::checkDeadlines);
+    operators.checks().sampleCommitIndex();
+    simulation.world(
+        simulation.now() + CHECK_INTERVAL_NANOS, -1, "census", this::runPeriodicChecks);
   }
 
   // Fault injection. Faults are ignored during a fault-free phase and after the cluster has
   // healed.
 
   public void crash(int slot) {
-    if (isQuiet()) {
+    if (faultsSuppressed()) {
       return;
     }
     nodes.get(slot).crash();
@@ -236,17 +239,17 @@ public final class Cluster {
 
   /**
    * Cuts the power and corrupts each sector that shares a block with an unsynced write with
-   * probability {@code spoilt}.
+   * probability {@code corruption}.
    */
-  public void powerCut(int slot, double survival, double spoilt) {
-    if (isQuiet()) {
+  public void powerCut(int slot, double survival, double corruption) {
+    if (faultsSuppressed()) {
       return;
     }
-    nodes.get(slot).powerCut(survival, spoilt);
+    nodes.get(slot).powerCut(survival, corruption);
   }
 
-  public void powerCutOfAll(double survival) {
-    if (isQuiet()) {
+  public void powerCutAll(double survival) {
+    if (faultsSuppressed()) {
       return;
     }
     nodes.forEach(node -> node.powerCut(survival, 0));
@@ -257,31 +260,31 @@ public final class Cluster {
     nodes.get(slot).start();
   }
 
-  public void arm(int slot, int changes, double survival) {
-    if (!isQuiet()) {
-      nodes.get(slot).armed().arm(changes, survival);
+  public void armCrash(int slot, int changes, double survival) {
+    if (!faultsSuppressed()) {
+      nodes.get(slot).diskCrash().arm(changes, survival);
     }
   }
 
-  public void disarm(int slot) {
-    nodes.get(slot).armed().disarm();
+  public void disarmCrash(int slot) {
+    nodes.get(slot).diskCrash().disarm();
     if (!healed) { // Nodes that healing left broken must stay down.
       restart(slot);
     }
   }
 
   public void pause(int slot, long nanos) {
-    if (!isQuiet()) {
-      nodes.get(slot).standstill().pause(nanos);
+    if (!faultsSuppressed()) {
+      nodes.get(slot).pauses().pause(nanos);
     }
   }
 
   /** Stops a machine's clock while its process keeps running, which delays its timers. */
-  public void standClock(int slot, long nanos) {
-    if (!isQuiet()) {
+  public void stopClock(int slot, long nanos) {
+    if (!faultsSuppressed()) {
       simulation.marks().hit(NodeCoverage.LEADER_CLOCK_STOOD);
       suspendClock(slot, nanos);
-      histories.forEach(calls -> calls.still().clockStands(slot, nanos));
+      histories.forEach(calls -> calls.pauses().clockStoppedFor(slot, nanos));
     }
   }
 
@@ -291,48 +294,48 @@ public final class Cluster {
    */
   public void suspendClock(int slot, long nanos) {
     nodes.get(slot).clock().suspend(nanos, simulation.now());
-    histories.forEach(calls -> calls.still().clockStandsUntil(slot, simulation.now() + nanos));
-    protocol.promises().clockStands(slot, simulation.now() + nanos);
+    histories.forEach(calls -> calls.pauses().clockStoppedUntil(slot, simulation.now() + nanos));
+    protocol.persistence().onClockStopped(slot, simulation.now() + nanos);
   }
 
   /** Tells the call checks that outcomes on this machine may be delayed by {@code nanos}. */
-  void frozen(int slot, long nanos) {
-    histories.forEach(calls -> calls.still().frozen(slot, nanos));
+  void recordPause(int slot, long nanos) {
+    histories.forEach(calls -> calls.pauses().frozen(slot, nanos));
   }
 
   /** Marks a machine's outstanding calls as abandoned because its process has ended. */
-  void abandoned(int slot) {
+  void abandonCalls(int slot) {
     histories.forEach(calls -> calls.abandoned(slot));
   }
 
   /** Injects a fault into the user code on a machine. */
-  public void foreign(int slot, Consumer<ForeignCode> does) {
-    if (!isQuiet()) {
-      does.accept(nodes.get(slot).foreign());
+  public void injectUserCodeFault(int slot, Consumer<ForeignCode> fault) {
+    if (!faultsSuppressed()) {
+      fault.accept(nodes.get(slot).userCode());
     }
   }
 
   /** Clears the user-code faults on a machine and restarts its node if it is down. */
-  public void behaves(int slot) {
-    nodes.get(slot).foreign().behaves();
+  public void clearUserCodeFaults(int slot) {
+    nodes.get(slot).userCode().behaves();
     restart(slot);
   }
 
   public void stop(SimulatedNode node) {
-    if (!isQuiet()) {
+    if (!faultsSuppressed()) {
       node.stop();
     }
   }
 
   /** Sets the listener for first-applied commands; null removes it. */
-  public void onApplied(@Nullable Listener told) {
-    listener = told;
+  public void onApplied(@Nullable Listener newListener) {
+    listener = newListener;
   }
 
   /** Called when a node is the first to apply a command, before it replies to the caller. */
-  void applied(int node, int asker) {
-    int client = asker - nodes.size();
-    if (listener != null && !isQuiet() && client >= 0) {
+  void applied(int node, int callerSlot) {
+    int client = callerSlot - nodes.size();
+    if (listener != null && !faultsSuppressed() && client >= 0) {
       listener.applied(node, client);
     }
   }
@@ -341,32 +344,32 @@ public final class Cluster {
    * Returns whether this node can safely lose its disk because no replica has completed bootstrap,
    * so nothing has been acknowledged.
    */
-  public boolean isBeingFounded(int slot) {
-    return !isQuiet()
+  public boolean isBootstrapping(int slot) {
+    return !faultsSuppressed()
         && neighbour == null // The second group's bootstrap is not tracked.
-        && nodes.get(slot).lives() > 0
-        && protocol.foundings().mayLose(slot);
+        && nodes.get(slot).startCount() > 0
+        && protocol.bootstrap().mayLose(slot);
   }
 
   /** Returns whether this disk is intact and a quorum would survive its corruption. */
-  public boolean maySpoil(int slot) {
+  public boolean mayCorruptDisk(int slot) {
     // The corruption budget does not cover the second group's data.
-    return !isQuiet() && neighbour == null && protocol.budget().maySpoil(slot);
+    return !faultsSuppressed() && neighbour == null && protocol.corruptionBudget().mayCorrupt(slot);
   }
 
   /** Records the coverage points derived from the call, network and disk counters. */
-  public void countMarks() {
+  public void recordCoverage() {
     Marks marks = simulation.marks();
-    history().countMarks(marks);
-    network.counts().countMarks(marks);
+    history().recordCoverage(marks);
+    network.counts().recordCoverage(marks);
     for (SimulatedNode node : nodes) {
-      node.disk().counts().countMarks(marks);
+      node.disk().counts().recordCoverage(marks);
     }
   }
 
   /** Returns the recorder of crash-related coverage points. */
-  public CrashCoverageRecorder deaths() {
-    return deaths;
+  public CrashCoverageRecorder crashCoverage() {
+    return crashCoverage;
   }
 
   /** Returns whether fault injection has ended for the rest of the run. */
@@ -375,21 +378,21 @@ public final class Cluster {
   }
 
   /** Returns the controller of fault-free phases. */
-  public FaultFreePhases calm() {
-    return calm;
+  public FaultFreePhases faultFreePhases() {
+    return faultFreePhases;
   }
 
-  private boolean isQuiet() {
-    return healed || calm.isQuiet();
+  private boolean faultsSuppressed() {
+    return healed || faultFreePhases.faultsSuppressed();
   }
 
   boolean isCandidate(int slot) {
-    return messageMarks.isCandidate(slot);
+    return messageCoverage.isCandidate(slot);
   }
 
-  public void stall(int slot, long nanos) {
-    if (!isQuiet()) {
-      nodes.get(slot).standstill().stall(nanos);
+  public void stallDisk(int slot, long nanos) {
+    if (!faultsSuppressed()) {
+      nodes.get(slot).pauses().stall(nanos);
     }
   }
 
@@ -402,18 +405,18 @@ public final class Cluster {
   /**
    * Ends fault injection and heals some nodes. Each other node gets a random permanent fault.
    *
-   * @param isCore selects the slots to heal
+   * @param shouldHeal selects the slots to heal
    */
-  public void heal(IntPredicate isCore, Prng random) {
+  public void heal(IntPredicate shouldHeal, Prng random) {
     healed = true;
-    calm.end();
+    faultFreePhases.end();
     network.heal();
-    network.settings(NetworkSettings.calm());
+    network.settings(NetworkSettings.faultFree());
     for (SimulatedNode node : nodes) {
-      if (isCore.test(node.slot())) {
+      if (shouldHeal.test(node.slot())) {
         node.heal();
       } else {
-        LastingFault.draw(random).strike(node, network, machines);
+        LastingFault.draw(random).inject(node, network, machines);
       }
     }
   }

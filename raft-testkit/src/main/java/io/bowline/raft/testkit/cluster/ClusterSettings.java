@@ -48,14 +48,14 @@ public record ClusterSettings(
   }
 
   /** Returns the number of initial members, which occupy the first slots. */
-  public int founders() {
+  public int initialMemberCount() {
     return nodes.size() - spares;
   }
 
   /** Returns the membership with which the initial members bootstrap. */
-  Membership initial() {
+  Membership initialMembership() {
     return new Membership(
-        IntStream.range(0, founders())
+        IntStream.range(0, initialMemberCount())
             .mapToObj(slot -> Member.voter(Names.id(slot), Names.address(slot)))
             .toList(),
         group);
@@ -79,17 +79,17 @@ public record ClusterSettings(
   }
 
   /** Returns fixed, benign settings for tests that inject their own faults. */
-  public static ClusterSettings calm(int nodes, int clients) {
+  public static ClusterSettings faultFree(int nodes, int clients) {
     List<NodeSettings> all = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
-      all.add(NodeSettings.calm());
+      all.add(NodeSettings.faultFree());
     }
-    List<ClientSettings> asking = new ArrayList<>();
+    List<ClientSettings> clientSettings = new ArrayList<>();
     for (int i = 0; i < clients; i++) {
-      asking.add(ClientSettings.calm());
+      clientSettings.add(ClientSettings.faultFree());
     }
     return new ClusterSettings(
-        NetworkSettings.calm(), all, asking, GroupSettings.defaults(), false, false);
+        NetworkSettings.faultFree(), all, clientSettings, GroupSettings.defaults(), false, false);
   }
 
   /**
@@ -100,18 +100,18 @@ public record ClusterSettings(
    * @param commandBytes the size of the application's largest command
    */
   public static ClusterSettings draw(Prng random, int nodes, int clients, int commandBytes) {
-    boolean alike = random.nextBoolean();
+    boolean uniform = random.nextBoolean();
     NodeSettings first = NodeSettings.draw(random, commandBytes);
     List<NodeSettings> all = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       NodeSettings own = NodeSettings.draw(random, commandBytes);
-      all.add(alike ? first : own);
+      all.add(uniform ? first : own);
     }
     NetworkSettings network = NetworkSettings.draw(random);
-    List<ClientSettings> asking = new ArrayList<>();
+    List<ClientSettings> clientSettings = new ArrayList<>();
     int drawn = random.nextInt(4) == 0 ? 1 + random.nextInt(MAX_CLIENTS) : 1 + random.nextInt(4);
     for (int i = clients == 0 ? drawn : clients; i > 0; i--) {
-      asking.add(ClientSettings.draw(random));
+      clientSettings.add(ClientSettings.draw(random));
     }
     GroupSettings group = random.nextBoolean() ? GroupSettings.defaults() : tightSessions(random);
     boolean onlyCommands = random.split("only commands").nextInt(8) == 0;
@@ -120,7 +120,7 @@ public record ClusterSettings(
     return new ClusterSettings(
         network,
         all,
-        asking,
+        clientSettings,
         leases.nextInt(3) == 0 ? withLeases(group, leases) : group,
         onlyCommands,
         neighbour);

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
   /** Copies the durable contents of a machine's disk. */
   public static DiskCopy of(Cluster cluster, int slot) {
-    return of(cluster, slot, cluster.node(slot).disk().onDisk(new Prng(0)));
+    return of(cluster, slot, cluster.node(slot).disk().durableCopy(new Prng(0)));
   }
 
   /** Copies a machine's disk including unsynced data. */
-  public static DiskCopy asSeen(Cluster cluster, int slot) {
-    return of(cluster, slot, cluster.node(slot).disk().asSeen(new Prng(0)));
+  public static DiskCopy includingUnsynced(Cluster cluster, int slot) {
+    return of(cluster, slot, cluster.node(slot).disk().cachedCopy(new Prng(0)));
   }
 
   private static DiskCopy of(Cluster cluster, int slot, SimulatedDisk copy) {
@@ -33,7 +33,7 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
   }
 
   /** Copies a disk for installation in a different machine, which must reject it. */
-  public static DiskCopy ofAnother(Cluster cluster, int slot) {
+  public static DiskCopy forAnotherNode(Cluster cluster, int slot) {
     return new DiskCopy(of(cluster, slot).disk(), new LogTermModel(), Ballot.NONE);
   }
 
@@ -43,7 +43,7 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
    */
   static @Nullable DiskCopy renewed(Cluster cluster, int slot, Prng random) {
     DurableStateModel durable = cluster.protocol().node(slot).durable();
-    if (cluster.node(slot).node() == null || !durable.rests()) {
+    if (cluster.node(slot).node() == null || !durable.isFullyDurable()) {
       return null;
     }
     DiskCopy copy = of(cluster, slot);
@@ -57,24 +57,24 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
 
   /** Returns an empty disk. */
   public static DiskCopy empty() {
-    SimulatedDisk empty = new SimulatedDisk(new Prng(0), SimulatedDisk.FORCE_AT_ONCE);
+    SimulatedDisk empty = new SimulatedDisk(new Prng(0), SimulatedDisk.IMMEDIATE_FSYNC);
     return new DiskCopy(empty, new LogTermModel(), Ballot.NONE);
   }
 
   /**
    * Replaces a machine's disk with this image and tells the checks that its previous data is lost.
    */
-  public void into(Cluster cluster, int slot) {
+  public void installIn(Cluster cluster, int slot) {
     put(cluster, slot);
     cluster.protocol().replaced(slot);
-    cluster.protocol().spoilt(slot);
-    cluster.node(slot).script().hasAnotherDisk();
+    cluster.protocol().markCorrupted(slot);
+    cluster.node(slot).script().onDiskReplaced();
   }
 
   /**
    * Replaces a machine's disk before bootstrap completes, when no acknowledged data can be lost.
    */
-  public void intoBeforeFounding(Cluster cluster, int slot) {
+  public void installBeforeBootstrap(Cluster cluster, int slot) {
     put(cluster, slot);
     cluster.wire().forget(slot);
   }

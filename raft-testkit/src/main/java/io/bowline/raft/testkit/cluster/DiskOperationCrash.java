@@ -32,28 +32,28 @@ public final class DiskOperationCrash {
   public void arm(int changesLeft, double survives) {
     changes = changesLeft;
     survival = survives;
-    strike();
+    installTriggers();
   }
 
   /**
    * Runs {@code then} just before the given disk modification of a snapshot step, in this process
    * or a later one.
    */
-  public void at(SnapshotStep awaited, int changesLeft, Runnable then) {
+  public void atSnapshotStep(SnapshotStep awaited, int changesLeft, Runnable then) {
     step = awaited;
     changesOfStep = changesLeft;
     atStep = then;
-    strike();
+    installTriggers();
   }
 
   /** Returns whether the pending action needs the node to receive a snapshot from a leader. */
   public boolean awaitsTransfer() {
-    return step != null && step.isOfTransfer();
+    return step != null && step.requiresTransfer();
   }
 
-  private void reached() {
+  private void onStepReached() {
     step = null;
-    if (!cluster.isHealed() && !cluster.calm().isQuiet()) {
+    if (!cluster.isHealed() && !cluster.faultFreePhases().faultsSuppressed()) {
       atStep.run();
     }
   }
@@ -61,22 +61,22 @@ public final class DiskOperationCrash {
   /** Attaches any pending trigger to a newly started process. */
   void started(NodeProcess fresh) {
     process = fresh;
-    strike();
+    installTriggers();
   }
 
-  private void strike() {
+  private void installTriggers() {
     NodeProcess living = process;
     if (changes > 0 && living != null && !living.life().isDead()) {
-      living.disk().arm(changes, this::struck);
+      living.disk().arm(changes, this::crash);
       changes = 0;
     }
     if (step != null && living != null && !living.life().isDead()) {
-      living.disk().steps().await(step, changesOfStep, this::reached);
+      living.disk().steps().await(step, changesOfStep, this::onStepReached);
     }
   }
 
-  private void struck() {
-    cluster.deaths().diedInCall();
+  private void crash() {
+    cluster.crashCoverage().recordDiskOperationCrash();
     Marks marks = cluster.simulation().marks();
     boolean inRecovery = process == null || process.node() == null;
     marks.hit(inRecovery ? NodeCoverage.DIED_IN_RECOVERY : NodeCoverage.DIED_IN_CALL);
@@ -98,7 +98,7 @@ public final class DiskOperationCrash {
     changes = 0;
     step = null;
     if (process != null) {
-      process.disk().steps().forget();
+      process.disk().steps().cancel();
       process.disk().disarm();
     }
   }

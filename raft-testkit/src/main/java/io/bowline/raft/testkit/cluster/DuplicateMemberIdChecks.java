@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class DuplicateMemberIdChecks implements FaultFreeListener {
   /** Time for the leader to reconnect and complete a handshake with every node. */
-  private static final long MET_NANOS = 1_200_000_000L;
+  private static final long HANDSHAKE_NANOS = 1_200_000_000L;
 
   private final Cluster cluster;
   private final Simulation simulation;
@@ -30,39 +30,39 @@ final class DuplicateMemberIdChecks implements FaultFreeListener {
   }
 
   @Override
-  public void calmBegins(long now) {
-    int mine = ++phase;
+  public void onPhaseStart(long now) {
+    int scheduledPhase = ++phase;
     for (SimulatedNode node : cluster.nodes()) {
       int slot = node.slot();
       Membership members = cluster.protocol().members().committed();
-      boolean bearsAName = members != null && members.member(cluster.id(slot)) != null;
-      if (node.node() != null && bearsAName && cluster.protocol().foundings().staysOut(slot)) {
-        simulation.world(now + MET_NANOS, slot, "operator", () -> add(slot, mine));
+      boolean hasMemberId = members != null && members.member(cluster.id(slot)) != null;
+      if (node.node() != null && hasMemberId && cluster.protocol().bootstrap().isNonMember(slot)) {
+        simulation.world(now + HANDSHAKE_NANOS, slot, "operator", () -> add(slot, scheduledPhase));
       }
     }
   }
 
   @Override
-  public void calmEnds(long now) {
+  public void onPhaseEnd(long now) {
     phase++;
   }
 
-  private void add(int slot, int mine) {
+  private void add(int slot, int scheduledPhase) {
     RaftNode<?, ?> leader = cluster.node(cluster.leaderSlot()).node();
-    if (mine == phase && leader != null) {
+    if (scheduledPhase == phase && leader != null) {
       RaftAdmin admin = leader.admin().within(Duration.ofSeconds(1));
       simulation.run(
           () -> {
             CompletableFuture<Void> unused =
                 admin
                     .addLearner(cluster.id(slot), Names.address(slot))
-                    .thenAccept(outcome -> told(slot, mine, outcome));
+                    .thenAccept(outcome -> checkOutcome(slot, scheduledPhase, outcome));
           });
     }
   }
 
-  private void told(int slot, int mine, MembershipOutcome outcome) {
-    if (mine == phase && outcome instanceof MembershipOutcome.Done done) {
+  private void checkOutcome(int slot, int scheduledPhase, MembershipOutcome outcome) {
+    if (scheduledPhase == phase && outcome instanceof MembershipOutcome.Done done) {
       throw simulation.failure(
           "STRANGER_REFUSED",
           "a different incarnation of "

@@ -32,10 +32,10 @@ final class EmbeddedCaller<C, R> {
   private final Life life;
   private final RaftNode<C, R> node;
   private final Prng random;
-  private final Prng watching;
-  private final ForeignCode foreign;
+  private final Prng watchRandom;
+  private final ForeignCode userCode;
   private boolean ended;
-  private boolean asks;
+  private boolean submitting;
 
   EmbeddedCaller(
       ServiceRunContext<C, R> service,
@@ -43,9 +43,9 @@ final class EmbeddedCaller<C, R> {
       Life life,
       RaftNode<C, R> node,
       Prng random,
-      ForeignCode foreign) {
+      ForeignCode userCode) {
     this.service = service;
-    this.foreign = foreign;
+    this.userCode = userCode;
     this.simulation = service.simulation();
     this.history = service.history();
     this.commands = service.commands();
@@ -53,13 +53,13 @@ final class EmbeddedCaller<C, R> {
     this.life = life;
     this.node = node;
     this.random = random;
-    this.watching = random.split("watches");
+    this.watchRandom = random.split("watches");
   }
 
   /** Starts making calls at random intervals. A mean of 0 disables the workload. */
   void begin(long meanNanos) {
     if (meanNanos > 0) {
-      askLater(meanNanos);
+      scheduleCall(meanNanos);
     }
   }
 
@@ -68,44 +68,45 @@ final class EmbeddedCaller<C, R> {
     ended = true;
   }
 
-  private void askLater(long meanNanos) {
+  private void scheduleCall(long meanNanos) {
     after(
         random.exponential(meanNanos),
         () -> {
-          simulation.run(() -> ask(random.nextInt(3) == 0));
-          if (watching.nextInt(8) == 0) {
+          simulation.run(() -> submit(random.nextInt(3) == 0));
+          if (watchRandom.nextInt(8) == 0) {
             simulation.run(this::watch);
           }
-          askLater(meanNanos);
+          scheduleCall(meanNanos);
         });
   }
 
   /** Schedules an action in this process, to be skipped if the workload has ended by then. */
-  private void after(long nanos, Runnable acts) {
+  private void after(long nanos, Runnable action) {
     simulation.at(
         simulation.now() + nanos,
         new Event(Event.Kind.CLIENT, life) {
           @Override
           public void happen() {
             if (!history.isEnded() && !ended) {
-              acts.run();
+              action.run();
             }
           }
         });
   }
 
   /**
-   * Proposes {@code count} commands, each padded by {@code more} bytes, then requests a snapshot.
+   * Proposes {@code count} commands, each padded by {@code paddingBytes} bytes, then requests a
+   * snapshot.
    */
-  void moveOn(int count, int more) {
+  void writeAndSnapshot(int count, int paddingBytes) {
     after(
         0,
         () ->
             simulation.run(
                 () -> {
                   for (int i = 0; i < count; i++) {
-                    commands.pad(more);
-                    ask(false);
+                    commands.pad(paddingBytes);
+                    submit(false);
                   }
                   commands.pad(0); // Clear padding left by a command refused before encoding.
                   CompletableFuture<SnapshotOutcome> unused = node.snapshot();
@@ -117,10 +118,10 @@ final class EmbeddedCaller<C, R> {
     if (life.isDead() || !node.isLeader()) {
       return;
     }
-    long index = Math.max(1, service.ghost().lastIndex() + watching.nextInt(3));
-    Reach reach = watching.nextBoolean() ? Reach.MAJORITY : Reach.ALL_VOTERS;
+    long index = Math.max(1, service.referenceLog().lastIndex() + watchRandom.nextInt(3));
+    Reach reach = watchRandom.nextBoolean() ? Reach.MAJORITY : Reach.ALL_VOTERS;
     WatchChecks.Watch watch =
-        history.watches().asked(slot, index, reach, ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+        history.watches().started(slot, index, reach, ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<?> unused =
         node.watch(index, reach)
             .whenComplete(
@@ -133,15 +134,15 @@ final class EmbeddedCaller<C, R> {
 
   /** Schedules an immediate lease read, to probe a lease that may no longer be valid. */
   void readByLease() {
-    after(1, () -> simulation.run(() -> ask(history.invoked(slot, ReadMode.lease(), random))));
+    after(1, () -> simulation.run(() -> submit(history.invoked(slot, ReadMode.lease(), random))));
   }
 
-  private void ask(boolean query) {
-    ask(history.invokedInAnyMode(slot, query, random));
+  private void submit(boolean query) {
+    submit(history.invokedInAnyMode(slot, query, random));
   }
 
-  private void ask(RecordedCall<C> call) {
-    call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+  private void submit(RecordedCall<C> call) {
+    call.setTimeout(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future;
     try {
       future = call.isQuery() ? node.read(call.value(), call.mode()) : node.propose(call.value());
@@ -149,25 +150,26 @@ final class EmbeddedCaller<C, R> {
       if (!Thrown.isForeign(thrown)) {
         throw thrown;
       }
-      history.neverAsked(call); // An OutOfMemoryError in a codec propagates to the caller.
+      history.onEncodeFailed(call); // An OutOfMemoryError in a codec propagates to the caller.
       return;
     }
     history.sent(call);
-    long askedAt = simulation.now();
-    asks = true;
+    long startedAt = simulation.now();
+    submitting = true;
     CompletableFuture<?> unused =
         future.whenComplete(
             (outcome, thrown) -> {
               if (!life.isDead()) {
                 history.returned(call, outcome, thrown);
                 if (call.isQuery() && outcome instanceof Outcome.Committed) {
-                  service.read(slot, askedAt, call.mode());
+                  service.onReadServed(slot, startedAt, call.mode());
                 }
-                if (!asks) { // An immediate refusal runs on the caller's thread, not the node's.
-                  foreign.called(Seam.CALLBACK);
+                if (!submitting) { // An immediate refusal runs on the caller's thread, not the
+                  // node's.
+                  userCode.called(Seam.CALLBACK);
                 }
               }
             });
-    asks = false;
+    submitting = false;
   }
 }

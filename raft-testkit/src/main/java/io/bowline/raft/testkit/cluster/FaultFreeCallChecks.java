@@ -26,29 +26,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListener {
   /** A node may account for up to this multiple of the bytes of outstanding calls. */
-  private static final int HELD = 4;
+  private static final int HELD_BYTES_FACTOR = 4;
 
   /** Minimum number of calls of one kind and caller for the median to be checked. */
-  private static final int LEAST_FOR_MEDIAN = 7;
+  private static final int MIN_MEDIAN_SAMPLES = 7;
 
   /** Allowance for the backoff of a client that was affected by earlier faults. */
-  private static final long CLIENT_NANOS = 400_000_000L;
+  private static final long CLIENT_RECOVERY_NANOS = 400_000_000L;
 
   /** Maximum backoff of a client after an overload refusal. */
-  private static final long REST_NANOS = 200_000_000L;
+  private static final long OVERLOAD_BACKOFF_NANOS = 200_000_000L;
 
   private final Cluster cluster;
   private final Simulation simulation;
   private final ClusterSettings settings;
   private final FaultFreeLatencyBound bound;
-  private final InFlightCallCounter underWay;
-  private final RefusalCauseChecks trouble;
-  private final PreferredReadNodeState nearby;
-  private final Set<Asked> open = new LinkedHashSet<>();
-  private final Map<String, List<Asked>> answered = new TreeMap<>();
+  private final InFlightCallCounter inFlight;
+  private final RefusalCauseChecks refusalCauses;
+  private final PreferredReadNodeState readNodes;
+  private final Set<TimedCall> open = new LinkedHashSet<>();
+  private final Map<String, List<TimedCall>> answered = new TreeMap<>();
 
   /** For each machine, the latest start time of a successful call. */
-  private final long[] answeredTo;
+  private final long[] lastSuccessStartedAt;
 
   private final long[] overloadedAt;
 
@@ -57,48 +57,48 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     this.simulation = cluster.simulation();
     this.settings = settings;
     this.bound = FaultFreeLatencyBound.of(settings);
-    this.underWay = cluster.history().underWay();
-    this.nearby = new PreferredReadNodeState(cluster);
-    this.trouble = new RefusalCauseChecks(cluster, settings);
-    this.answeredTo = new long[cluster.machines()];
+    this.inFlight = cluster.history().inFlight();
+    this.readNodes = new PreferredReadNodeState(cluster);
+    this.refusalCauses = new RefusalCauseChecks(cluster, settings);
+    this.lastSuccessStartedAt = new long[cluster.machines()];
     this.overloadedAt = new long[cluster.machines()];
   }
 
   /** A call made during a fault-free phase. */
-  final class Asked implements FaultFreeCallListener.Asked {
+  final class TimedCall implements FaultFreeCallListener.TrackedCall {
     private Kind kind;
     private Caller caller;
     private final int slot;
     private final long at = simulation.now();
-    private final int before = underWay.heldCount();
-    private final boolean settles;
+    private final int before = inFlight.heldCount();
+    private final boolean clientRecovering;
     private long queuedBytes;
-    private long heldBytes = underWay.heldBytes();
-    private long took;
+    private long heldBytes = inFlight.heldBytes();
+    private long latency;
 
     private final long lagBytes;
 
-    private Asked(Kind kind, Caller caller, int slot) {
+    private TimedCall(Kind kind, Caller caller, int slot) {
       this.kind = kind;
       this.caller = caller;
       this.slot = slot;
-      this.lagBytes = kind == Kind.READ_NEARBY ? nearby.lagBytes(slot) : 0;
-      this.queuedBytes = underWay.bytes() + lagBytes;
-      this.settles =
+      this.lagBytes = kind == Kind.READ_NEARBY ? readNodes.lagBytes(slot) : 0;
+      this.queuedBytes = inFlight.bytes() + lagBytes;
+      this.clientRecovering =
           slot >= cluster.size()
-              && (kind == Kind.READ_NEARBY || answeredTo[slot] <= inTroubleUntil(slot));
+              && (kind == Kind.READ_NEARBY || lastSuccessStartedAt[slot] <= disruptedUntil(slot));
     }
 
     @Override
-    public void is(Kind otherKind, Caller otherCaller) {
+    public void classify(Kind otherKind, Caller otherCaller) {
       kind = otherKind;
       caller = otherCaller;
     }
 
     @Override
     public void sent() {
-      queuedBytes = underWay.bytes() + lagBytes;
-      heldBytes = underWay.heldBytes();
+      queuedBytes = inFlight.bytes() + lagBytes;
+      heldBytes = inFlight.heldBytes();
     }
 
     /** Checks the outcome, unless the fault-free phase ended first. */
@@ -107,13 +107,13 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       if (!open.remove(this)) {
         return;
       }
-      took = simulation.now() - at;
+      latency = simulation.now() - at;
       if (outcome instanceof Outcome.Committed) {
-        requireSoon(this, "completed");
-        if (!hadToRest()) {
+        checkLatency(this, "completed");
+        if (!backedOff()) {
           answered.computeIfAbsent(kind + " by " + caller, any -> new ArrayList<>()).add(this);
         }
-      } else if (!isExcused(this, outcome)) {
+      } else if (!isAllowedFailure(this, outcome)) {
         throw simulation.failure("CALM_SERVES", this + " ended with " + outcome);
       }
     }
@@ -130,12 +130,13 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     /**
      * Returns whether the client may have delayed this call to back off after an overload refusal.
      */
-    private boolean hadToRest() {
-      return overloadedAt[slot] > Math.max(0, at - REST_NANOS);
+    private boolean backedOff() {
+      return overloadedAt[slot] > Math.max(0, at - OVERLOAD_BACKOFF_NANOS);
     }
 
-    private long worst() {
-      return bound.worst(queuedBytes) + (settles ? Math.max(0, settledBy(slot) - at) : 0);
+    private long maxLatencyNanos() {
+      return bound.maxNanos(queuedBytes)
+          + (clientRecovering ? Math.max(0, recoveryDeadline(slot) - at) : 0);
     }
 
     @Override
@@ -152,45 +153,47 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
    * Returns when faults stopped affecting a client. Its own pause counts, because on resuming it
    * considers every node unresponsive.
    */
-  private long inTroubleUntil(int slot) {
+  private long disruptedUntil(int slot) {
     Life life = cluster.clients().get(slot - cluster.size()).life();
-    return Math.max(cluster.calm().settledSince(), life == null ? 0 : life.pausedUntil());
+    return Math.max(
+        cluster.faultFreePhases().settledSince(), life == null ? 0 : life.pausedUntil());
   }
 
   /**
    * Returns when a client must have recovered from earlier faults. It may need one attempt timeout
    * to abandon an unresponsive node, and ignores redirects to that node for another.
    */
-  private long settledBy(int slot) {
-    return inTroubleUntil(slot) + CLIENT_NANOS + 2 * client(slot).attemptNanos();
+  private long recoveryDeadline(int slot) {
+    return disruptedUntil(slot) + CLIENT_RECOVERY_NANOS + 2 * client(slot).attemptNanos();
   }
 
   /** Upper bound on the number of sessions opened directly on nodes. */
   private long openings;
 
   @Override
-  public @Nullable Asked asked(Kind kind, int slot) {
-    if (!cluster.calm().isCalm() || (kind == Kind.READ_NEARBY && nearby.asksAnOutsider(slot))) {
+  public @Nullable TimedCall onCallStarted(Kind kind, int slot) {
+    if (!cluster.faultFreePhases().isActive()
+        || (kind == Kind.READ_NEARBY && readNodes.readsFromNonParticipant(slot))) {
       return null;
     }
-    Asked asked = new Asked(kind, slot < cluster.size() ? Caller.NODE : Caller.CLIENT, slot);
-    open.add(asked);
+    TimedCall call = new TimedCall(kind, slot < cluster.size() ? Caller.NODE : Caller.CLIENT, slot);
+    open.add(call);
     openings += kind == Kind.OPENING || kind == Kind.REPEATED ? 1 : 0;
-    return asked;
+    return call;
   }
 
   /** Returns the latency bound, in nanoseconds, for a call that starts now. */
-  long worstNow() {
-    return bound.worst(underWay.bytes());
+  long currentLatencyBound() {
+    return bound.maxNanos(inFlight.bytes());
   }
 
   @Override
   public void ended(int slot, boolean query, long askedAt, Outcome<?> outcome) {
     if (outcome instanceof Outcome.Committed) {
-      answeredTo[slot] = Math.max(answeredTo[slot], askedAt);
+      lastSuccessStartedAt[slot] = Math.max(lastSuccessStartedAt[slot], askedAt);
     }
-    if (query || !sessionsAreFew()) {
-      trouble.ended(slot, query, askedAt, outcome);
+    if (query || !sessionLimitReachable()) {
+      refusalCauses.ended(slot, query, askedAt, outcome);
     }
   }
 
@@ -200,12 +203,12 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       return;
     }
     overloadedAt[client] = simulation.now();
-    trouble.overloaded(client);
-    if (!cluster.calm().isCalm()) {
+    refusalCauses.overloaded(client);
+    if (!cluster.faultFreePhases().isActive()) {
       return;
     }
-    int calls = underWay.heldCount() + uncounted();
-    if (!isReached(over, client, calls, underWay.heldBytes())) {
+    int calls = inFlight.heldCount() + uncounted();
+    if (!isLimitReached(over, client, calls, inFlight.heldBytes())) {
       throw simulation.failure(
           "CALM_SERVES",
           "client "
@@ -222,43 +225,43 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
    * Returns whether the attempt timeout is so short that the client's own retries may delay the
    * call.
    */
-  private boolean isImpatient(Asked asked) {
-    return asked.caller == Caller.CLIENT
-        && client(asked.slot).attemptNanos() < bound.worst(asked.queuedBytes);
+  private boolean retriesTooEarly(TimedCall call) {
+    return call.caller == Caller.CLIENT
+        && client(call.slot).attemptNanos() < bound.maxNanos(call.queuedBytes);
   }
 
-  private void requireSoon(Asked asked, String what) {
-    boolean rests = asked.hadToRest() || hasNoSession(asked) || isImpatient(asked);
-    boolean hasLeft = asked.kind == Kind.READ_NEARBY && nearby.asksAnOutsider(asked.slot);
-    if (asked.took > asked.worst() && !rests && !hasLeft) {
+  private void checkLatency(TimedCall call, String what) {
+    boolean exempt = call.backedOff() || hasNoSession(call) || retriesTooEarly(call);
+    boolean hasLeft = call.kind == Kind.READ_NEARBY && readNodes.readsFromNonParticipant(call.slot);
+    if (call.latency > call.maxLatencyNanos() && !exempt && !hasLeft) {
       throw simulation.failure(
           "CALM_IN_TIME",
-          asked
+          call
               + (" "
                   + what
                   + " after "
-                  + asked.took / 1e6
+                  + call.latency / 1e6
                   + " ms; the limit is "
-                  + asked.worst() / 1e6)
-              + (" ms (" + bound + ", " + asked.queuedBytes + " bytes queued)"));
+                  + call.maxLatencyNanos() / 1e6)
+              + (" ms (" + bound + ", " + call.queuedBytes + " bytes queued)"));
     }
   }
 
   // Failures that are allowed even without faults.
 
-  private boolean isExcused(Asked asked, Outcome<?> outcome) {
-    if ((hasNoSession(asked) && asked.kind != Kind.READ)
-        || (asked.isInSession() && isExcusedInSession(outcome))) {
+  private boolean isAllowedFailure(TimedCall call, Outcome<?> outcome) {
+    if ((hasNoSession(call) && call.kind != Kind.READ)
+        || (call.isInSession() && isAllowedSessionFailure(outcome))) {
       return true;
     }
-    if (asked.caller == Caller.CLIENT && ranOutOfTime(outcome)) {
+    if (call.caller == Caller.CLIENT && ranOutOfTime(outcome)) {
       // Other callers may have filled a limit before each attempt.
-      return asked.hadToRest()
-          || isImpatient(asked)
-          || (asked.settles && simulation.now() <= settledBy(asked.slot));
+      return call.backedOff()
+          || retriesTooEarly(call)
+          || (call.clientRecovering && simulation.now() <= recoveryDeadline(call.slot));
     }
-    boolean node = asked.caller != Caller.CLIENT;
-    if (node && !cluster.calm().takesPart(asked.slot)) {
+    boolean node = call.caller != Caller.CLIENT;
+    if (node && !cluster.faultFreePhases().participates(call.slot)) {
       return true; // The node may have halted or lost leadership.
     }
     if (!(outcome instanceof Outcome.NotCommitted<?> not)) {
@@ -269,13 +272,13 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       return group().leaseBoundNanos() == 0;
     }
     if (refusal instanceof Refusal.Overloaded over) {
-      return isReached(over, asked.slot, asked.before + 1 + uncounted(), asked.heldBytes);
+      return isLimitReached(over, call.slot, call.before + 1 + uncounted(), call.heldBytes);
     }
     int leader = cluster.leaderSlot();
     return node
-        && asked.kind != Kind.READ_NEARBY
+        && call.kind != Kind.READ_NEARBY
         && refusal instanceof Refusal.NotLeader
-        && leader != asked.slot
+        && leader != call.slot
         && cluster.id(leader).equals(not.leader());
   }
 
@@ -290,13 +293,13 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
    * outcome for a retry refused as overloaded (its first attempt was applied). Other calls verify
    * that the overload is real.
    */
-  private boolean isExcusedInSession(Outcome<?> outcome) {
+  private boolean isAllowedSessionFailure(Outcome<?> outcome) {
     if (outcome instanceof Outcome.Unknown<?> unknown) {
       return unknown.reason().contains(Refusal.Overloaded.class.getSimpleName());
     }
     return outcome instanceof Outcome.NotCommitted<?> not
         && not.refusal() instanceof Refusal.SessionExpired
-        && sessionsAreFew();
+        && sessionLimitReachable();
   }
 
   /**
@@ -305,28 +308,28 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
    */
   private int uncounted() {
     int uncounted = settings.clients().size() + 1;
-    for (Asked asked : open) {
-      uncounted += asked.kind == Kind.OPENING || asked.kind == Kind.REPEATED ? 1 : 0;
+    for (TimedCall call : open) {
+      uncounted += call.kind == Kind.OPENING || call.kind == Kind.REPEATED ? 1 : 0;
     }
     return uncounted;
   }
 
   /** Returns whether the simulator's own counts allow the reported limit to have been reached. */
-  private boolean isReached(Refusal.Overloaded over, int asker, int calls, long bytes) {
+  private boolean isLimitReached(Refusal.Overloaded over, int callerSlot, int calls, long bytes) {
     if (over.limit().equals("maxSessions")) {
-      return sessionsAreFew();
+      return sessionLimitReachable();
     }
     if (over.limit().equals("maxRepliesPerSession")) { // Later calls can overtake a refused one.
-      return asker >= cluster.size() && client(asker).maxInFlight() > over.allowed();
+      return callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > over.allowed();
     }
     if (over.limit().equals("maxReplyBytes")) { // Each session keeps its last reply for retries.
-      boolean passes = asker >= cluster.size() && client(asker).maxInFlight() > 1;
-      long most = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
-      return most * cluster.ghost().longestReply() > over.allowed();
+      boolean passes = callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > 1;
+      long maxReplies = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
+      return maxReplies * cluster.referenceLog().longestReply() > over.allowed();
     }
     // The node holds a call's bytes until its callback returns, but the history releases them
     // earlier.
-    long held = HELD * (bytes + (long) calls * Frame.HEADER_BYTES);
+    long held = HELD_BYTES_FACTOR * (bytes + (long) calls * Frame.HEADER_BYTES);
     long taken = over.limit().endsWith("Bytes") ? held : calls;
     if (over.limit().startsWith("fair share of ")) {
       // Fair sharing starts at 80% of the limit.
@@ -339,48 +342,48 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
    * Returns whether the client may be waiting for a new session after eviction. Its backoff then
    * delays queries too.
    */
-  private boolean hasNoSession(Asked asked) {
-    return asked.caller == Caller.CLIENT && sessionsAreFew();
+  private boolean hasNoSession(TimedCall call) {
+    return call.caller == Caller.CLIENT && sessionLimitReachable();
   }
 
   private GroupSettings group() {
     return cluster.protocol().members().settings(settings.group());
   }
 
-  private boolean sessionsAreFew() {
-    return cluster.protocol().members().least(settings.group(), GroupSettings::maxSessions)
+  private boolean sessionLimitReachable() {
+    return cluster.protocol().members().minSetting(settings.group(), GroupSettings::maxSessions)
         < sessions();
   }
 
   /** Returns an upper bound on the number of sessions opened so far. */
   private long sessions() {
-    int lives = cluster.clients().stream().mapToInt(SimulatedClient::lives).sum();
+    int lives = cluster.clients().stream().mapToInt(SimulatedClient::startCount).sum();
     return 2L * lives + openings;
   }
 
   @Override
-  public void calmBegins(long now) {
-    cluster.nodes().forEach(node -> node.withProcess(NodeProcess::askInCalm));
+  public void onPhaseStart(long now) {
+    cluster.nodes().forEach(node -> node.withProcess(NodeProcess::startFaultFreeCalls));
   }
 
   @Override
-  public void calmEnds(long now) {
-    for (Asked asked : List.copyOf(open)) {
-      asked.took = now - asked.at;
-      requireSoon(asked, "was still pending");
+  public void onPhaseEnd(long now) {
+    for (TimedCall call : List.copyOf(open)) {
+      call.latency = now - call.at;
+      checkLatency(call, "was still pending");
     }
     answered.forEach(this::requireMedian);
     open.clear();
     answered.clear();
   }
 
-  private void requireMedian(String which, List<Asked> calls) {
-    if (calls.size() < LEAST_FOR_MEDIAN) {
+  private void requireMedian(String which, List<TimedCall> calls) {
+    if (calls.size() < MIN_MEDIAN_SAMPLES) {
       return;
     }
-    long took = median(calls.stream().mapToLong(asked -> asked.took).toArray());
-    long bytes = median(calls.stream().mapToLong(asked -> asked.queuedBytes).toArray());
-    if (took > bound.median(bytes)) {
+    long latency = median(calls.stream().mapToLong(call -> call.latency).toArray());
+    long bytes = median(calls.stream().mapToLong(call -> call.queuedBytes).toArray());
+    if (latency > bound.medianNanos(bytes)) {
       throw simulation.failure(
           "CALM_MEDIAN",
           String.format(
@@ -389,8 +392,8 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
                   + "(%s, %d bytes queued)",
               calls.size(),
               which,
-              took / 1e6,
-              bound.median(bytes) / 1e6,
+              latency / 1e6,
+              bound.medianNanos(bytes) / 1e6,
               bound,
               bytes));
     }

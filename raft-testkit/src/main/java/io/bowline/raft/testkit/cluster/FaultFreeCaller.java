@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * commands, session commands and their retries. Followers are called too and must name the leader.
  */
 final class FaultFreeCaller<C, R> {
-  private static final int ROUNDS_A_TIMEOUT = 4;
-  private static final long MOST_BYTES = 256 << 10;
+  private static final int ROUNDS_PER_TIMEOUT = 4;
+  private static final long MAX_PADDING_BYTES = 256 << 10;
 
   private final ServiceRunContext<C, R> service;
   private final Simulation simulation;
@@ -35,7 +35,7 @@ final class FaultFreeCaller<C, R> {
   private final Life life;
   private final RaftNode<C, R> node;
   private final Prng random;
-  private final FaultFreePhases calm;
+  private final FaultFreePhases phases;
   private final long pauseNanos;
   private final int largeBytes;
   private @Nullable RaftSession<C, R> session;
@@ -60,55 +60,56 @@ final class FaultFreeCaller<C, R> {
     this.life = life;
     this.node = node;
     this.random = random;
-    this.calm = cluster.calm();
-    this.pauseNanos = calm.patienceNanos() / ROUNDS_A_TIMEOUT;
-    boolean hasRoom =
-        settings.maxUncommittedBytes() > 2 * MOST_BYTES
+    this.phases = cluster.faultFreePhases();
+    this.pauseNanos = phases.maxElectionTimeoutNanos() / ROUNDS_PER_TIMEOUT;
+    boolean largeCommandsFit =
+        settings.maxUncommittedBytes() > 2 * MAX_PADDING_BYTES
             && cluster.nodes().stream()
-                .allMatch(each -> each.settings().mostReceivedBytes() > 8 * MOST_BYTES);
-    this.largeBytes = hasRoom ? (int) Math.min(MOST_BYTES, 2 * settings.maxBatchBytes()) : 0;
+                .allMatch(each -> each.settings().maxReceivedBytes() > 8 * MAX_PADDING_BYTES);
+    this.largeBytes =
+        largeCommandsFit ? (int) Math.min(MAX_PADDING_BYTES, 2 * settings.maxBatchBytes()) : 0;
   }
 
   /**
    * Starts the workload with a new session, because the previous phase's session may have expired.
    */
-  void calmBegins() {
+  void startPhase() {
     session = null;
-    begin();
+    scheduleRound();
   }
 
   /** Schedules rounds of calls until the fault-free phase ends. */
-  private void begin() {
+  private void scheduleRound() {
     simulation.at(
         simulation.now() + random.nextLong(pauseNanos),
         new Event(Event.Kind.CLIENT, life) {
           @Override
           public void happen() {
-            if (calm.isCalm() && !history.isEnded()) {
-              simulation.run(() -> round());
-              begin();
+            if (phases.isActive() && !history.isEnded()) {
+              simulation.run(() -> runRound());
+              scheduleRound();
             }
           }
         });
   }
 
-  private void round() {
-    ask(Kind.READ, Caller.NODE, node::read, FaultFreeCaller::nothing);
-    askInAnyMode();
-    ask(Kind.WRITE, Caller.NODE, node::propose, this::askInCallback);
+  private void runRound() {
+    submit(Kind.READ, Caller.NODE, node::read, FaultFreeCaller::nothing);
+    readInRandomMode();
+    submit(Kind.WRITE, Caller.NODE, node::propose, this::submitFromCallback);
     if (largeBytes > 0 && random.nextInt(4) == 0) {
       service.commands().pad(largeBytes);
-      ask(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreeCaller::nothing);
+      submit(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreeCaller::nothing);
       service.commands().pad(0); // Clear padding left by a command refused before encoding.
     }
     if (session == null) {
-      open();
+      openSession();
     } else {
-      askInSession(session);
+      proposeInSession(session);
     }
   }
 
-  private void askInAnyMode() {
+  private void readInRandomMode() {
     if (history.isEnded()) {
       return;
     }
@@ -119,30 +120,33 @@ final class FaultFreeCaller<C, R> {
         FaultFreeCaller::nothing);
   }
 
-  private void askInCallback() {
-    ask(Kind.READ, Caller.CALLBACK, node::read, FaultFreeCaller::nothing);
-    ask(Kind.WRITE, Caller.CALLBACK, node::propose, FaultFreeCaller::nothing);
+  private void submitFromCallback() {
+    submit(Kind.READ, Caller.CALLBACK, node::read, FaultFreeCaller::nothing);
+    submit(Kind.WRITE, Caller.CALLBACK, node::propose, FaultFreeCaller::nothing);
   }
 
-  private @Nullable RecordedCall<C> ask(
-      Kind kind, Caller caller, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
+  private @Nullable RecordedCall<C> submit(
+      Kind kind,
+      Caller caller,
+      Function<C, CompletableFuture<Outcome<R>>> operation,
+      Runnable then) {
     if (history.isEnded()) {
       return null;
     }
     RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
     if (kind == Kind.READ && !call.isQuery()) {
-      how = node::propose; // The application has no queries.
+      operation = node::propose; // The application has no queries.
     } else {
-      call.isAsked(kind, caller);
+      call.classify(kind, caller);
     }
-    send(call, how, then);
+    send(call, operation, then);
     return call;
   }
 
   private void send(
-      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> how, Runnable then) {
-    call.endsWithin(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
-    CompletableFuture<Outcome<R>> future = how.apply(call.value());
+      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> operation, Runnable then) {
+    call.setTimeout(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+    CompletableFuture<Outcome<R>> future = operation.apply(call.value());
     history.sent(call);
     CompletableFuture<?> unused =
         future.whenComplete(
@@ -166,8 +170,8 @@ final class FaultFreeCaller<C, R> {
     }
   }
 
-  private void open() {
-    FaultFreeCallListener.Asked asked = history.inCalm(Kind.OPENING, slot);
+  private void openSession() {
+    FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.OPENING, slot);
     CompletableFuture<?> unused =
         node.openSession()
             .whenComplete(
@@ -184,21 +188,21 @@ final class FaultFreeCaller<C, R> {
   /**
    * Proposes a command in a session and repeats it after it commits. Both replies must be equal.
    */
-  private void askInSession(RaftSession<C, R> in) {
+  private void proposeInSession(RaftSession<C, R> in) {
     long sequence = in.nextSequence();
     List<@Nullable RecordedCall<C>> first = new ArrayList<>();
     first.add(
-        ask(
+        submit(
             Kind.WRITE_IN_SESSION,
             Caller.NODE,
-            value -> unlessRefused(in, sequence, in.propose(sequence, value)),
-            () -> askAgain(in, sequence, first.get(0))));
+            value -> forgetOnFailure(in, sequence, in.propose(sequence, value)),
+            () -> retry(in, sequence, first.get(0))));
   }
 
   /**
    * Releases the sequence number if the command does not succeed, because it will not be retried.
    */
-  private CompletableFuture<Outcome<R>> unlessRefused(
+  private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
     return asked.whenComplete(
         (outcome, thrown) -> {
@@ -208,11 +212,11 @@ final class FaultFreeCaller<C, R> {
         });
   }
 
-  private void askAgain(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
+  private void retry(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
     if (call == null) {
       return;
     }
-    FaultFreeCallListener.Asked asked = history.inCalm(Kind.REPEATED, slot);
+    FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
     service.commands().serial(call.serial());
     CompletableFuture<?> unused =
         in.propose(sequence, call.value())

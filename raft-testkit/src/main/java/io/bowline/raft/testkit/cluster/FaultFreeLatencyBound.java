@@ -7,12 +7,12 @@ import java.util.Locale;
  * for message delays, fsyncs, scheduling delays, apply time and queued data. They exclude election
  * timeouts, heartbeats and backoff, so a call that waits for one of those fails the check.
  *
- * @param forceNanos mean fsync time of the slowest disk
+ * @param fsyncNanos mean fsync time of the slowest disk
  * @param stageNanos largest mean scheduling delay of a stage
  * @param applyNanos mean batch time of the slowest state machine
  * @param batchBytes smallest batch or send window size
  */
-record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, long batchBytes) {
+record FaultFreeLatencyBound(long fsyncNanos, long stageNanos, long applyNanos, long batchBytes) {
   private static final long MILLI = 1_000_000L;
 
   static FaultFreeLatencyBound of(ClusterSettings settings) {
@@ -21,7 +21,7 @@ record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, 
     long apply = 0;
     long batch = Long.MAX_VALUE;
     for (NodeSettings node : settings.nodes()) {
-      force = Math.max(force, node.forceNanos());
+      force = Math.max(force, node.fsyncNanos());
       stage = Math.max(stage, node.stageNanos());
       apply = Math.max(apply, node.applyNanos());
       batch = Math.min(batch, Math.min(node.maxBatchBytes(), node.maxInflightBytes()));
@@ -33,24 +33,24 @@ record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, 
    * Estimates the time to drain queued bytes: each window needs a round trip and an fsync at each
    * end.
    */
-  private long queued(long bytes) {
-    return bytes / batchBytes * (2 * MILLI + 3 * forceNanos + 4 * stageNanos + applyNanos);
+  private long queueingNanos(long bytes) {
+    return bytes / batchBytes * (2 * MILLI + 3 * fsyncNanos + 4 * stageNanos + applyNanos);
   }
 
   /**
    * Returns the limit for any single call. Fsync and scheduling delays are exponentially
    * distributed; the chance that one call totals 30 times their mean is about 1 in 10^11.
    */
-  long worst(long bytes) {
-    return 15 * MILLI + 30 * (forceNanos + stageNanos) + 12 * applyNanos + 3 * queued(bytes);
+  long maxNanos(long bytes) {
+    return 15 * MILLI + 30 * (fsyncNanos + stageNanos) + 12 * applyNanos + 3 * queueingNanos(bytes);
   }
 
   /**
    * Returns the limit for the median. It allows three fsyncs (one already running, one local and
    * one remote), tripled because several calls can share a slow fsync.
    */
-  long median(long bytes) {
-    return 5 * MILLI + 9 * (forceNanos + stageNanos + applyNanos) + queued(bytes);
+  long medianNanos(long bytes) {
+    return 5 * MILLI + 9 * (fsyncNanos + stageNanos + applyNanos) + queueingNanos(bytes);
   }
 
   @Override
@@ -58,7 +58,7 @@ record FaultFreeLatencyBound(long forceNanos, long stageNanos, long applyNanos, 
     return String.format(
         Locale.ROOT,
         "fsync %.2f ms, scheduling delay %.2f ms, apply %.2f ms, batch %d bytes",
-        forceNanos / 1e6,
+        fsyncNanos / 1e6,
         stageNanos / 1e6,
         applyNanos / 1e6,
         batchBytes);

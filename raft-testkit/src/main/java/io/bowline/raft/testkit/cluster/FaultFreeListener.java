@@ -5,10 +5,10 @@ public interface FaultFreeListener {
   /**
    * Called once all participating nodes have settled. No fault is injected until the phase ends.
    */
-  void calmBegins(long now);
+  void onPhaseStart(long now);
 
   /**
    * Called when faults resume, the nodes must settle again, or the cluster is healed permanently.
    */
-  void calmEnds(long now);
+  void onPhaseEnd(long now);
 }

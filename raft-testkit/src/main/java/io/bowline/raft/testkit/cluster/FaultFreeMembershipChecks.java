@@ -24,7 +24,7 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
           MembershipChangeKind.DESCRIBE);
 
   /** Time to connect to a new node and complete the handshake. */
-  private static final long MET_NANOS = 1_500_000_000L;
+  private static final long HANDSHAKE_NANOS = 1_500_000_000L;
 
   /**
    * A change may take as long as three calls: two consecutive entries and a check of the result.
@@ -45,14 +45,15 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
   }
 
   @Override
-  public void calmBegins(long now) {
-    int mine = ++phase;
+  public void onPhaseStart(long now) {
+    int scheduledPhase = ++phase;
     int leader = cluster.leaderSlot();
-    MemberIncarnations.Committed read = cluster.operators().read();
-    boolean isWhole =
+    MemberIncarnations.Committed read = cluster.operators().readMembership();
+    boolean allIntact =
         read != null
-            && read.membership().members().stream().noneMatch(cluster.protocol().budget()::isLost);
-    if (read == null || !isWhole || !cluster.operators().haveWorked()) {
+            && read.membership().members().stream()
+                .noneMatch(cluster.protocol().corruptionBudget()::isLost);
+    if (read == null || !allIntact || !cluster.operators().hasRequestedChange()) {
       return;
     }
     MembershipChangeGenerator draw =
@@ -61,34 +62,39 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
             .draw(KINDS.get(random.nextInt(KINDS.size())));
     draw.newcomers().forEach(cluster::restart);
     long heartbeat = cluster.node(leader).settings().heartbeatNanos();
-    long most =
-        CALLS * (calls.worstNow() + heartbeat) + (draw.newcomers().isEmpty() ? 0 : MET_NANOS);
-    OperatorRequest errand = cluster.operators().ask(draw.changes(), Duration.ofNanos(most));
-    if (errand != null) {
+    long limitNanos =
+        CALLS * (calls.currentLatencyBound() + heartbeat)
+            + (draw.newcomers().isEmpty() ? 0 : HANDSHAKE_NANOS);
+    OperatorRequest request =
+        cluster.operators().submit(draw.changes(), Duration.ofNanos(limitNanos));
+    if (request != null) {
       simulation.world(
-          now + most, leader, "membership change deadline", () -> requireDone(errand, mine, most));
+          now + limitNanos,
+          leader,
+          "membership change deadline",
+          () -> requireDone(request, scheduledPhase, limitNanos));
     }
   }
 
   @Override
-  public void calmEnds(long now) {
+  public void onPhaseEnd(long now) {
     phase++;
   }
 
-  private void requireDone(OperatorRequest errand, int mine, long most) {
-    if (mine != phase) {
+  private void requireDone(OperatorRequest request, int scheduledPhase, long limitNanos) {
+    if (scheduledPhase != phase) {
       return;
     }
-    if (!(errand.outcome() instanceof Done) || errand.wish().calls() > 1) {
+    if (!(request.outcome() instanceof Done) || request.change().calls() > 1) {
       throw simulation.failure(
           "CALM_WISH_IS_DONE",
-          errand.wish()
+          request.change()
               + " should succeed at the first attempt, but has outcome "
-              + errand.outcome()
+              + request.outcome()
               + " after "
-              + errand.wish().calls()
+              + request.change().calls()
               + " attempts and "
-              + most / 1e6
+              + limitNanos / 1e6
               + " ms");
     }
     simulation.marks().hit(MembershipCoverage.WISH_DONE_IN_CALM);

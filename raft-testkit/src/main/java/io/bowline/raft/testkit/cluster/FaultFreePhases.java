@@ -25,40 +25,40 @@ import org.jspecify.annotations.Nullable;
  * listeners are notified. A leadership transfer deactivates it until the nodes settle again.
  */
 public final class FaultFreePhases {
-  private static final long LOOK_NANOS = 50_000_000L;
+  private static final long POLL_NANOS = 50_000_000L;
 
   private final Cluster cluster;
   private final Simulation simulation;
   private final List<FaultFreeListener> listeners = new ArrayList<>();
-  private final List<Runnable> later = new ArrayList<>();
-  private final long patience;
+  private final List<Runnable> deferredFaults = new ArrayList<>();
+  private final long maxElectionTimeout;
   private final FaultFreeCallChecks calls;
-  private final FaultFreeStabilityChecks group;
+  private final FaultFreeStabilityChecks stabilityChecks;
 
   /** Slots that were not participating when the phase became active. */
-  private final Set<Integer> outside = new TreeSet<>();
+  private final Set<Integer> excludedSlots = new TreeSet<>();
 
   private @Nullable NetworkSettings network;
-  private boolean quiet;
-  private boolean calm;
+  private boolean suppressed;
+  private boolean active;
   private int phase;
-  private long hinderedAt;
+  private long disruptedAt;
   private long settledSince;
   private long committedBefore;
 
   FaultFreePhases(Cluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
-    this.patience =
+    this.maxElectionTimeout =
         settings.nodes().stream().mapToLong(NodeSettings::electionTimeoutNanos).max().orElse(0);
     this.calls = new FaultFreeCallChecks(cluster, settings);
-    this.group = new FaultFreeStabilityChecks(cluster, settings, calls);
+    this.stabilityChecks = new FaultFreeStabilityChecks(cluster, settings, calls);
   }
 
   /** Registers the checks that apply during fault-free phases. */
-  void holdToServing() {
-    observe(group);
-    cluster.network().observe(group);
+  void registerChecks() {
+    observe(stabilityChecks);
+    cluster.network().observe(stabilityChecks);
     observe(new DuplicateMemberIdChecks(cluster));
     observe(new FaultFreeMembershipChecks(cluster, calls));
     observe(calls);
@@ -71,13 +71,13 @@ public final class FaultFreePhases {
   }
 
   /** Returns the largest election timeout of any node. */
-  public long patienceNanos() {
-    return patience;
+  public long maxElectionTimeoutNanos() {
+    return maxElectionTimeout;
   }
 
   /** Returns the checks on leader stability and follower progress. */
-  FaultFreeStabilityChecks group() {
-    return group;
+  FaultFreeStabilityChecks stabilityChecks() {
+    return stabilityChecks;
   }
 
   /**
@@ -85,9 +85,9 @@ public final class FaultFreePhases {
    * others must settle again.
    */
   void leadershipLost(int slot, long term) {
-    group.leadershipLost(slot, term);
-    if (calm && cluster.protocol().isSpoilt(slot)) {
-      hinderedAt = simulation.now();
+    stabilityChecks.leadershipLost(slot, term);
+    if (active && cluster.protocol().isCorrupted(slot)) {
+      disruptedAt = simulation.now();
       unsettle();
     }
   }
@@ -97,16 +97,16 @@ public final class FaultFreePhases {
   }
 
   /** Returns whether faults are suppressed, even if the nodes have not settled yet. */
-  public boolean isQuiet() {
-    return quiet;
+  public boolean faultsSuppressed() {
+    return suppressed;
   }
 
   /**
    * Returns whether all participating nodes, disks and clocks have run normally for {@code nanos},
    * so that earlier faults no longer excuse a failure.
    */
-  boolean isUnhinderedFor(long nanos) {
-    return quiet && (calm || simulation.now() - hinderedAt > nanos);
+  boolean isUndisruptedFor(long nanos) {
+    return suppressed && (active || simulation.now() - disruptedAt > nanos);
   }
 
   /**
@@ -117,52 +117,52 @@ public final class FaultFreePhases {
   }
 
   /** Returns whether faults are suppressed and the nodes have settled. */
-  boolean isCalm() {
-    return calm;
+  boolean isActive() {
+    return active;
   }
 
   /** Injects a fault now, or defers it until faults are no longer suppressed. */
-  public void afterwards(Runnable strikes) {
-    if (quiet) {
-      later.add(strikes);
+  public void injectOrDefer(Runnable injection) {
+    if (suppressed) {
+      deferredFaults.add(injection);
     } else {
-      strikes.run();
+      injection.run();
     }
   }
 
   /** Undoes the active faults and suppresses new ones until {@link #end}. */
   public void begin() {
-    if (quiet || cluster.isHealed()) {
+    if (suppressed || cluster.isHealed()) {
       return;
     }
-    quiet = true;
-    hinderedAt = simulation.now();
+    suppressed = true;
+    disruptedAt = simulation.now();
     phase++;
     network = cluster.network().settings();
     cluster.network().heal();
-    cluster.network().settings(NetworkSettings.calm());
-    cluster.nodes().forEach(SimulatedNode::makeWhole);
-    cluster.network().resetToTheDead();
+    cluster.network().settings(NetworkSettings.faultFree());
+    cluster.nodes().forEach(SimulatedNode::clearFaults);
+    cluster.network().resetDeadConnections();
     settledSince = Long.MAX_VALUE;
     committedBefore = Long.MAX_VALUE;
-    look(phase);
+    pollUntilSettled(phase);
   }
 
   /** Ends the phase and injects the deferred faults. */
   public void end() {
-    if (!quiet) {
+    if (!suppressed) {
       return;
     }
-    if (calm) {
-      calm = false;
-      listeners.forEach(listener -> listener.calmEnds(simulation.now()));
+    if (active) {
+      active = false;
+      listeners.forEach(listener -> listener.onPhaseEnd(simulation.now()));
     }
-    quiet = false;
+    suppressed = false;
     if (network != null && !cluster.isHealed()) {
-      cluster.network().failsAgain(network);
+      cluster.network().resumeFaults(network);
     }
-    List<Runnable> due = List.copyOf(later);
-    later.clear();
+    List<Runnable> due = List.copyOf(deferredFaults);
+    deferredFaults.clear();
     due.forEach(Runnable::run);
   }
 
@@ -170,37 +170,40 @@ public final class FaultFreePhases {
    * Suspends the phase until the nodes settle after a leadership transfer. The reason for the
    * transfer is checked separately.
    */
-  void settleAnew() {
-    simulation.marks().hitIf(calm, LeadershipTransferCoverage.YIELDED_IN_CALM);
+  void onLeadershipTransfer() {
+    simulation.marks().hitIf(active, LeadershipTransferCoverage.YIELDED_IN_CALM);
     unsettle();
   }
 
   private void unsettle() {
-    if (calm) {
-      calm = false;
-      listeners.forEach(listener -> listener.calmEnds(simulation.now()));
-      int mine = ++phase;
-      simulation.world(simulation.now() + LOOK_NANOS, -1, "settled?", () -> look(mine));
+    if (active) {
+      active = false;
+      listeners.forEach(listener -> listener.onPhaseEnd(simulation.now()));
+      int scheduledPhase = ++phase;
+      simulation.world(
+          simulation.now() + POLL_NANOS, -1, "settled?", () -> pollUntilSettled(scheduledPhase));
     }
     settledSince = Long.MAX_VALUE;
   }
 
-  private void look(int mine) {
-    if (!quiet || calm || mine != phase) {
+  private void pollUntilSettled(int scheduledPhase) {
+    if (!suppressed || active || scheduledPhase != phase) {
       return;
     }
     long now = simulation.now();
-    hinderedAt = isHindered() ? now : hinderedAt;
+    disruptedAt = isDisrupted() ? now : disruptedAt;
     settledSince = isSettled() ? Math.min(settledSince, now) : Long.MAX_VALUE;
     committedBefore = cluster.protocol().commitIndex();
-    if (settledSince != Long.MAX_VALUE && now - settledSince >= patience) {
-      outside.clear();
-      IntStream.range(0, cluster.size()).filter(slot -> !takesPart(slot)).forEach(outside::add);
-      calm = true;
+    if (settledSince != Long.MAX_VALUE && now - settledSince >= maxElectionTimeout) {
+      excludedSlots.clear();
+      IntStream.range(0, cluster.size())
+          .filter(slot -> !participates(slot))
+          .forEach(excludedSlots::add);
+      active = true;
       simulation.marks().hit(NodeCoverage.CALM);
-      listeners.forEach(listener -> listener.calmBegins(now));
+      listeners.forEach(listener -> listener.onPhaseStart(now));
     } else {
-      simulation.world(now + LOOK_NANOS, -1, "settled?", () -> look(mine));
+      simulation.world(now + POLL_NANOS, -1, "settled?", () -> pollUntilSettled(scheduledPhase));
     }
   }
 
@@ -209,19 +212,22 @@ public final class FaultFreePhases {
    * committed member, or may still become one through bootstrap. Nodes added during the phase are
    * excluded because they have not settled.
    */
-  boolean takesPart(int slot) {
-    return !cluster.protocol().isSpoilt(slot)
-        && !cluster.protocol().foundings().staysOut(slot)
-        && !(calm && outside.contains(slot));
+  boolean participates(int slot) {
+    return !cluster.protocol().isCorrupted(slot)
+        && !cluster.protocol().bootstrap().isNonMember(slot)
+        && !(active && excludedSlots.contains(slot));
   }
 
-  private boolean isHindered() {
-    return cluster.nodes().stream().anyMatch(node -> takesPart(node.slot()) && !runs(node));
+  private boolean isDisrupted() {
+    return cluster.nodes().stream().anyMatch(node -> participates(node.slot()) && !isRunning(node));
   }
 
-  private static boolean runs(SimulatedNode node) {
+  private static boolean isRunning(SimulatedNode node) {
     SimulatedEnvironment world = node.environment();
-    return node.node() != null && world != null && !world.stands() && !node.standstill().isOn();
+    return node.node() != null
+        && world != null
+        && !world.hasBlockedTask()
+        && !node.pauses().isActive();
   }
 
   /**
@@ -231,13 +237,16 @@ public final class FaultFreePhases {
    */
   private boolean isSettled() {
     int leader = cluster.leaderSlot();
-    if (leader < 0 || !hasCommitted(leader) || goes(leader) || !cluster.operators().rest()) {
+    if (leader < 0
+        || !hasCommitted(leader)
+        || isLeavingVoters(leader)
+        || !cluster.operators().isIdle()) {
       return false;
     }
     for (SimulatedNode node : cluster.nodes()) {
-      boolean counts = node.slot() == leader || takesPart(node.slot());
-      boolean stands = node.isUp() && node.standstill().isOn();
-      if (stands || (counts && !hasSettled(node, cluster.id(leader)))) {
+      boolean counts = node.slot() == leader || participates(node.slot());
+      boolean paused = node.isUp() && node.pauses().isActive();
+      if (paused || (counts && !hasSettled(node, cluster.id(leader)))) {
         return false;
       }
     }
@@ -252,15 +261,15 @@ public final class FaultFreePhases {
     LogTermModel log = cluster.protocol().node(leader).durable().log();
     // The leader's disk may lag.
     long committed = Math.min(cluster.protocol().commitIndex(), log.last());
-    return log.holds(committed, log.lastTerm());
+    return log.contains(committed, log.lastTerm());
   }
 
   /**
    * Returns whether a node's own log removes it from the voters. Such a leader steps down when the
    * change commits (Raft paper, section 6).
    */
-  boolean goes(int slot) {
-    Membership members = cluster.protocol().node(slot).effective();
+  boolean isLeavingVoters(int slot) {
+    Membership members = cluster.protocol().node(slot).effectiveMembership();
     Member self = members == null ? null : members.member(cluster.id(slot));
     return members != null && (self == null || self.role() != Member.Role.VOTER);
   }
@@ -268,7 +277,7 @@ public final class FaultFreePhases {
   private boolean hasSettled(SimulatedNode node, NodeId leader) {
     RaftNode<?, ?> serving = node.node();
     return serving != null
-        && runs(node)
+        && isRunning(node)
         && leader.equals(serving.leader())
         && node.checks().hints().applied() >= committedBefore;
   }

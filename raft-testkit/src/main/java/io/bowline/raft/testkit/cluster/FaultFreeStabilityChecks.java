@@ -28,20 +28,20 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
   }
 
   @Override
-  public void calmBegins(long now) {
+  public void onPhaseStart(long now) {
     phase++;
     term = simulation.marks().newestTerm;
-    mark(phase);
+    scheduleProgressCheck(phase);
   }
 
   @Override
-  public void calmEnds(long now) {
+  public void onPhaseEnd(long now) {
     phase++;
   }
 
   @Override
   public void sent(int from, int to, Message message) {
-    if (!cluster.calm().isCalm() || !cluster.calm().takesPart(from)) {
+    if (!cluster.faultFreePhases().isActive() || !cluster.faultFreePhases().participates(from)) {
       return;
     }
     if (message instanceof Message.PreVote || message instanceof Message.RequestVote) {
@@ -62,7 +62,7 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
 
   @Override
   public void overloaded(int client, Refusal.Overloaded over) {
-    cluster.calm().overloaded(client, over);
+    cluster.faultFreePhases().overloaded(client, over);
   }
 
   /**
@@ -70,12 +70,12 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
    * term, a fault in the last two election timeouts, or the leader's removal from the voters.
    */
   void leadershipLost(int slot, long lostTerm) {
-    FaultFreePhases phases = cluster.calm();
-    boolean ofItself =
-        phases.isUnhinderedFor(2 * phases.patienceNanos())
+    FaultFreePhases phases = cluster.faultFreePhases();
+    boolean unprovoked =
+        phases.isUndisruptedFor(2 * phases.maxElectionTimeoutNanos())
             && isNewest(lostTerm)
-            && !phases.goes(slot);
-    if (phases.takesPart(slot) && (phases.isCalm() || ofItself)) {
+            && !phases.isLeavingVoters(slot);
+    if (phases.participates(slot) && (phases.isActive() || unprovoked)) {
       throw simulation.failure(
           "CALM_LEADER_STAYS",
           cluster.id(slot) + " stepped down in term " + lostTerm + " without a fault");
@@ -92,22 +92,24 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
   }
 
   /** Schedules a recurring check that the entries committed now reach every node in time. */
-  private void mark(int mine) {
-    long applied = cluster.ghost().lastIndex();
+  private void scheduleProgressCheck(int scheduledPhase) {
+    long applied = cluster.referenceLog().lastIndex();
     long committed = cluster.protocol().commitIndex();
-    long patience = heartbeat + heartbeat / 10 + calls.worstNow();
-    List<Long> least =
-        cluster.nodes().stream().map(node -> least(node, applied, patience)).toList();
+    long timeoutNanos = heartbeat + heartbeat / 10 + calls.currentLatencyBound();
+    List<Long> minApplied =
+        cluster.nodes().stream().map(node -> minApplied(node, applied, timeoutNanos)).toList();
     simulation.world(
-        simulation.now() + patience,
+        simulation.now() + timeoutNanos,
         -1,
         "check follower progress",
         () -> {
-          if (mine == phase) {
+          if (scheduledPhase == phase) {
             cluster
                 .nodes()
-                .forEach(node -> requireKeptUp(node, least.get(node.slot()), committed, patience));
-            mark(mine);
+                .forEach(
+                    node ->
+                        requireKeptUp(node, minApplied.get(node.slot()), committed, timeoutNanos));
+            scheduleProgressCheck(scheduledPhase);
           }
         });
   }
@@ -116,14 +118,14 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
    * Returns the index that a node must have applied by the deadline. A slow state machine may lag,
    * but must apply at least one entry per three apply iterations.
    */
-  private static long least(SimulatedNode node, long applied, long patience) {
-    long turn = node.settings().applyNanos() + node.settings().stageNanos() + 1;
-    return Math.min(applied, node.lastApplied() + patience / (3 * turn));
+  private static long minApplied(SimulatedNode node, long applied, long timeoutNanos) {
+    long iterationNanos = node.settings().applyNanos() + node.settings().stageNanos() + 1;
+    return Math.min(applied, node.lastApplied() + timeoutNanos / (3 * iterationNanos));
   }
 
-  private void requireKeptUp(SimulatedNode node, long applied, long committed, long patience) {
+  private void requireKeptUp(SimulatedNode node, long applied, long committed, long timeoutNanos) {
     int slot = node.slot();
-    if (!cluster.calm().takesPart(slot)) {
+    if (!cluster.faultFreePhases().participates(slot)) {
       return;
     }
     long durable = cluster.protocol().node(slot).durable().log().last();
@@ -133,7 +135,7 @@ final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetw
           cluster.id(slot)
               + (" has applied " + node.lastApplied() + " of " + applied)
               + (" and persisted " + durable + " of " + committed)
-              + (" entries that were committed " + patience / 1e6 + " ms ago"));
+              + (" entries that were committed " + timeoutNanos / 1e6 + " ms ago"));
     }
   }
 }

@@ -24,11 +24,11 @@ public final class IdleResourceChecks {
   /** Election timeouts allowed for electing a leader, including split votes. */
   private static final int ELECTION_TIMEOUTS = 8;
 
-  private static final int LOOKS = 4;
-  private static final long LOOK_NANOS = 13_000_000L;
+  private static final int HEAP_SAMPLES = 4;
+  private static final long HEAP_SAMPLE_INTERVAL_NANOS = 13_000_000L;
 
-  private static final int WATCHES = 8;
-  static final long WATCH_NANOS = 2_000_000_000L;
+  private static final int MAX_MEASUREMENTS = 8;
+  static final long MEASUREMENT_NANOS = 2_000_000_000L;
 
   private final Simulation simulation;
   private final Cluster cluster;
@@ -41,32 +41,32 @@ public final class IdleResourceChecks {
   }
 
   /** Runs the idle cluster for a while and checks the healed nodes, whose slots are given. */
-  public void check(List<Integer> whole) {
-    for (int slot : whole) {
-      if (cluster.node(slot).standstill().isOn()) {
+  public void check(List<Integer> healedSlots) {
+    for (int slot : healedSlots) {
+      if (cluster.node(slot).pauses().isActive()) {
         return; // The cluster cannot be idle while a paused node has queued work.
       }
     }
     long snapshots = snapshots();
-    simulation.runUntil(simulation.now() + settleNanos(whole.size() < members()));
-    if (!restsFrugally(whole, snapshots)) {
+    simulation.runUntil(simulation.now() + settleNanos(healedSlots.size() < members()));
+    if (!checkIdleCost(healedSlots, snapshots)) {
       return;
     }
-    for (int slot : whole) {
+    for (int slot : healedSlots) {
       SimulatedNode node = cluster.node(slot);
       if (node.isUp()) {
-        requireLean(node, whole.size() == members());
-        if (!cluster.protocol().isSpoilt(slot)) {
-          node.checks().hints().requireProof(Names.DIRECTORY, node.checks().log().last());
+        requireNoLeak(node, healedSlots.size() == members());
+        if (!cluster.protocol().isCorrupted(slot)) {
+          node.checks().hints().requireDurabilityProof(Names.DIRECTORY, node.checks().log().last());
         }
       }
     }
-    new MembershipViewChecks(cluster).require(whole);
+    new MembershipViewChecks(cluster).check(healedSlots);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
       if (life != null && !life.isDead()) { // A crashed client still references its calls.
         LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0, true);
-        requireLean(client.slot(), client.client(), allowed);
+        requireNoLeak(client.slot(), client.client(), allowed);
       }
     }
   }
@@ -76,22 +76,22 @@ public final class IdleResourceChecks {
    * node came back, or delayed messages kept arriving. An interval in which a snapshot completes is
    * measured again.
    */
-  private boolean restsFrugally(List<Integer> whole, long snapshotsBefore) {
+  private boolean checkIdleCost(List<Integer> healedSlots, long snapshotsBefore) {
     long snapshots = snapshotsBefore;
     boolean hasElected = false;
-    for (int watch = 0; watch < WATCHES; watch++) {
+    for (int watch = 0; watch < MAX_MEASUREMENTS; watch++) {
       List<Spent> before = new ArrayList<>();
-      whole.forEach(slot -> before.add(cluster.node(slot).spent()));
-      List<Object> others = others(whole);
+      healedSlots.forEach(slot -> before.add(cluster.node(slot).resourceUsage()));
+      List<Object> brokenNodeStates = brokenNodeStates(healedSlots);
       long late = cluster.network().counts().late();
       long term = simulation.marks().newestTerm;
-      long words = cluster.operators().transfers().words();
-      simulation.runUntil(simulation.now() + WATCH_NANOS);
-      if (!others(whole).equals(others)) {
+      long transferMessages = cluster.operators().transfers().transferMessageCount();
+      simulation.runUntil(simulation.now() + MEASUREMENT_NANOS);
+      if (!brokenNodeStates(healedSlots).equals(brokenNodeStates)) {
         return false;
       }
-      String excess = excess(whole, before);
-      if (cluster.operators().transfers().words() > words) {
+      String excess = excess(healedSlots, before);
+      if (cluster.operators().transfers().transferMessageCount() > transferMessages) {
         return false; // The leader tried to transfer to a preferred voter that is broken.
       } else if (excess == null) {
         return true;
@@ -108,23 +108,24 @@ public final class IdleResourceChecks {
 
   private int members() {
     Membership now = cluster.protocol().members().committed();
-    return now == null ? cluster.protocol().foundings().founders() : now.members().size();
+    return now == null ? cluster.protocol().bootstrap().initialMemberCount() : now.members().size();
   }
 
   /** Returns the number of peers in the larger group. */
   private int peers() {
-    return Math.max(members(), groups > 1 ? cluster.protocol().foundings().founders() : 0) - 1;
+    return Math.max(members(), groups > 1 ? cluster.protocol().bootstrap().initialMemberCount() : 0)
+        - 1;
   }
 
   private long snapshots() {
     return cluster.nodes().stream().mapToLong(node -> node.disk().counts().snapshots).sum();
   }
 
-  private @Nullable String excess(List<Integer> whole, List<Spent> before) {
-    for (int i = 0; i < whole.size(); i++) {
-      SimulatedNode node = cluster.node(whole.get(i));
-      Spent spent = node.spent().since(before.get(i));
-      String excess = node.isUp() ? excess(node, spent, members() - whole.size()) : null;
+  private @Nullable String excess(List<Integer> healedSlots, List<Spent> before) {
+    for (int i = 0; i < healedSlots.size(); i++) {
+      SimulatedNode node = cluster.node(healedSlots.get(i));
+      Spent spent = node.resourceUsage().since(before.get(i));
+      String excess = node.isUp() ? excess(node, spent, members() - healedSlots.size()) : null;
       if (excess != null) {
         return excess;
       }
@@ -133,13 +134,13 @@ public final class IdleResourceChecks {
   }
 
   /** Captures the state of the unhealed nodes, so that a restart or resume can be detected. */
-  private List<Object> others(List<Integer> whole) {
+  private List<Object> brokenNodeStates(List<Integer> healedSlots) {
     List<Object> all = new ArrayList<>();
     for (SimulatedNode node : cluster.nodes()) {
-      if (!whole.contains(node.slot())) {
-        all.add(node.lives());
+      if (!healedSlots.contains(node.slot())) {
+        all.add(node.startCount());
         all.add(node.isUp());
-        all.add(node.standstill().isOn());
+        all.add(node.pauses().isActive());
       }
     }
     return all;
@@ -159,21 +160,24 @@ public final class IdleResourceChecks {
 
   private @Nullable String excess(SimulatedNode node, Spent spent, int broken) {
     String excess =
-        IdleCostLimits.of(WATCH_NANOS, peers(), groups, node.settings().bounds())
-            .with(broken, simulation.counts().largest())
-            .excess(spent, node.leads() || leadsNeighbourAlone(node));
+        IdleCostLimits.of(MEASUREMENT_NANOS, peers(), groups, node.settings().bounds())
+            .withBrokenPeers(broken, simulation.counts().largest())
+            .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
     return excess == null ? null : cluster.id(node.slot()) + " exceeds its idle budget: " + excess;
   }
 
   private boolean leadsNeighbourAlone(SimulatedNode node) {
-    return groups > 1 && node.slot() == 0 && cluster.protocol().foundings().founders() == 1;
+    return groups > 1
+        && node.slot() == 0
+        && cluster.protocol().bootstrap().initialMemberCount() == 1;
   }
 
-  private void requireLean(SimulatedNode node, boolean allAnswer) {
+  private void requireNoLeak(SimulatedNode node, boolean allAnswer) {
     StorageChecks log = node.checks();
     // The second group is not observed.
-    long most = groups > 1 ? node.settings().maxBatchBytes() : 0;
-    long largest = Math.max(most, Math.max(simulation.counts().largest(), log.largestBatch()));
+    long neighbourBatchBytes = groups > 1 ? node.settings().maxBatchBytes() : 0;
+    long largest =
+        Math.max(neighbourBatchBytes, Math.max(simulation.counts().largest(), log.largestBatch()));
     long terms = log.log().count(); // Each overwrite starts a new log range.
     long files = node.disk().counts().seals + node.disk().bytes() / (64 << 10) + terms;
     LeakChecks allowed =
@@ -185,20 +189,20 @@ public final class IdleResourceChecks {
             terms,
             Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest,
             allAnswer);
-    requireLean(node.slot(), node.node(), allowed);
+    requireNoLeak(node.slot(), node.node(), allowed);
   }
 
   /**
    * Checks for leaks, sampling several times because queued work can look like a leak for a moment.
    */
-  private void requireLean(int slot, @Nullable Object root, LeakChecks allowed) {
+  private void requireNoLeak(int slot, @Nullable Object root, LeakChecks allowed) {
     if (root == null) {
       return;
     }
-    String leak = allowed.leak(HeapWalker.of(root));
-    for (int looks = 1; leak != null && looks < LOOKS; looks++) {
-      simulation.runUntil(simulation.now() + LOOK_NANOS);
-      leak = allowed.leak(HeapWalker.of(root));
+    String leak = allowed.findLeak(HeapWalker.of(root));
+    for (int samples = 1; leak != null && samples < HEAP_SAMPLES; samples++) {
+      simulation.runUntil(simulation.now() + HEAP_SAMPLE_INTERVAL_NANOS);
+      leak = allowed.findLeak(HeapWalker.of(root));
     }
     if (leak != null) {
       throw simulation.failure("LEAK", "machine " + (slot + 1) + ": " + leak);

@@ -5,33 +5,33 @@ import io.bowline.raft.testkit.simulation.Prng;
 
 /** A permanent fault given to a node when the rest of the cluster is healed. */
 enum LastingFault {
-  GONE,
-  HEARS_NOBODY,
-  IS_HEARD_BY_NOBODY,
-  CUT_OFF,
+  CRASHED,
+  INBOUND_BLOCKED,
+  OUTBOUND_BLOCKED,
+  ISOLATED,
   /** The disk stays full, but the node can still communicate. */
   DISK_IS_FULL,
-  DISK_STANDS;
+  DISK_STALLED;
 
   static LastingFault draw(Prng random) {
     return values()[random.nextInt(values().length)];
   }
 
-  void strike(SimulatedNode node, SimulatedNetwork network, int machines) {
+  void inject(SimulatedNode node, SimulatedNetwork network, int machines) {
     switch (this) {
-      case GONE -> node.retire();
-      case DISK_IS_FULL, DISK_STANDS -> node.standstill().talksOn(this == DISK_IS_FULL);
-      case HEARS_NOBODY, IS_HEARD_BY_NOBODY, CUT_OFF -> cut(node.slot(), network, machines);
+      case CRASHED -> node.retire();
+      case DISK_IS_FULL, DISK_STALLED -> node.pauses().breakDiskPermanently(this == DISK_IS_FULL);
+      case INBOUND_BLOCKED, OUTBOUND_BLOCKED, ISOLATED -> cut(node.slot(), network, machines);
     }
   }
 
   private void cut(int slot, SimulatedNetwork network, int machines) {
     for (int other = 0; other < machines; other++) {
-      if (other != slot && this != HEARS_NOBODY) {
-        network.cutForGood(slot, other);
+      if (other != slot && this != INBOUND_BLOCKED) {
+        network.blockPermanently(slot, other);
       }
-      if (other != slot && this != IS_HEARD_BY_NOBODY) {
-        network.cutForGood(other, slot);
+      if (other != slot && this != OUTBOUND_BLOCKED) {
+        network.blockPermanently(other, slot);
       }
     }
   }

@@ -22,18 +22,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Requests leadership transfers and checks that each outcome is timely and accurate. */
 public final class LeadershipTransferOperator implements SimulatedNetwork.Observer {
-  private static final long LOOK_NANOS = 150_000_000L;
-  private static final long LATE_NANOS = 250_000_000L;
+  private static final long POLL_NANOS = 150_000_000L;
+  private static final long GRACE_NANOS = 250_000_000L;
 
   /** One transfer request to one node process. */
   public final class Transfer {
     private final SimulatedNode machine;
     private final Life life;
     private final @Nullable NodeId to;
-    private final long askedAt = simulation.now();
+    private final long requestedAt = simulation.now();
     private final long termBefore;
-    private final int toldBefore;
-    private long runsSince = askedAt;
+    private final int timeoutNowCountBefore;
+    private long runsSince = requestedAt;
     private @Nullable TransferOutcome outcome;
 
     private Transfer(SimulatedNode machine, Life life, @Nullable NodeId to) {
@@ -41,12 +41,14 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       this.life = life;
       this.to = to;
       this.termBefore = machine.checks().durable().ballot().term();
-      this.toldBefore = told();
+      this.timeoutNowCountBefore = checkOutcome();
     }
 
     /** Returns how often the node has told the target to take over. */
-    private int told() {
-      return to != null && cluster.has(to) ? checks.told(machine.slot(), cluster.slot(to)) : 0;
+    private int checkOutcome() {
+      return to != null && cluster.has(to)
+          ? checks.timeoutNowCount(machine.slot(), cluster.slot(to))
+          : 0;
     }
 
     /** Returns the outcome, or null if it is pending or the node crashed first. */
@@ -65,7 +67,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
           + " to "
           + (to == null ? "any voter" : to)
           + " requested at "
-          + askedAt / 1e9
+          + requestedAt / 1e9
           + " s";
     }
   }
@@ -78,21 +80,22 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   /** For each node, the latest term in which it released its lease. */
   private final long[] releasedIn;
 
-  private long words;
+  private long transferMessageCount;
 
   LeadershipTransferOperator(Cluster cluster, ConfiguredNodeLimits[] bounds) {
     this.cluster = cluster;
     this.releasedIn = new long[bounds.length];
     this.simulation = cluster.simulation();
     this.checks =
-        new LeadershipTransferChecks(simulation, cluster.protocol(), bounds, this::hasReason);
+        new LeadershipTransferChecks(
+            simulation, cluster.protocol(), bounds, this::hasTransferReason);
   }
 
   /**
    * Asks a node to transfer leadership to {@code to}, or to the best voter if that is null. Returns
    * null if the node is down.
    */
-  public @Nullable Transfer ask(int slot, @Nullable NodeId to) {
+  public @Nullable Transfer request(int slot, @Nullable NodeId to) {
     SimulatedNode machine = cluster.node(slot);
     RaftNode<?, ?> node = machine.node();
     Life life = machine.life();
@@ -106,28 +109,28 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
           CompletableFuture<?> unused =
               (to == null ? node.admin().transfer() : node.admin().transfer(to))
                   .whenComplete(
-                      (told, thrown) -> {
+                      (reported, thrown) -> {
                         if (!life.isDead()) {
                           simulation.world(
                               simulation.now(),
                               slot,
-                              "operator receives " + told,
-                              () -> told(transfer, told, thrown));
+                              "operator receives " + reported,
+                              () -> checkOutcome(transfer, reported, thrown));
                         }
                       });
         });
-    look(transfer);
+    checkDeadline(transfer);
     return transfer;
   }
 
   /** Returns whether no transfer request is pending. */
-  boolean rest() {
+  boolean isIdle() {
     return open.stream().allMatch(Transfer::isEnded);
   }
 
   /** Returns the number of leadership transfer messages sent or received so far. */
-  long words() {
-    return words;
+  long transferMessageCount() {
+    return transferMessageCount;
   }
 
   /** Returns whether a voter in one of the slots has a higher priority than the leader. */
@@ -136,7 +139,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     int leader = cluster.leaderSlot();
     return members != null
         && leader >= 0
-        && LeadershipTransferChecks.prefers(members, leader, voter -> isOneOf(slots, voter));
+        && LeadershipTransferChecks.hasHigherPriorityVoter(
+            members, leader, voter -> isOneOf(slots, voter));
   }
 
   /**
@@ -145,21 +149,21 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
    */
   private boolean isOneOf(List<Integer> slots, Member voter) {
     return slots.contains(cluster.slot(voter.id()))
-        && cluster.protocol().foundings().isThere(voter);
+        && cluster.protocol().bootstrap().replicaExists(voter);
   }
 
-  private boolean hasReason(int slot) {
+  private boolean hasTransferReason(int slot) {
     SimulatedNode machine = cluster.node(slot);
-    return machine.isEnding()
-        || isHeldUp(machine)
+    return machine.isShuttingDown()
+        || isDelayedByFault(machine)
         || open.stream().anyMatch(transfer -> transfer.machine == machine && !transfer.isEnded());
   }
 
-  private static boolean isHeldUp(SimulatedNode machine) {
+  private static boolean isDelayedByFault(SimulatedNode machine) {
     SimulatedEnvironment world = machine.environment();
-    return machine.standstill().isOn()
-        || machine.foreign().misbehaves()
-        || (world != null && world.stands());
+    return machine.pauses().isActive()
+        || machine.userCode().misbehaves()
+        || (world != null && world.hasBlockedTask());
   }
 
   @Override
@@ -170,11 +174,11 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       cluster.operators().readByLease(from);
     }
     if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
-      handsOver();
+      onTransferMessage();
       simulation
           .marks()
           .hitIf(
-              message instanceof Message.TimeoutNow && cluster.node(from).isEnding(),
+              message instanceof Message.TimeoutNow && cluster.node(from).isShuttingDown(),
               LeadershipTransferCoverage.HANDED_OVER_AT_CLOSE);
     }
   }
@@ -183,62 +187,63 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   public void received(int from, int to, boolean fromTheDead, Message message) {
     checks.received(from, to, fromTheDead, message);
     if (message instanceof Message.TimeoutNow && message.term() == simulation.marks().newestTerm) {
-      handsOver();
+      onTransferMessage();
     }
   }
 
-  private void handsOver() {
-    words++;
-    cluster.calm().settleAnew();
+  private void onTransferMessage() {
+    transferMessageCount++;
+    cluster.faultFreePhases().onLeadershipTransfer();
   }
 
   /**
    * Polls a transfer, which must end within an election timeout plus an allowance for clock drift
    * and scheduling.
    */
-  private void look(Transfer transfer) {
+  private void checkDeadline(Transfer transfer) {
     if (transfer.isEnded()) {
       open.remove(transfer);
       return;
     }
     SimulatedNode machine = transfer.machine;
-    transfer.runsSince = isHeldUp(machine) ? simulation.now() : transfer.runsSince;
-    long most = machine.settings().electionTimeoutNanos() * 11 / 10 + LATE_NANOS;
-    if (simulation.now() - transfer.runsSince > most) {
+    transfer.runsSince = isDelayedByFault(machine) ? simulation.now() : transfer.runsSince;
+    long limitNanos = machine.settings().electionTimeoutNanos() * 11 / 10 + GRACE_NANOS;
+    if (simulation.now() - transfer.runsSince > limitNanos) {
       throw simulation.failure(
-          "TRANSFER_ENDS_IN_TIME", transfer + " has no outcome after " + most / 1e9 + " s");
+          "TRANSFER_ENDS_IN_TIME", transfer + " has no outcome after " + limitNanos / 1e9 + " s");
     }
     simulation.world(
-        simulation.now() + LOOK_NANOS, machine.slot(), "operator", () -> look(transfer));
+        simulation.now() + POLL_NANOS, machine.slot(), "operator", () -> checkDeadline(transfer));
   }
 
-  private void told(Transfer transfer, @Nullable TransferOutcome told, @Nullable Throwable thrown) {
-    if (told == null) {
+  private void checkOutcome(
+      Transfer transfer, @Nullable TransferOutcome reported, @Nullable Throwable thrown) {
+    if (reported == null) {
       throw simulation.failure("THREE_OUTCOMES", transfer + " completed exceptionally: " + thrown);
     }
-    transfer.outcome = told;
-    if (!isTrue(transfer, told)) {
+    transfer.outcome = reported;
+    if (!isAccurate(transfer, reported)) {
       throw simulation.failure(
-          "TRANSFER_IS_TRUE", transfer + " reported an incorrect outcome: " + told);
+          "TRANSFER_IS_TRUE", transfer + " reported an incorrect outcome: " + reported);
     }
   }
 
-  private boolean isTrue(Transfer transfer, TransferOutcome told) {
-    if (told instanceof TransferOutcome.Done done) {
+  private boolean isAccurate(Transfer transfer, TransferOutcome reported) {
+    if (reported instanceof TransferOutcome.Done done) {
       simulation.marks().hit(LeadershipTransferCoverage.TRANSFER_DONE);
       return cluster.wire().leaderOf(done.term()) == Names.slot(done.leader())
           && done.term() > transfer.termBefore
           && !done.leader().equals(cluster.id(transfer.machine.slot()))
           && (transfer.to == null || transfer.to.equals(done.leader()));
     }
-    if (told instanceof TransferOutcome.Refused no) {
-      return isTrue(transfer, no.reason());
+    if (reported instanceof TransferOutcome.Refused no) {
+      return isAccurate(transfer, no.reason());
     }
     simulation.marks().hit(LeadershipTransferCoverage.TRANSFER_UNKNOWN);
     return true;
   }
 
-  private boolean isTrue(Transfer transfer, TransferOutcome.Reason reason) {
+  private boolean isAccurate(Transfer transfer, TransferOutcome.Reason reason) {
     NodeId to = transfer.to;
     int slot = transfer.machine.slot();
     Marks marks = simulation.marks();
@@ -249,15 +254,15 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       case SELF -> cluster.id(slot).equals(to);
       case UNKNOWN_MEMBER, NOT_A_VOTER -> {
         marks.hit(LeadershipTransferCoverage.TRANSFER_OF_A_BAD_TARGET);
-        yield to == null || wasNoVoter(slot, to, transfer.askedAt);
+        yield to == null || wasNoVoter(slot, to, transfer.requestedAt);
       }
       case NOT_REACHED, NOT_CAUGHT_UP -> {
         marks.hitIf(
-            simulation.now() > transfer.askedAt + LATE_NANOS,
+            simulation.now() > transfer.requestedAt + GRACE_NANOS,
             LeadershipTransferCoverage.TRANSFER_GIVEN_UP);
-        yield transfer.told() == transfer.toldBefore;
+        yield transfer.checkOutcome() == transfer.timeoutNowCountBefore;
       }
-      case NOT_LEADER -> transfer.told() == transfer.toldBefore;
+      case NOT_LEADER -> transfer.checkOutcome() == transfer.timeoutNowCountBefore;
       case RUNNING, OVERTAKEN, NOT_SERVED -> true;
     };
   }
@@ -268,9 +273,9 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
    */
   private boolean wasNoVoter(int slot, NodeId id, long since) {
     List<Membership> all = new ArrayList<>(cluster.protocol().members().since(since));
-    Optional.ofNullable(cluster.node(slot).checks().effective()).ifPresent(all::add);
+    Optional.ofNullable(cluster.node(slot).checks().effectiveMembership()).ifPresent(all::add);
     return all.isEmpty()
-        || cluster.operators().unseats(slot, id)
+        || cluster.operators().mayHaveRemovedVoter(slot, id)
         || all.stream()
             .anyMatch(members -> !rolesOf(members, id).equals(List.of(Member.Role.VOTER)));
   }

@@ -29,12 +29,12 @@ public record LivenessBound(
     long applyNanos,
     long sessionNanos) {
   /** A session can be evicted after one idle minute; this adds 5% for clock drift. */
-  private static final long SESSION_NANOS = 63_000_000_000L;
+  private static final long SESSION_EVICTION_NANOS = 63_000_000_000L;
 
   /** A client process opens one session, and a second if it loses the first. */
-  private static final int SESSIONS_A_LIFE = 2;
+  private static final int SESSIONS_PER_PROCESS = 2;
 
-  private static final long EMBEDDERS_CALL_NANOS = 5_000_000_000L;
+  private static final long LOCAL_CALL_TIMEOUT_NANOS = 5_000_000_000L;
 
   public static LivenessBound of(Cluster cluster, ClusterSettings settings) {
     long election = 0;
@@ -46,21 +46,21 @@ public record LivenessBound(
     for (SimulatedNode node : cluster.nodes()) {
       NodeSettings own = node.settings();
       election = Math.max(election, own.electionTimeoutNanos());
-      forces = Math.max(forces, own.forceNanos());
+      forces = Math.max(forces, own.fsyncNanos());
       apply = Math.max(apply, 2 * own.applyNanos());
       batch = Math.min(batch, own.maxBatchBytes());
-      pause = Math.max(pause, node.standstill().pausedUntil() - now);
+      pause = Math.max(pause, node.pauses().pausedUntil() - now);
       pause = Math.max(pause, node.clock().standsUntil() - now);
     }
-    long calls = EMBEDDERS_CALL_NANOS;
+    long calls = LOCAL_CALL_TIMEOUT_NANOS;
     for (ClientSettings client : settings.clients()) {
       calls = Math.max(calls, client.timeoutNanos());
     }
-    int lives = cluster.clients().stream().mapToInt(SimulatedClient::lives).sum();
+    int lives = cluster.clients().stream().mapToInt(SimulatedClient::startCount).sum();
     long sessions =
-        cluster.protocol().members().least(settings.group(), GroupSettings::maxSessions);
-    boolean tight = sessions < SESSIONS_A_LIFE * (long) lives;
-    long session = tight ? SESSION_NANOS : 0;
+        cluster.protocol().members().minSetting(settings.group(), GroupSettings::maxSessions);
+    boolean tight = sessions < SESSIONS_PER_PROCESS * (long) lives;
+    long session = tight ? SESSION_EVICTION_NANOS : 0;
     long roundTrip = 3 * forces + 10_000_000L * settings.nodes().size();
     return new LivenessBound(
         election, calls, pause, cluster.history().bytes(), batch, roundTrip, apply, session);
@@ -75,18 +75,18 @@ public record LivenessBound(
   }
 
   /** Builds the failure message for a missed deadline, including each node's progress. */
-  public String missed(String what, Cluster cluster, List<Integer> healed) {
+  public String failureMessage(String what, Cluster cluster, List<Integer> healed) {
     StringBuilder text = new StringBuilder();
     text.append("does not ").append(what).append(" within ").append(this).append("; healed nodes");
     for (int slot : healed) {
       text.append(' ').append(cluster.id(slot));
     }
     text.append(": ").append(cluster.history().pending()).append(" calls pending, ");
-    text.append(cluster.history().counted()).append(" completed, applied indexes");
+    text.append(cluster.history().successCount()).append(" completed, applied indexes");
     for (SimulatedNode node : cluster.nodes()) {
       text.append(' ').append(node.isUp() ? String.valueOf(node.lastApplied()) : "down");
     }
-    return text.append(" of ").append(cluster.ghost().lastIndex()).toString();
+    return text.append(" of ").append(cluster.referenceLog().lastIndex()).toString();
   }
 
   @Override

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Generates random changes to a membership and prepares the machines of the nodes to be added. */
 public final class MembershipChangeGenerator {
-  private static final List<MembershipChangeKind> PARTS =
+  private static final List<MembershipChangeKind> COMBINABLE_KINDS =
       List.of(
           MembershipChangeKind.ADD,
           MembershipChangeKind.ADD_LEARNER,
@@ -73,38 +73,41 @@ public final class MembershipChangeGenerator {
   /** Adds a change of the given kind, if one is applicable. */
   public MembershipChangeGenerator draw(MembershipChangeKind kind) {
     switch (kind) {
-      case ADD -> newcomer(id -> new MemberChange.AddVoter(id, Names.address(id)));
-      case ADD_LEARNER -> newcomer(id -> new MemberChange.AddLearner(id, Names.address(id)));
+      case ADD -> addNewNode(id -> new MemberChange.AddVoter(id, Names.address(id)));
+      case ADD_LEARNER -> addNewNode(id -> new MemberChange.AddLearner(id, Names.address(id)));
       case PROMOTE ->
-          member(member -> is(member, Role.LEARNER) && !isLost(member), MemberChange.Promote::new);
-      case DEMOTE -> member(this::mayStopVoting, MemberChange.Demote::new);
-      case REMOVE -> member(this::mayStopVoting, MemberChange.Remove::new);
+          changeMember(
+              member -> hasRole(member, Role.LEARNER) && !isLost(member),
+              MemberChange.Promote::new);
+      case DEMOTE -> changeMember(this::mayStopVoting, MemberChange.Demote::new);
+      case REMOVE -> changeMember(this::mayStopVoting, MemberChange.Remove::new);
       case REMOVE_LEARNER ->
-          member(member -> is(member, Role.LEARNER), MemberChange.RemoveLearner::new);
-      case REPLACE -> replace(pick(this::isSingle));
+          changeMember(member -> hasRole(member, Role.LEARNER), MemberChange.RemoveLearner::new);
+      case REPLACE -> replace(pick(this::hasUniqueId));
       case REPLACE_SAME_ID -> replaceSameId();
-      case MOVE -> member(this::isSingle, this::move);
-      case DESCRIBE -> member(this::isSingle, this::describe);
-      case SET -> set();
+      case MOVE -> changeMember(this::hasUniqueId, this::move);
+      case DESCRIBE -> changeMember(this::hasUniqueId, this::describe);
+      case SET -> changeSettings();
       case SEVERAL ->
-          IntStream.range(0, 3).forEach(i -> draw(PARTS.get(random.nextInt(PARTS.size()))));
+          IntStream.range(0, 3)
+              .forEach(i -> draw(COMBINABLE_KINDS.get(random.nextInt(COMBINABLE_KINDS.size()))));
       case ADD_REMOVED -> addRemoved();
-      case NONSENSE -> nonsense();
+      case NONSENSE -> addArbitraryChange();
     }
     return this;
   }
 
   private boolean isLost(Member member) {
-    return cluster.protocol().budget().isLost(member);
+    return cluster.protocol().corruptionBudget().isLost(member);
   }
 
   /** A node ID appears twice while one incarnation is replacing another. */
-  private boolean isSingle(Member member) {
+  private boolean hasUniqueId(Member member) {
     return base.members().stream().filter(other -> other.id().equals(member.id())).count() == 1;
   }
 
-  private boolean is(Member member, Role role) {
-    return member.role() == role && isSingle(member);
+  private boolean hasRole(Member member, Role role) {
+    return member.role() == role && hasUniqueId(member);
   }
 
   /**
@@ -112,14 +115,14 @@ public final class MembershipChangeGenerator {
    * voter.
    */
   private boolean mayStopVoting(Member member) {
-    long going =
+    long leaving =
         changes.stream()
             .filter(
                 change ->
                     change instanceof MemberChange.Demote || change instanceof MemberChange.Remove)
             .count();
-    long voters = ReferenceQuorum.incoming(base).size() - going;
-    return is(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
+    long voters = ReferenceQuorum.incoming(base).size() - leaving;
+    return hasRole(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
   }
 
   /** Picks a matching member, with a bias towards the leader and lost replicas. */
@@ -128,15 +131,15 @@ public final class MembershipChangeGenerator {
         base.members().stream()
             .filter(member -> !taken.contains(Names.slot(member.id())) && fits.test(member))
             .toList();
-    List<Member> meant =
+    List<Member> preferred =
         some.stream()
             .filter(member -> isLost(member) || Names.slot(member.id()) == cluster.leaderSlot())
             .toList();
-    List<Member> among = meant.isEmpty() || random.nextInt(3) > 0 ? some : meant;
+    List<Member> among = preferred.isEmpty() || random.nextInt(3) > 0 ? some : preferred;
     return among.isEmpty() ? null : among.get(random.nextInt(among.size()));
   }
 
-  private void member(Predicate<Member> fits, Function<NodeId, MemberChange> change) {
+  private void changeMember(Predicate<Member> fits, Function<NodeId, MemberChange> change) {
     Member member = pick(fits);
     if (member != null) {
       add(Names.slot(member.id()), change.apply(member.id()));
@@ -153,7 +156,7 @@ public final class MembershipChangeGenerator {
    * Adds a new node, preferring an unused spare so that removed nodes keep running as long as
    * possible.
    */
-  private void newcomer(Function<NodeId, MemberChange> change) {
+  private void addNewNode(Function<NodeId, MemberChange> change) {
     List<SimulatedNode> free =
         cluster.nodes().stream()
             .filter(node -> !taken.contains(node.slot()) && cluster.operators().isFree(node.slot()))
@@ -188,7 +191,7 @@ public final class MembershipChangeGenerator {
   public MembershipChangeGenerator replace(@Nullable Member old) {
     if (old != null) {
       taken.add(Names.slot(old.id()));
-      newcomer(id -> new MemberChange.Replace(old.id(), id, Names.address(id)));
+      addNewNode(id -> new MemberChange.Replace(old.id(), id, Names.address(id)));
     }
     return this;
   }
@@ -196,16 +199,16 @@ public final class MembershipChangeGenerator {
   private void replaceSameId() {
     Member old = pick(member -> isLost(member) && member.equals(base.member(member.id())));
     if (old == null) {
-      old = pick(member -> isSingle(member) && cluster.maySpoil(Names.slot(member.id())));
+      old = pick(member -> hasUniqueId(member) && cluster.mayCorruptDisk(Names.slot(member.id())));
       if (old == null) {
         return;
       }
-      cluster.protocol().spoilt(Names.slot(old.id()));
+      cluster.protocol().markCorrupted(Names.slot(old.id()));
     }
     int slot = Names.slot(old.id());
-    if (cluster.operators().mayBeEmptied(slot) && isSingle(old)) {
+    if (cluster.operators().mayBeWiped(slot) && hasUniqueId(old)) {
       install(slot);
-    } else if (cluster.protocol().isSpoilt(slot)) {
+    } else if (cluster.protocol().isCorrupted(slot)) {
       return;
     }
     add(slot, new MemberChange.Replace(old.id(), old.id(), old.address()));
@@ -222,7 +225,7 @@ public final class MembershipChangeGenerator {
         id, 1 + random.nextInt(9), List.of("rack " + random.nextInt(1_000_000)));
   }
 
-  private void set() {
+  private void changeSettings() {
     if (changes.stream().noneMatch(MemberChange.Settings.class::isInstance)) {
       boolean loosens = random.nextInt(4) == 0 && !base.settings().equals(GroupSettings.defaults());
       GroupSettings next =
@@ -236,13 +239,13 @@ public final class MembershipChangeGenerator {
 
   private void addRemoved() {
     for (int slot = 0; slot < cluster.size() && changes.isEmpty(); slot++) {
-      if (cluster.protocol().foundings().removedAt(slot) > 0) {
+      if (cluster.protocol().bootstrap().removedAt(slot) > 0) {
         add(slot, new MemberChange.AddLearner(cluster.id(slot), Names.address(slot)));
       }
     }
   }
 
-  private void nonsense() {
+  private void addArbitraryChange() {
     int slot = random.nextInt(cluster.size());
     NodeId id = cluster.id(slot);
     NodeId other = cluster.id(random.nextInt(cluster.size()));

@@ -29,7 +29,7 @@ public enum MembershipChangeKind {
   NONSENSE;
 
   /** Returns whether a healthy group is expected to accept this kind of change. */
-  boolean isSensible() {
+  boolean isValid() {
     return this != ADD_REMOVED && this != NONSENSE;
   }
 }

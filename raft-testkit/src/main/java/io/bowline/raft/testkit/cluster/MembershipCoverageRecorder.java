@@ -32,29 +32,30 @@ final class MembershipCoverageRecorder {
 
   private MembershipCoverageRecorder() {}
 
-  static void told(
+  static void recordOutcome(
       Cluster cluster,
-      RequestedMembershipChange wish,
+      RequestedMembershipChange request,
       int leader,
-      MembershipOutcome told,
+      MembershipOutcome outcome,
       boolean wasUncertain) {
     Marks marks = cluster.simulation().marks();
-    marks.hitIf(told instanceof Conflict, MembershipCoverage.WISH_IN_CONFLICT);
-    MembershipCoverage refusal = told instanceof Refused no ? REFUSALS.get(no.reason()) : null;
+    marks.hitIf(outcome instanceof Conflict, MembershipCoverage.WISH_IN_CONFLICT);
+    MembershipCoverage refusal = outcome instanceof Refused no ? REFUSALS.get(no.reason()) : null;
     if (refusal != null) {
       marks.hit(refusal);
     }
-    if (told instanceof Done done) {
+    if (outcome instanceof Done done) {
       Member self = done.membership().member(cluster.id(leader));
       marks.hitIf(self == null, MembershipCoverage.LEADER_REMOVED);
       marks.hitIf(self != null && self.role() == Role.LEARNER, MembershipCoverage.LEADER_DEMOTED);
       marks.hitIf(wasUncertain, MembershipCoverage.DONE_WHEN_ASKED_AGAIN);
-      marks.hitIf(wish.changes().size() > 1, MembershipCoverage.SEVERAL_AT_ONCE);
-      wish.changes().forEach(change -> done(marks, wish, change));
+      marks.hitIf(request.changes().size() > 1, MembershipCoverage.SEVERAL_AT_ONCE);
+      request.changes().forEach(change -> recordCompleted(marks, request, change));
     }
   }
 
-  private static void done(Marks marks, RequestedMembershipChange wish, MemberChange change) {
+  private static void recordCompleted(
+      Marks marks, RequestedMembershipChange request, MemberChange change) {
     marks.hitIf(change instanceof MemberChange.AddVoter, MembershipCoverage.VOTER_ADDED);
     marks.hitIf(change instanceof MemberChange.AddLearner, MembershipCoverage.LEARNER_ADDED);
     marks.hitIf(change instanceof MemberChange.Promote, MembershipCoverage.PROMOTED);
@@ -65,7 +66,7 @@ final class MembershipCoverageRecorder {
     marks.hitIf(change instanceof MemberChange.Describe, MembershipCoverage.DESCRIBED);
     marks.hitIf(
         change instanceof MemberChange.Settings set
-            && set.settings().maxSessions() < wish.base().settings().maxSessions(),
+            && set.settings().maxSessions() < request.base().settings().maxSessions(),
         MembershipCoverage.BOUNDS_FELL);
     if (change instanceof MemberChange.Replace replace) {
       marks.hit(

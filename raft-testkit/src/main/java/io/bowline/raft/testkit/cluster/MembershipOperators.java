@@ -26,44 +26,50 @@ import org.jspecify.annotations.Nullable;
  * repair that.
  */
 public final class MembershipOperators {
-  private static final int MOST_AT_ONCE = 3;
+  private static final int MAX_CONCURRENT_REQUESTS = 3;
 
   private final Cluster cluster;
   private final ProtocolChecks protocol;
-  private final List<OperatorRequest> errands = new ArrayList<>();
-  private final LeaderStepDownChecks contact;
+  private final List<OperatorRequest> requests = new ArrayList<>();
+  private final LeaderStepDownChecks stepDownChecks;
   private final MembershipChangeChecks checks;
   private final LeadershipTransferOperator transfers;
-  private boolean haveWorked;
-  private boolean areGone;
+  private boolean hasRequestedChange;
+  private boolean suspended;
   private boolean preVote = true;
   private boolean checkQuorum = true;
 
   MembershipOperators(
-      Cluster cluster, LeaderStepDownChecks contact, ConfiguredNodeLimits[] bounds) {
+      Cluster cluster, LeaderStepDownChecks stepDownChecks, ConfiguredNodeLimits[] bounds) {
     this.checks =
-        new MembershipChangeChecks(cluster.simulation(), cluster.protocol(), contact, bounds);
-    this.contact = contact;
+        new MembershipChangeChecks(
+            cluster.simulation(), cluster.protocol(), stepDownChecks, bounds);
+    this.stepDownChecks = stepDownChecks;
     this.transfers = new LeadershipTransferOperator(cluster, bounds);
     cluster.network().observe(transfers);
     this.cluster = cluster;
     this.protocol = cluster.protocol();
     protocol
-        .budget()
-        .plannedBy(() -> alive().stream().map(errand -> errand.wish().plan()).toList());
+        .corruptionBudget()
+        .setPlannedMemberships(
+            () ->
+                unresolvedRequests().stream()
+                    .map(request -> request.change().plannedVoters())
+                    .toList());
   }
 
   /**
    * Returns whether the node in {@code slot} may have appended, but not yet written to disk, an
    * entry that removes {@code id} from the voters.
    */
-  boolean unseats(int slot, NodeId id) {
-    return alive().stream().anyMatch(errand -> errand.wish().unseats(slot, id));
+  boolean mayHaveRemovedVoter(int slot, NodeId id) {
+    return unresolvedRequests().stream()
+        .anyMatch(request -> request.change().revokesVote(slot, id));
   }
 
-  private List<OperatorRequest> alive() {
-    errands.removeIf(errand -> !errand.mayHappen());
-    return errands;
+  private List<OperatorRequest> unresolvedRequests() {
+    requests.removeIf(request -> !request.mayTakeEffect());
+    return requests;
   }
 
   /** Returns the checks on membership changes. */
@@ -86,7 +92,7 @@ public final class MembershipOperators {
     preVote = withPreVote;
     checkQuorum = withCheckQuorum;
     if (!withCheckQuorum) {
-      contact.leadersMayLeadOn();
+      stepDownChecks.disableStepDownCheck();
     }
   }
 
@@ -98,21 +104,21 @@ public final class MembershipOperators {
    * Stops all retries and new requests until the cluster is healed, so the group must finish
    * pending changes unaided.
    */
-  public void goAway() {
-    areGone = true;
-    errands.forEach(OperatorRequest::givesUp);
+  public void suspend() {
+    suspended = true;
+    requests.forEach(OperatorRequest::disableRetries);
   }
 
   /** Returns whether any membership change has been requested in this run. */
-  public boolean haveWorked() {
-    return haveWorked;
+  public boolean hasRequestedChange() {
+    return hasRequestedChange;
   }
 
   /** Returns whether no request, membership change or leadership transfer is in progress. */
-  public boolean rest() {
-    return errands.stream().allMatch(OperatorRequest::isEnded)
-        && protocol.members().rests()
-        && transfers.rest();
+  public boolean isIdle() {
+    return requests.stream().allMatch(OperatorRequest::isEnded)
+        && protocol.members().isStable()
+        && transfers.isIdle();
   }
 
   /**
@@ -120,14 +126,15 @@ public final class MembershipOperators {
    * effect.
    */
   public boolean areDone() {
-    return alive().isEmpty() && rest();
+    return unresolvedRequests().isEmpty() && isIdle();
   }
 
   /** Returns the latest committed membership, or null if no new request is allowed now. */
-  public MemberIncarnations.@Nullable Committed read() {
+  public MemberIncarnations.@Nullable Committed readMembership() {
     List<MemberIncarnations.Committed> history = protocol.members().history();
-    boolean isBusy = errands.stream().filter(errand -> !errand.isEnded()).count() >= MOST_AT_ONCE;
-    return history.isEmpty() || isBusy || (areGone && !cluster.isHealed())
+    boolean isBusy =
+        requests.stream().filter(request -> !request.isEnded()).count() >= MAX_CONCURRENT_REQUESTS;
+    return history.isEmpty() || isBusy || (suspended && !cluster.isHealed())
         ? null
         : history.get(history.size() - 1);
   }
@@ -138,8 +145,8 @@ public final class MembershipOperators {
    */
   public boolean isFree(int slot) {
     NodeId id = cluster.id(slot);
-    return mayBeEmptied(slot)
-        && protocol.budget().possible().stream()
+    return mayBeWiped(slot)
+        && protocol.corruptionBudget().possibleMemberships().stream()
             .allMatch(membership -> membership.member(id) == null);
   }
 
@@ -147,72 +154,75 @@ public final class MembershipOperators {
    * Returns whether a machine's current replica is unneeded, even if an earlier incarnation is
    * still a member.
    */
-  boolean mayBeEmptied(int slot) {
-    Peer directory = protocol.foundings().directory(slot);
+  boolean mayBeWiped(int slot) {
+    Peer directory = protocol.bootstrap().replica(slot);
     boolean isNamed =
         directory != null
-            && !protocol.isSpoilt(slot)
-            && protocol.budget().possible().stream()
-                .anyMatch(membership -> ReferenceQuorum.names(membership, directory));
+            && !protocol.isCorrupted(slot)
+            && protocol.corruptionBudget().possibleMemberships().stream()
+                .anyMatch(membership -> ReferenceQuorum.contains(membership, directory));
     return !isNamed
-        && (cluster.neighbour() == null || slot >= cluster.protocol().foundings().founders())
-        && alive().stream().noneMatch(errand -> errand.wish().adds(cluster.id(slot)));
+        && (cluster.neighbour() == null
+            || slot >= cluster.protocol().bootstrap().initialMemberCount())
+        && unresolvedRequests().stream()
+            .noneMatch(request -> request.change().adds(cluster.id(slot)));
   }
 
   /**
    * Returns whether a majority of voters would be intact after the change. The result of a request
    * without an expected membership index is predictable only if no other request runs concurrently.
    */
-  public boolean mayAsk(RequestedMembershipChange wish) {
+  public boolean maySubmit(RequestedMembershipChange change) {
     boolean isUnknown =
-        alive().stream()
-                .map(OperatorRequest::wish)
+        unresolvedRequests().stream()
+                .map(OperatorRequest::change)
                 .anyMatch(other -> other.readIndex() < 0 && other.concernsVoters())
-            || (wish.readIndex() < 0 && !areDone());
-    return !wish.concernsVoters()
-        || (!isUnknown && ReferenceQuorum.agree(wish.plan(), voter -> isWhole(voter)));
+            || (change.readIndex() < 0 && !areDone());
+    return !change.concernsVoters()
+        || (!isUnknown
+            && ReferenceQuorum.hasMajority(change.plannedVoters(), voter -> isIntact(voter)));
   }
 
   /**
    * A voter with corrupt snapshots does not count as intact, because it may need a leader to
    * restore its state.
    */
-  private boolean isWhole(Member voter) {
-    return !protocol.budget().isLost(voter)
-        && cluster.node(Names.slot(voter.id())).disk().counts().rotten == 0;
+  private boolean isIntact(Member voter) {
+    return !protocol.corruptionBudget().isLost(voter)
+        && cluster.node(Names.slot(voter.id())).disk().counts().snapshotsCorrupted == 0;
   }
 
   /** Starts a request in a separate event at the current time. */
-  public OperatorRequest ask(RequestedMembershipChange wish, Duration within) {
-    OperatorRequest errand = new OperatorRequest(cluster, wish, within);
-    haveWorked = true;
-    errands.add(errand);
-    checks.asked(wish);
-    errand.lookLater(0);
-    return errand;
+  public OperatorRequest submit(RequestedMembershipChange change, Duration within) {
+    OperatorRequest request = new OperatorRequest(cluster, change, within);
+    hasRequestedChange = true;
+    requests.add(request);
+    checks.onRequested(change);
+    request.schedulePoll(0);
+    return request;
   }
 
   /**
    * Requests changes to the latest committed membership. Returns null if they are not allowed now.
    */
-  public @Nullable OperatorRequest ask(List<MemberChange> changes, Duration within) {
-    MemberIncarnations.Committed read = read();
-    RequestedMembershipChange wish =
+  public @Nullable OperatorRequest submit(List<MemberChange> changes, Duration within) {
+    MemberIncarnations.Committed read = readMembership();
+    RequestedMembershipChange change =
         read == null || changes.isEmpty()
             ? null
             : new RequestedMembershipChange(
                 changes, read.membership(), read.index(), false, cluster.simulation().now());
-    return wish != null && mayAsk(wish) ? ask(wish, within) : null;
+    return change != null && maySubmit(change) ? submit(change, within) : null;
   }
 
   /**
    * Requests a random valid change, retrying while nodes are not ready. Returns null if the drawn
    * change is not applicable.
    */
-  public @Nullable OperatorRequest askAnything(Prng random) {
-    MemberIncarnations.Committed read = read();
+  public @Nullable OperatorRequest submitRandomChange(Prng random) {
+    MemberIncarnations.Committed read = readMembership();
     List<MembershipChangeKind> kinds =
-        Stream.of(MembershipChangeKind.values()).filter(MembershipChangeKind::isSensible).toList();
+        Stream.of(MembershipChangeKind.values()).filter(MembershipChangeKind::isValid).toList();
     if (read == null) {
       return null;
     }
@@ -220,7 +230,7 @@ public final class MembershipOperators {
         new MembershipChangeGenerator(cluster, read.membership(), random)
             .draw(kinds.get(random.nextInt(kinds.size())));
     draw.newcomers().forEach(cluster::restart);
-    OperatorRequest errand = ask(draw.changes(), Duration.ofSeconds(5));
-    return errand == null ? null : errand.insist();
+    OperatorRequest request = submit(draw.changes(), Duration.ofSeconds(5));
+    return request == null ? null : request.retryUntilReady();
   }
 }

@@ -32,52 +32,52 @@ final class MembershipViewChecks {
   }
 
   /** Checks an idle group, given the slots of the healed nodes. */
-  void require(List<Integer> whole) {
-    Map<Integer, CompletableFuture<NodeStatus>> asked = new TreeMap<>();
-    for (int slot : Stream.concat(whole.stream(), removed(whole).stream()).toList()) {
+  void check(List<Integer> healedSlots) {
+    Map<Integer, CompletableFuture<NodeStatus>> statuses = new TreeMap<>();
+    for (int slot : Stream.concat(healedSlots.stream(), removed(healedSlots).stream()).toList()) {
       RaftNode<?, ?> node = cluster.node(slot).node();
       if (node != null) {
-        simulation.run(() -> asked.put(slot, node.status()));
+        simulation.run(() -> statuses.put(slot, node.status()));
       }
     }
     simulation.runUntil(simulation.now() + IdleResourceChecks.SETTLE_NANOS);
-    asked.forEach(
+    statuses.forEach(
         (slot, answer) -> {
           NodeStatus status = answer.getNow(null);
           if (status == null || status.haltedBecause() != null) {
             return;
           }
-          if (whole.contains(slot)) {
-            cluster.node(slot).withProcess(process -> require(slot, status, process));
+          if (healedSlots.contains(slot)) {
+            cluster.node(slot).withProcess(process -> check(slot, status, process));
           } else {
-            requireTold(slot, status);
+            requireRemovalKnown(slot, status);
           }
         });
   }
 
   /** Returns the removed nodes that are healthy and know the address of a healed member. */
-  private List<Integer> removed(List<Integer> whole) {
-    Predicate<Member> tells = member -> whole.contains(Names.slot(member.id()));
+  private List<Integer> removed(List<Integer> healedSlots) {
+    Predicate<Member> isHealed = member -> healedSlots.contains(Names.slot(member.id()));
     return cluster.nodes().stream()
         .filter(
             node ->
                 removedAt(node.slot()) > 0
-                    && !cluster.protocol().isSpoilt(node.slot())
-                    && !node.standstill().isOn())
-        .filter(node -> cluster.protocol().foundings().isComplete(node.slot()))
+                    && !cluster.protocol().isCorrupted(node.slot())
+                    && !node.pauses().isActive())
+        .filter(node -> cluster.protocol().bootstrap().isComplete(node.slot()))
         .filter(
             node ->
-                Objects.requireNonNull(node.checks().effective()).members().stream()
-                    .anyMatch(tells))
+                Objects.requireNonNull(node.checks().effectiveMembership()).members().stream()
+                    .anyMatch(isHealed))
         .map(SimulatedNode::slot)
         .toList();
   }
 
   private long removedAt(int slot) {
-    return cluster.protocol().foundings().removedAt(slot);
+    return cluster.protocol().bootstrap().removedAt(slot);
   }
 
-  private void requireTold(int slot, NodeStatus status) {
+  private void requireRemovalKnown(int slot, NodeStatus status) {
     if (status.removedAt().orElse(0) != removedAt(slot)) {
       throw simulation.failure(
           "REMOVED_IS_TOLD",
@@ -89,14 +89,14 @@ final class MembershipViewChecks {
     }
   }
 
-  private void require(int slot, NodeStatus status, NodeProcess process) {
-    Membership inForce = cluster.node(slot).checks().effective();
-    if (inForce == null) {
+  private void check(int slot, NodeStatus status, NodeProcess process) {
+    Membership effective = cluster.node(slot).checks().effectiveMembership();
+    if (effective == null) {
       return;
     }
     Map<NodeId, String> addresses = new TreeMap<>();
     // If two incarnations share a node ID, expect the address of the joining one.
-    inForce
+    effective
         .members()
         .forEach(
             member ->
@@ -105,16 +105,16 @@ final class MembershipViewChecks {
                     member.address(),
                     (first, next) -> member.role() == Role.LEARNER ? next : first));
     addresses.remove(cluster.id(slot));
-    requireSame(slot, "reports", status.membership(), inForce);
-    requireSame(slot, "notified its listener of", process.toldMembership(), inForce);
+    requireSame(slot, "reports", status.membership(), effective);
+    requireSame(slot, "notified its listener of", process.notifiedMembership(), effective);
     requireSame(slot, "dials", cluster.network().dialledBy(slot), addresses);
   }
 
-  private void requireSame(int slot, String how, @Nullable Object found, Object inForce) {
-    if (!inForce.equals(found)) {
+  private void requireSame(int slot, String how, @Nullable Object found, Object effective) {
+    if (!effective.equals(found)) {
       throw simulation.failure(
           "MEMBERSHIP_IN_FORCE",
-          cluster.id(slot) + " " + how + " " + found + ", but its log implies " + inForce);
+          cluster.id(slot) + " " + how + " " + found + ", but its log implies " + effective);
     }
   }
 }

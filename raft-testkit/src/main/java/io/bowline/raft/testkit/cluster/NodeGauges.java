@@ -14,13 +14,13 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
   private final ProtocolChecks protocol;
   private final int slot;
   private final Life life;
-  private final ForeignCode foreign;
-  private long sessions;
+  private final ForeignCode userCode;
+  private long sessionsHash;
   private long openSessions;
-  private long cached;
+  private long cachedBytes;
 
-  public NodeGauges(ProtocolChecks protocol, int slot, Life life, ForeignCode foreign) {
-    this.foreign = foreign;
+  public NodeGauges(ProtocolChecks protocol, int slot, Life life, ForeignCode userCode) {
+    this.userCode = userCode;
     this.protocol = protocol;
     this.slot = slot;
     this.life = life;
@@ -28,29 +28,29 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
 
   @Override
   public Sink node(GroupId group, NodeId node) {
-    return group.equals(Names.GROUP) ? this : new Unheard();
+    return group.equals(Names.GROUP) ? this : new UncheckedSink();
   }
 
   /** The second group's sink, which injects faults but ignores the values. */
-  private final class Unheard implements Sink {
+  private final class UncheckedSink implements Sink {
     @Override
     public void set(String name, long value) {
-      foreign.called(Seam.METRICS);
+      userCode.called(Seam.METRICS);
     }
 
     @Override
     public void set(String name, NodeId peer, long value) {
-      foreign.called(Seam.METRICS);
+      userCode.called(Seam.METRICS);
     }
 
     @Override
     public void add(String name, long delta) {
-      foreign.called(Seam.METRICS);
+      userCode.called(Seam.METRICS);
     }
 
     @Override
     public void time(String name, long nanos) {
-      foreign.called(Seam.METRICS);
+      userCode.called(Seam.METRICS);
     }
   }
 
@@ -59,41 +59,41 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
     if (life.isDead()) {
       return;
     }
-    seen(name, value);
-    foreign.called(Seam.METRICS); // May throw, so the checks get the value first.
+    forwardToChecks(name, value);
+    userCode.called(Seam.METRICS); // May throw, so the checks get the value first.
   }
 
-  private void seen(String name, long value) {
+  private void forwardToChecks(String name, long value) {
     if (name.equals("bowline.commit.index")) {
       protocol.committed(slot, value);
     } else if (name.equals("bowline.sessions.hash")) {
-      sessions = value;
+      sessionsHash = value;
     } else if (name.equals("bowline.sessions.open")) {
       protocol.marks().hitIf(value < openSessions, NodeCoverage.SESSION_ENDED);
       openSessions = value;
     } else if (name.equals("bowline.log.cache.bytes")) {
-      cached = value;
+      cachedBytes = value;
     } else if (name.equals("bowline.apply.index")) { // Reported last for each batch.
       protocol.applied(slot, value);
-      protocol.sessions(slot, value, sessions);
-      protocol.cached(slot, value, cached);
+      protocol.sessions(slot, value, sessionsHash);
+      protocol.cached(slot, value, cachedBytes);
     }
   }
 
   @Override
   public void set(String name, NodeId peer, long value) {
-    foreign.called(Seam.METRICS);
+    userCode.called(Seam.METRICS);
   }
 
   @Override
   public void add(String name, long delta) {
     boolean dropped = name.equals("bowline.messages.dropped.total");
     protocol.marks().hitIf(dropped, NodeCoverage.LIMIT_MAILBOX_BYTES);
-    foreign.called(Seam.METRICS);
+    userCode.called(Seam.METRICS);
   }
 
   @Override
   public void time(String name, long nanos) {
-    foreign.called(Seam.METRICS);
+    userCode.called(Seam.METRICS);
   }
 }

@@ -66,8 +66,8 @@ final class NodeProcess {
   }
 
   /** Returns the last membership reported to the main group's listener. */
-  @Nullable Membership toldMembership() {
-    return groups.isEmpty() ? null : groups.get(0).toldMembership();
+  @Nullable Membership notifiedMembership() {
+    return groups.isEmpty() ? null : groups.get(0).notifiedMembership();
   }
 
   /** Returns the process's executors, timers and clock, or null before it has started. */
@@ -76,16 +76,16 @@ final class NodeProcess {
   }
 
   /** Starts the main group's workload for a fault-free phase. */
-  void askInCalm() {
+  void startFaultFreeCalls() {
     if (!groups.isEmpty()) {
-      groups.get(0).askInCalm();
+      groups.get(0).startFaultFreeCalls();
     }
   }
 
   /** Writes and snapshots the main group so that a leader compacts its log. */
-  void moveOn() {
+  void triggerCompaction() {
     if (!groups.isEmpty()) {
-      groups.get(0).moveOn();
+      groups.get(0).triggerCompaction();
     }
   }
 
@@ -97,12 +97,13 @@ final class NodeProcess {
   }
 
   /** Checks that the process stays within its resource limits. */
-  void census(ResourceLimitChecks bounds) {
+  void checkResourceLimits(ResourceLimitChecks bounds) {
     if (environment != null && !life.isDead()) {
-      boolean paused = environment.stands() || life.pausedUntil() > cluster.simulation().now();
+      boolean paused =
+          environment.hasBlockedTask() || life.pausedUntil() > cluster.simulation().now();
       int timers = environment.timers() / Math.max(1, groups.size());
-      bounds.census(machine.slot(), timers, environment.waiting(), paused);
-      machine.checks().census();
+      bounds.checkTimersAndQueue(machine.slot(), timers, environment.maxQueueLength(), paused);
+      machine.checks().checkTailCache();
     }
   }
 
@@ -111,7 +112,7 @@ final class NodeProcess {
     int slot = machine.slot();
     NodeSettings settings = machine.settings();
     ServiceRunContext<?, ?> neighbour =
-        slot < cluster.protocol().foundings().founders() ? cluster.neighbour() : null;
+        slot < cluster.protocol().bootstrap().initialMemberCount() ? cluster.neighbour() : null;
     SimulatedEnvironment world =
         new SimulatedEnvironment(
             cluster.simulation(),
@@ -122,27 +123,27 @@ final class NodeProcess {
             settings.stageNanos(),
             settings.applyNanos(),
             neighbour == null ? 1 : 2,
-            machine.foreign());
+            machine.userCode());
     environment = world;
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(Names.CLUSTER)
             .node(cluster.id(slot))
             .transport(cluster.network().transport(life, Names.address(slot)))
-            .metrics(new NodeGauges(cluster.protocol(), slot, life, machine.foreign()));
-    EnvironmentInjector.enter(builder, world);
+            .metrics(new NodeGauges(cluster.protocol(), slot, life, machine.userCode()));
+    EnvironmentInjector.inject(builder, world);
     RaftHost opened = builder.open();
     host = opened;
     StorageProvider watched =
-        ObservedStorage.provider(place(Names.DIRECTORY, world), machine.checks());
+        ObservedStorage.provider(storage(Names.DIRECTORY, world), machine.checks());
     serve(cluster.service(), opened, watched, initial, random.split("embedder"));
     if (neighbour != null) {
-      StorageProvider beside = place(Names.NEIGHBOURS_DIRECTORY, world);
-      serve(neighbour, opened, beside, initial, random.split("neighbour's embedder"));
+      StorageProvider neighbourStorage = storage(Names.NEIGHBOURS_DIRECTORY, world);
+      serve(neighbour, opened, neighbourStorage, initial, random.split("neighbour's embedder"));
     }
   }
 
-  private StorageProvider place(Path directory, SimulatedEnvironment world) {
+  private StorageProvider storage(Path directory, SimulatedEnvironment world) {
     return new SegmentedStorage(
         disk, directory, machine.options(), world.executor(NodeEnvironment.Stage.BACKGROUND));
   }
@@ -150,11 +151,11 @@ final class NodeProcess {
   private <C, R> void serve(
       ServiceRunContext<C, R> service,
       RaftHost on,
-      StorageProvider place,
+      StorageProvider storage,
       Membership initial,
       Prng random)
       throws RaftException {
-    groups.add(new ServedGroup<>(cluster, machine, life, service, on, place, initial, random));
+    groups.add(new ServedGroup<>(cluster, machine, life, service, on, storage, initial, random));
   }
 
   /** Closes all groups gracefully. The future completes when the last one has closed. */
@@ -174,7 +175,7 @@ final class NodeProcess {
   }
 
   /** Checks that the closed process has no tasks, timers, open files or pending calls. */
-  void requireStill() {
+  void requireResourcesReleased() {
     SimulatedEnvironment world = environment;
     if (world == null) {
       return;
@@ -192,7 +193,7 @@ final class NodeProcess {
                   world.tasks(),
                   disk.openFiles()));
     }
-    groups.forEach(ServedGroup::requireAllTold);
+    groups.forEach(ServedGroup::requireCallsCompleted);
     cluster.simulation().marks().hit(NodeCoverage.CLOSED_AND_STILL);
   }
 }

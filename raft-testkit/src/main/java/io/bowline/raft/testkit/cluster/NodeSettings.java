@@ -14,12 +14,12 @@ import io.bowline.raft.testkit.simulation.Prng;
  * @param segmentBytes size of a log segment
  * @param blockAlignment alignment of log blocks, in bytes
  * @param tailCacheBytes size of the in-memory entry cache
- * @param wholePages whether the disk writes 4096-byte pages atomically
+ * @param atomicPages whether the disk writes 4096-byte pages atomically
  * @param clockPartsPerMillion clock drift; positive is fast
- * @param forceNanos mean fsync time
+ * @param fsyncNanos mean fsync time
  * @param stageNanos mean scheduling delay of a delayed task
  * @param applyNanos mean time to apply a batch
- * @param embedderNanos mean interval between direct calls to this node, or 0 for none
+ * @param localCallIntervalNanos mean interval between direct calls to this node, or 0 for none
  * @param maxUncommittedBytes maximum size of accepted calls not yet applied or answered
  * @param maxPendingProposals maximum number of accepted proposals not yet applied
  * @param maxMailboxItems maximum number of proposals and reads queued for the Raft stage
@@ -35,26 +35,27 @@ public record NodeSettings(
     long segmentBytes,
     int blockAlignment,
     long tailCacheBytes,
-    boolean wholePages,
+    boolean atomicPages,
     long clockPartsPerMillion,
-    long forceNanos,
+    long fsyncNanos,
     long stageNanos,
     long applyNanos,
-    long embedderNanos,
+    long localCallIntervalNanos,
     long maxUncommittedBytes,
     int maxPendingProposals,
     int maxMailboxItems,
     int maxWaitingReads,
     long snapshotLogBytes) {
   private static final long MILLI = 1_000_000;
-  private static final long LEAST_BATCH = 4 << 10; // Even a short catch-up needs several messages.
-  private static final long LEAST_SEGMENT = 64 << 10;
-  private static final long LEAST_LOG = 4 << 10; // Small, so that most runs compact.
-  private static final long MOST_LOG = 256 << 10;
-  private static final long MANY_BYTES = 64 << 20;
-  private static final int MANY = 1 << 16;
+  private static final long MIN_BATCH_BYTES =
+      4 << 10; // Even a short catch-up needs several messages.
+  private static final long MIN_SEGMENT_BYTES = 64 << 10;
+  private static final long MIN_LOG_BYTES = 4 << 10; // Small, so that most runs compact.
+  private static final long MAX_LOG_BYTES = 256 << 10;
+  private static final long LARGE_BYTE_LIMIT = 64 << 20;
+  private static final int LARGE_COUNT_LIMIT = 1 << 16;
 
-  public static NodeSettings calm() {
+  public static NodeSettings faultFree() {
     return new NodeSettings(
         100 * MILLI,
         1_000 * MILLI,
@@ -70,11 +71,11 @@ public record NodeSettings(
         0,
         0,
         0,
-        MANY_BYTES,
-        MANY,
-        MANY,
-        MANY,
-        MANY_BYTES);
+        LARGE_BYTE_LIMIT,
+        LARGE_COUNT_LIMIT,
+        LARGE_COUNT_LIMIT,
+        LARGE_COUNT_LIMIT,
+        LARGE_BYTE_LIMIT);
   }
 
   public NodeSettings withBlockAlignment(int bytes) {
@@ -95,12 +96,12 @@ public record NodeSettings(
         segmentBytes,
         alignment,
         tail,
-        wholePages,
+        atomicPages,
         clockPartsPerMillion,
-        forceNanos,
+        fsyncNanos,
         stageNanos,
         applyNanos,
-        embedderNanos,
+        localCallIntervalNanos,
         maxUncommittedBytes,
         maxPendingProposals,
         maxMailboxItems,
@@ -112,7 +113,7 @@ public record NodeSettings(
    * Returns how many bytes of incoming entries the node buffers. It drops any excess, which the
    * leader resends.
    */
-  long mostReceivedBytes() {
+  long maxReceivedBytes() {
     return Math.max(maxUncommittedBytes, 2 * maxInflightBytes);
   }
 
@@ -137,14 +138,15 @@ public record NodeSettings(
   static NodeSettings draw(Prng random, int commandBytes) {
     long heartbeat = random.nextLong(50, 150) * MILLI;
     long electionTimeout = Math.max(5 * heartbeat, random.nextLong(500, 1_500) * MILLI);
-    long batch = random.nextInt(3) == 0 ? LEAST_BATCH : random.logUniform(LEAST_BATCH, 1 << 20);
+    long batch =
+        random.nextInt(3) == 0 ? MIN_BATCH_BYTES : random.logUniform(MIN_BATCH_BYTES, 1 << 20);
     return new NodeSettings(
         heartbeat,
         electionTimeout,
         batch,
         random.nextInt(3) == 0 ? batch : Math.max(batch, random.logUniform(4 << 10, 8 << 20)),
         (int) random.logUniform(1, 64),
-        random.nextInt(3) == 0 ? LEAST_SEGMENT : random.logUniform(LEAST_SEGMENT, 1 << 20),
+        random.nextInt(3) == 0 ? MIN_SEGMENT_BYTES : random.logUniform(MIN_SEGMENT_BYTES, 1 << 20),
         random.nextBoolean() ? 512 : 4096,
         random.nextInt(4) == 0 ? 0 : random.logUniform(1 << 10, 1 << 20),
         random.nextInt(10) == 0,
@@ -153,22 +155,22 @@ public record NodeSettings(
         random.nextBoolean() ? 0 : random.logUniform(MILLI / 100, MILLI),
         random.nextInt(3) > 0 ? 0 : random.logUniform(MILLI, 50 * MILLI),
         random.nextBoolean() ? 0 : random.logUniform(30 * MILLI, 1_000 * MILLI),
-        fewBytes(random.split("uncommitted " + batch), commandBytes),
-        few(random.split("proposals " + batch)),
-        few(random.split("mailbox " + batch)),
-        few(random.split("reads " + batch)),
-        random.split("snapshots " + batch).logUniform(LEAST_LOG, MOST_LOG));
+        drawByteLimit(random.split("uncommitted " + batch), commandBytes),
+        drawCountLimit(random.split("proposals " + batch)),
+        drawCountLimit(random.split("mailbox " + batch)),
+        drawCountLimit(random.split("reads " + batch)),
+        random.split("snapshots " + batch).logUniform(MIN_LOG_BYTES, MAX_LOG_BYTES));
   }
 
   /** Draws a count limit that, on one node in four, is low enough to cause refusals. */
-  private static int few(Prng random) {
-    return random.nextInt(4) == 0 ? (int) random.logUniform(1, 32) : MANY;
+  private static int drawCountLimit(Prng random) {
+    return random.nextInt(4) == 0 ? (int) random.logUniform(1, 32) : LARGE_COUNT_LIMIT;
   }
 
   /** Draws a byte limit that, on one node in four, is low enough to cause refusals. */
-  private static long fewBytes(Prng random, int commandBytes) {
+  private static long drawByteLimit(Prng random, int commandBytes) {
     return random.nextInt(4) == 0
         ? Math.max(commandBytes, random.logUniform(1 << 10, 32 << 10))
-        : MANY_BYTES;
+        : LARGE_BYTE_LIMIT;
   }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class NodeShutdown {
   /** Time for tasks submitted during the close to finish. */
-  private static final long STILL_NANOS = 300_000_000L;
+  private static final long DRAIN_NANOS = 300_000_000L;
 
   /** Time allowed for closing when the disk is working. */
   private static final long CLOSE_NANOS = 10_000_000_000L;
@@ -19,21 +19,21 @@ final class NodeShutdown {
   private final Simulation simulation;
   private final SimulatedNode machine;
   private final NodeProcess process;
-  private final Runnable afterwards;
+  private final Runnable onFinished;
   private boolean closed;
-  private boolean over;
+  private boolean finished;
 
   /**
    * Prepares a shutdown.
    *
-   * @param afterwards ends the process once the checks have passed
+   * @param onFinished ends the process once the checks have passed
    */
   NodeShutdown(
-      Simulation simulation, SimulatedNode machine, NodeProcess process, Runnable afterwards) {
+      Simulation simulation, SimulatedNode machine, NodeProcess process, Runnable onFinished) {
     this.simulation = simulation;
     this.machine = machine;
     this.process = process;
-    this.afterwards = afterwards;
+    this.onFinished = onFinished;
   }
 
   void begin() {
@@ -47,55 +47,55 @@ final class NodeShutdown {
                           simulation.world(
                               simulation.now(), machine.slot(), "closed", this::closed));
         });
-    later(CLOSE_NANOS, "close deadline", this::requireClosed);
+    schedule(CLOSE_NANOS, "close deadline", this::requireClosed);
   }
 
-  private void later(long nanos, String what, Runnable then) {
+  private void schedule(long nanos, String what, Runnable then) {
     simulation.world(
         simulation.now() + nanos,
         machine.slot(),
         what,
         () -> {
-          if (!over && !process.life().isDead()) {
+          if (!finished && !process.life().isDead()) {
             then.run();
           }
         });
   }
 
   private void closed() {
-    if (!over && !process.life().isDead()) {
+    if (!finished && !process.life().isDead()) {
       closed = true;
       simulation.run(process::closeHost);
-      later(STILL_NANOS, "check resources released", this::requireStill);
+      schedule(DRAIN_NANOS, "check resources released", this::requireResourcesReleased);
     }
   }
 
   /** Returns whether an injected fault is delaying the process, which extends its deadlines. */
-  private boolean isHeldUp() {
+  private boolean isDelayedByFault() {
     SimulatedEnvironment world = process.environment();
-    long lately = simulation.now() - STILL_NANOS;
-    return machine.standstill().isStalled()
+    long lately = simulation.now() - DRAIN_NANOS;
+    return machine.pauses().isStalled()
         || process.life().pausedUntil() > lately
         || machine.clock().standsUntil() > lately // Timers do not fire while the clock is stopped.
-        || (world != null && world.stands());
+        || (world != null && world.hasBlockedTask());
   }
 
-  private void requireStill() {
-    if (isHeldUp()) {
-      later(STILL_NANOS, "check resources released", this::requireStill);
+  private void requireResourcesReleased() {
+    if (isDelayedByFault()) {
+      schedule(DRAIN_NANOS, "check resources released", this::requireResourcesReleased);
       return;
     }
-    process.requireStill();
-    over = true;
-    afterwards.run();
+    process.requireResourcesReleased();
+    finished = true;
+    onFinished.run();
   }
 
   private void requireClosed() {
     if (closed) {
       return;
     }
-    if (isHeldUp()) {
-      later(CLOSE_NANOS, "close deadline", this::requireClosed);
+    if (isDelayedByFault()) {
+      schedule(CLOSE_NANOS, "close deadline", this::requireClosed);
       return;
     }
     RaftNode<?, ?> node = process.node();

@@ -25,7 +25,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   private final int slot;
   private final Replica<C, R> replica;
   private final Snapshottable state;
-  private final ForeignCode foreign;
+  private final ForeignCode userCode;
   private final Marks marks;
 
   ObservedSnapshotMachine(
@@ -34,28 +34,28 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       int slot,
       Replica<C, R> replica,
       Snapshottable state,
-      ForeignCode foreign) {
-    super(cluster, service, slot, replica, foreign);
+      ForeignCode userCode) {
+    super(cluster, service, slot, replica, userCode);
     this.service = service;
     this.slot = slot;
     this.replica = replica;
     this.state = state;
-    this.foreign = foreign;
+    this.userCode = userCode;
     this.marks = cluster.simulation().marks();
   }
 
   @Override
   public StateSnapshot snapshot() throws Exception {
-    foreign.called(Seam.SNAPSHOT);
+    userCode.called(Seam.SNAPSHOT);
     service.count(StateCallMark.SERVICE_SNAPSHOT);
-    return new Written(state.snapshot(), lastIndex(), replica.stateHash());
+    return new HashedSnapshot(state.snapshot(), lastIndex(), replica.stateHash());
   }
 
   @Override
   public void restore(InputStream from) throws Exception {
-    foreign.appliesFrom(); // An exception during a restore halts the node.
+    userCode.appliesFrom(); // An exception during a restore halts the node.
     try {
-      foreign.called(Seam.RESTORE);
+      userCode.called(Seam.RESTORE);
       DataInputStream in = new DataInputStream(from);
       long index = in.readLong();
       long hash = in.readLong();
@@ -66,7 +66,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       restored(index);
       // The reference hash is taken in reply(), and a user's machine may change state after that.
       if (service.application() instanceof Ledger) {
-        service.ghost().restored(slot, index, replica.stateHash());
+        service.referenceLog().restored(slot, index, replica.stateHash());
       }
       if (replica.stateHash() != hash) {
         throw service
@@ -79,17 +79,17 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
                     + index);
       }
     } finally {
-      foreign.appliesNoMore();
+      userCode.appliesNoMore();
     }
   }
 
   /** A snapshot with the index and state hash at which it was taken. */
-  private final class Written implements StateSnapshot {
+  private final class HashedSnapshot implements StateSnapshot {
     private final StateSnapshot snapshot;
     private final long index;
     private final long hash;
 
-    Written(StateSnapshot snapshot, long index, long hash) {
+    HashedSnapshot(StateSnapshot snapshot, long index, long hash) {
       this.snapshot = snapshot;
       this.index = index;
       this.hash = hash;
@@ -97,7 +97,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
 
     @Override
     public void writeTo(OutputStream to) throws Exception {
-      foreign.called(Seam.WRITE_SNAPSHOT);
+      userCode.called(Seam.WRITE_SNAPSHOT);
       DataOutputStream out = new DataOutputStream(to);
       out.writeLong(index);
       out.writeLong(hash);

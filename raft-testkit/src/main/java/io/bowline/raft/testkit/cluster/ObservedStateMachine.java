@@ -23,7 +23,7 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   private final Cluster cluster;
   private final int slot;
   private final Replica<C, R> replica;
-  private final ForeignCode foreign;
+  private final ForeignCode userCode;
   private long lastIndex;
 
   ObservedStateMachine(
@@ -31,8 +31,8 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
       ServiceRunContext<C, R> service,
       int slot,
       Replica<C, R> replica,
-      ForeignCode foreign) {
-    this.foreign = foreign;
+      ForeignCode userCode) {
+    this.userCode = userCode;
     this.cluster = cluster;
     this.service = service;
     this.slot = slot;
@@ -41,17 +41,17 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
 
   /** Wraps the replica of a starting node, keeping its optional interfaces. */
   static <C, R> ObservedStateMachine<C, R> of(
-      Cluster cluster, ServiceRunContext<C, R> service, int slot, ForeignCode foreign) {
-    if (cluster.protocol().isSpoilt(slot)) {
+      Cluster cluster, ServiceRunContext<C, R> service, int slot, ForeignCode userCode) {
+    if (cluster.protocol().isCorrupted(slot)) {
       service.discardState(slot); // A damaged log may end before the state does.
     }
     Replica<C, R> replica = service.replica(slot);
     if (replica instanceof DurableState state) {
-      return new WatchedDurableState<>(cluster, service, slot, replica, state, foreign);
+      return new WatchedDurableState<>(cluster, service, slot, replica, state, userCode);
     }
     return replica instanceof Snapshottable state
-        ? new ObservedSnapshotMachine<>(cluster, service, slot, replica, state, foreign)
-        : new ObservedStateMachine<>(cluster, service, slot, replica, foreign);
+        ? new ObservedSnapshotMachine<>(cluster, service, slot, replica, state, userCode)
+        : new ObservedStateMachine<>(cluster, service, slot, replica, userCode);
   }
 
   /** Records that the state was restored to {@code index}. */
@@ -66,17 +66,17 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
 
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
-    foreign.appliesFrom();
+    userCode.appliesFrom();
     try {
-      replica.apply(new Watched(batch));
+      replica.apply(new ObservedBatch(batch));
     } finally {
-      foreign.appliesNoMore();
+      userCode.appliesNoMore();
     }
   }
 
   @Override
   public R query(C query) throws Exception {
-    foreign.called(Seam.QUERY);
+    userCode.called(Seam.QUERY);
     R answer = replica.query(query);
     checkInvariant();
     return answer;
@@ -100,20 +100,20 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   }
 
   /** A batch that reports each reply to the checks. */
-  private final class Watched implements CommittedBatch<C, R> {
+  private final class ObservedBatch implements CommittedBatch<C, R> {
     private final CommittedBatch<C, R> batch;
     private @Nullable C command;
     private long serial;
     private long checksum;
 
-    Watched(CommittedBatch<C, R> batch) {
+    ObservedBatch(CommittedBatch<C, R> batch) {
       this.batch = batch;
     }
 
     @Override
     public boolean next() {
       command = null;
-      foreign.called(Seam.APPLY);
+      userCode.called(Seam.APPLY);
       return batch.next();
     }
 
@@ -157,11 +157,11 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
       lastIndex = index;
       ReferenceLog.Applied entry =
           new ReferenceLog.Applied(index, batch.timeNanos(), serial, checksum, replica.stateHash());
-      boolean first = index > service.ghost().lastIndex();
-      service.ghost().applied(slot, entry, applied, reply);
+      boolean first = index > service.referenceLog().lastIndex();
+      service.referenceLog().applied(slot, entry, applied, reply);
       checkInvariant();
       if (first && service == cluster.service()) {
-        cluster.applied(slot, service.history().askerOf(serial));
+        cluster.applied(slot, service.history().callerOf(serial));
       }
       batch.reply(reply);
     }

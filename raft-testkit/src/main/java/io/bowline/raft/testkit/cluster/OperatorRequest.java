@@ -24,29 +24,29 @@ import org.jspecify.annotations.Nullable;
  * is known.
  */
 public final class OperatorRequest {
-  private static final long PAUSE_NANOS = 150_000_000L;
+  private static final long POLL_NANOS = 150_000_000L;
 
   /**
    * Election timeouts allowed beyond the request's own timeout, for an entry to commit or the
    * leader to step down.
    */
-  private static final int TIMEOUTS = 4;
+  private static final int GRACE_TIMEOUTS = 4;
 
-  private static final Set<Reason> ELSEWHERE_OR_LATER =
+  private static final Set<Reason> RETRYABLE =
       EnumSet.of(
           Reason.NOT_LEADER, Reason.NOT_READY, Reason.NOT_SERVED, Reason.RUNNING, Reason.DISK_FULL);
-  private static final Set<Reason> NOT_YET =
+  private static final Set<Reason> NODE_NOT_READY =
       EnumSet.of(Reason.NOT_REACHED, Reason.NOT_CAUGHT_UP, Reason.NO_QUORUM);
 
   private final Cluster cluster;
   private final Simulation simulation;
-  private final RequestedMembershipChange wish;
-  private final Duration within;
+  private final RequestedMembershipChange change;
+  private final Duration timeout;
   private Consumer<MembershipOutcome> then = outcome -> {};
   private @Nullable Call call;
   private @Nullable MembershipOutcome outcome;
-  private boolean insists;
-  private boolean asksOnce;
+  private boolean retriesUntilReady;
+  private boolean retriesDisabled;
   private boolean ended;
 
   private long notBefore;
@@ -70,11 +70,11 @@ public final class OperatorRequest {
     }
   }
 
-  OperatorRequest(Cluster cluster, RequestedMembershipChange wish, Duration within) {
+  OperatorRequest(Cluster cluster, RequestedMembershipChange change, Duration timeout) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
-    this.wish = wish;
-    this.within = within;
+    this.change = change;
+    this.timeout = timeout;
   }
 
   /** Adds a callback for the final outcome. It runs in a simulator event, outside any node. */
@@ -84,14 +84,14 @@ public final class OperatorRequest {
   }
 
   /** Enables retries when nodes are unreachable or have not caught up. */
-  public OperatorRequest insist() {
-    insists = true;
+  public OperatorRequest retryUntilReady() {
+    retriesUntilReady = true;
     return this;
   }
 
   /** Disables retries, whatever the outcome of the attempt. */
-  public void givesUp() {
-    asksOnce = true;
+  public void disableRetries() {
+    retriesDisabled = true;
   }
 
   /** Delays the next attempt by {@code nanos}. */
@@ -100,13 +100,13 @@ public final class OperatorRequest {
   }
 
   /** Makes one attempt now, without retries. */
-  public void askOnce() {
-    asksOnce = true;
-    ask();
+  public void submitOnce() {
+    retriesDisabled = true;
+    submit();
   }
 
-  public RequestedMembershipChange wish() {
-    return wish;
+  public RequestedMembershipChange change() {
+    return change;
   }
 
   /**
@@ -122,19 +122,19 @@ public final class OperatorRequest {
   }
 
   /** Returns whether the change can still take effect. */
-  boolean mayHappen() {
+  boolean mayTakeEffect() {
     return !ended || (uncertainTerm > 0 && uncertainTerm >= cluster.protocol().committedTerm());
   }
 
-  void lookLater(long nanos) {
-    simulation.world(simulation.now() + nanos, -1, "operator", this::look);
+  void schedulePoll(long nanos) {
+    simulation.world(simulation.now() + nanos, -1, "operator", this::poll);
   }
 
-  private void look() {
+  private void poll() {
     if (call != null && call.life.isDead()) {
       call = null;
       uncertainTerm = simulation.marks().newestTerm;
-      if (asksOnce) {
+      if (retriesDisabled) {
         ended = true;
       }
     }
@@ -144,33 +144,34 @@ public final class OperatorRequest {
     if (call != null) {
       requireInTime(call);
     } else if (simulation.now() >= notBefore) {
-      ask();
+      submit();
     }
-    lookLater(PAUSE_NANOS);
+    schedulePoll(POLL_NANOS);
   }
 
   private void requireInTime(Call open) {
     SimulatedNode machine = open.machine;
     SimulatedEnvironment world = machine.environment();
-    if (machine.standstill().isOn()
-        || machine.foreign().misbehaves()
-        || (world != null && world.stands())) {
+    if (machine.pauses().isActive()
+        || machine.userCode().misbehaves()
+        || (world != null && world.hasBlockedTask())) {
       open.runsSince = simulation.now();
     }
-    long most = within.toNanos() * 11 / 10 + TIMEOUTS * machine.settings().electionTimeoutNanos();
-    if (simulation.now() - open.runsSince > most) {
+    long limitNanos =
+        timeout.toNanos() * 11 / 10 + GRACE_TIMEOUTS * machine.settings().electionTimeoutNanos();
+    if (simulation.now() - open.runsSince > limitNanos) {
       throw simulation.failure(
           "WISH_ENDS_IN_TIME",
           cluster.id(machine.slot())
               + " has not answered "
-              + wish
+              + change
               + " within "
-              + most / 1e9
+              + limitNanos / 1e9
               + " s");
     }
   }
 
-  private void ask() {
+  private void submit() {
     int leader = cluster.leaderSlot();
     SimulatedNode machine = leader < 0 ? null : cluster.node(leader);
     RaftNode<?, ?> node = machine == null ? null : machine.node();
@@ -178,32 +179,32 @@ public final class OperatorRequest {
     if (machine == null || node == null || life == null) {
       return;
     }
-    Call mine = new Call(machine, life, simulation.now());
-    call = mine;
+    Call attempt = new Call(machine, life, simulation.now());
+    call = attempt;
 
-    wish.askOf(leader);
-    trace(leader, "operator requests " + wish);
+    change.recordSentTo(leader);
+    trace(leader, "operator requests " + change);
     simulation.run(
         () -> {
           CompletableFuture<?> unused =
-              ask(node.admin())
+              submit(node.admin())
                   .whenComplete(
-                      (told, thrown) -> {
+                      (reported, thrown) -> {
                         if (!life.isDead()) {
                           simulation.world(
                               simulation.now(),
                               leader,
                               "operator receives outcome",
-                              () -> told(mine, told, thrown));
+                              () -> onOutcome(attempt, reported, thrown));
                         }
                       });
         });
   }
 
-  private CompletableFuture<MembershipOutcome> ask(RaftAdmin plain) {
-    RaftAdmin admin = plain.within(within);
-    admin = wish.readIndex() < 0 ? admin : admin.at(wish.readIndex());
-    return (wish.isForced() ? admin.forced() : admin).change(wish.changes());
+  private CompletableFuture<MembershipOutcome> submit(RaftAdmin plain) {
+    RaftAdmin admin = plain.within(timeout);
+    admin = change.readIndex() < 0 ? admin : admin.at(change.readIndex());
+    return (change.isForced() ? admin.forced() : admin).change(change.changes());
   }
 
   private void trace(int slot, String what) {
@@ -212,56 +213,59 @@ public final class OperatorRequest {
     }
   }
 
-  private void told(Call mine, @Nullable MembershipOutcome told, @Nullable Throwable thrown) {
-    if (told == null) {
-      throw simulation.failure("THREE_OUTCOMES", wish + " completed exceptionally: " + thrown);
+  private void onOutcome(
+      Call attempt, @Nullable MembershipOutcome reported, @Nullable Throwable thrown) {
+    if (reported == null) {
+      throw simulation.failure("THREE_OUTCOMES", change + " completed exceptionally: " + thrown);
     }
-    trace(mine.machine.slot(), "membership change outcome: " + told);
-    cluster.operators().checks().told(wish, told);
-    if (call != mine) {
+    trace(attempt.machine.slot(), "membership change outcome: " + reported);
+    cluster.operators().checks().checkOutcome(change, reported);
+    if (call != attempt) {
       return;
     }
     call = null;
-    MembershipCoverageRecorder.told(cluster, wish, mine.machine.slot(), told, uncertainTerm > 0);
-    if (told instanceof Unknown unknown) {
+    MembershipCoverageRecorder.recordOutcome(
+        cluster, change, attempt.machine.slot(), reported, uncertainTerm > 0);
+    if (reported instanceof Unknown unknown) {
       uncertainTerm = simulation.marks().newestTerm;
-      if (wish.readIndex() < 0 && unknown.readIndex() >= 0) {
-        wish.wasRead(unknown.readIndex());
+      if (change.readIndex() < 0 && unknown.readIndex() >= 0) {
+        change.setExpectedIndex(unknown.readIndex());
       }
     }
-    if (asksOnce || !isAskedAgain(told)) {
-      end(told);
+    if (retriesDisabled || !shouldRetry(reported)) {
+      end(reported);
     }
   }
 
-  private boolean isAskedAgain(MembershipOutcome told) {
-    if (!(told instanceof Refused no)) {
-      return told instanceof Unknown;
+  private boolean shouldRetry(MembershipOutcome reported) {
+    if (!(reported instanceof Refused no)) {
+      return reported instanceof Unknown;
     }
     boolean isGone =
-        no.reason() == Reason.SAME_DIRECTORY && wish.readIndex() >= 0 && replacesWhatIsGone();
+        no.reason() == Reason.SAME_DIRECTORY && change.readIndex() >= 0 && replacesLostReplica();
     return isGone
-        || ELSEWHERE_OR_LATER.contains(no.reason())
-        || (insists && NOT_YET.contains(no.reason()));
+        || RETRYABLE.contains(no.reason())
+        || (retriesUntilReady && NODE_NOT_READY.contains(no.reason()));
   }
 
   /**
    * Returns whether the replica being replaced is gone. The leader may briefly believe otherwise,
    * because the replica answered recently.
    */
-  private boolean replacesWhatIsGone() {
-    return wish.base().members().stream()
-        .anyMatch(old -> wish.adds(old.id()) && !cluster.protocol().foundings().isThere(old));
+  private boolean replacesLostReplica() {
+    return change.base().members().stream()
+        .anyMatch(
+            old -> change.adds(old.id()) && !cluster.protocol().bootstrap().replicaExists(old));
   }
 
-  private void end(MembershipOutcome told) {
+  private void end(MembershipOutcome reported) {
     ended = true;
-    outcome = told;
+    outcome = reported;
     if (uncertainTerm == 0) {
-      wish.end();
-    } else if (told instanceof Done || told instanceof Conflict) {
+      change.end();
+    } else if (reported instanceof Done || reported instanceof Conflict) {
       uncertainTerm = 0;
     }
-    then.accept(told);
+    then.accept(reported);
   }
 }

@@ -17,9 +17,9 @@ final class PreferredReadNodeState {
    * Returns whether the preferred node is excluded from the phase. It may still be catching up, or
    * the client may have to switch nodes.
    */
-  boolean asksAnOutsider(int slot) {
-    int node = nearest(slot);
-    return node >= 0 && !cluster.calm().takesPart(node);
+  boolean readsFromNonParticipant(int slot) {
+    int node = preferredSlot(slot);
+    return node >= 0 && !cluster.faultFreePhases().participates(node);
   }
 
   /**
@@ -27,7 +27,7 @@ final class PreferredReadNodeState {
    * for them even though their calls have completed.
    */
   long lagBytes(int slot) {
-    int node = nearest(slot);
+    int node = preferredSlot(slot);
     if (node < 0) {
       return 0;
     }
@@ -38,7 +38,9 @@ final class PreferredReadNodeState {
   }
 
   /** Returns the preferred node's slot, or a negative value if the caller reads from the leader. */
-  private int nearest(int slot) {
-    return slot < cluster.size() ? slot : cluster.clients().get(slot - cluster.size()).nearest();
+  private int preferredSlot(int slot) {
+    return slot < cluster.size()
+        ? slot
+        : cluster.clients().get(slot - cluster.size()).preferredReadSlot();
   }
 }

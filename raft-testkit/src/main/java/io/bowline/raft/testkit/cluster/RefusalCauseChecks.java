@@ -16,10 +16,10 @@ import java.util.Arrays;
  */
 final class RefusalCauseChecks {
   /** Above this loss rate, many consecutive calls can fail by chance. */
-  private static final double MOST_LOSS = 0.1;
+  private static final double MAX_LOSS = 0.1;
 
   /** A round trip rarely exceeds this multiple of the mean network delay. */
-  private static final int DELAYS = 12;
+  private static final int ROUND_TRIP_FACTOR = 12;
 
   private final Cluster cluster;
   private final Simulation simulation;
@@ -49,57 +49,57 @@ final class RefusalCauseChecks {
 
   /** Records that a caller is backing off after an overload refusal. */
   void overloaded(int slot) {
-    refusals.explained(slot);
+    refusals.excuseByFault(slot);
   }
 
   /** Records the outcome of a call. */
-  void ended(int slot, boolean query, long askedAt, Outcome<?> outcome) {
-    look();
+  void ended(int slot, boolean query, long startedAt, Outcome<?> outcome) {
+    sampleFaults();
     if (outcome instanceof Outcome.Committed) {
-      refusals.served(slot, query, askedAt);
+      refusals.served(slot, query, startedAt);
     } else if (outcome instanceof Outcome.NotCommitted<?> not
         && (not.refusal() instanceof Refusal.Overloaded
             || ReadModeGenerator.hasNoLeases(not.refusal()))) {
-      refusals.explained(slot);
+      refusals.excuseByFault(slot);
     } else {
-      refusals.refused(slot, query, askedAt);
+      refusals.refused(slot, query, startedAt);
     }
   }
 
   /** Samples the active faults. Calls complete often enough that no lasting fault is missed. */
-  private void look() {
+  private void sampleFaults() {
     int leads = cluster.leaderSlot();
     long newest = simulation.marks().newestTerm;
     boolean isSame = leads >= 0 && leads == leader && newest == term;
     leader = leads;
     term = newest;
-    boolean isWrong =
+    boolean clusterDisrupted =
         !isSame
-            || cluster.network().rates().loss > MOST_LOSS
-            || cluster.node(leads).foreign().misbehaves()
+            || cluster.network().rates().loss > MAX_LOSS
+            || cluster.node(leads).userCode().misbehaves()
             // With a stopped clock, the leader does not retry a lost read round but still serves
             // lease reads.
             || cluster.node(leads).clock().standsUntil() > simulation.now();
     for (int slot = 0; slot < callers; slot++) {
-      if (isWrong || isHindered(slot)) {
-        refusals.explained(slot);
+      if (clusterDisrupted || isCallerDisrupted(slot)) {
+        refusals.excuseByFault(slot);
       }
     }
   }
 
   /** Returns whether this caller's calls may fail, as direct calls to a follower always may. */
-  private boolean isHindered(int slot) {
+  private boolean isCallerDisrupted(int slot) {
     if (slot < settings.nodes().size()) {
       return slot != leader;
     }
     SimulatedNetwork network = cluster.network();
     NetworkSettings delays = network.settings();
-    long answer = DELAYS * (delays.minDelayNanos() + delays.meanDelayNanos());
+    long answer = ROUND_TRIP_FACTOR * (delays.minDelayNanos() + delays.meanDelayNanos());
     Life life = cluster.clients().get(slot - settings.nodes().size()).life();
     return client(slot).attemptNanos() < answer
         || life == null
         || life.pausedUntil() > simulation.now()
-        || !network.isWhole(slot, leader)
-        || !network.isWhole(leader, slot);
+        || !network.isHealthy(slot, leader)
+        || !network.isHealthy(leader, slot);
   }
 }

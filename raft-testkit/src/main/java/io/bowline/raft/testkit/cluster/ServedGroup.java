@@ -30,23 +30,23 @@ public final class ServedGroup<C, R> {
   /** The timeout of direct calls to the node. */
   public static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final long MOST_COMMAND_BYTES = 4 << 20;
-  private static final int FEW = 3;
-  private static final int MOST_MOVED_BYTES = 96 << 10;
+  private static final long MAX_COMMAND_BYTES = 4 << 20;
+  private static final int FILLER_COMMANDS = 3;
+  private static final int MAX_FILLER_BYTES = 96 << 10;
 
   private final Cluster cluster;
   private final SimulatedNode machine;
   private final Life life;
-  private final ForeignCode foreign;
-  private final boolean isFirst;
-  private final ObservedStateMachine<C, R> applied;
+  private final ForeignCode userCode;
+  private final boolean isMainGroup;
+  private final ObservedStateMachine<C, R> stateMachine;
   private final RaftNode<C, R> node;
-  private final EmbeddedCaller<C, R> embedder;
-  private final FaultFreeCaller<C, R> calmCaller;
+  private final EmbeddedCaller<C, R> localCaller;
+  private final FaultFreeCaller<C, R> faultFreeCaller;
   private final ServiceRunContext<C, R> service;
   private final boolean wasRemoved;
   private boolean halted;
-  private @Nullable Membership toldMembership;
+  private @Nullable Membership notifiedMembership;
 
   /** Opens the group, recovering its state from disk. */
   ServedGroup(
@@ -55,7 +55,7 @@ public final class ServedGroup<C, R> {
       Life life,
       ServiceRunContext<C, R> service,
       RaftHost host,
-      StorageProvider place,
+      StorageProvider storage,
       Membership initial,
       Prng random)
       throws RaftException {
@@ -63,24 +63,26 @@ public final class ServedGroup<C, R> {
     this.service = service;
     this.machine = machine;
     this.life = life;
-    this.foreign = machine.foreign();
-    this.isFirst = service == cluster.service();
-    this.wasRemoved = cluster.protocol().foundings().removedAt(machine.slot()) > 0;
-    this.applied = ObservedStateMachine.of(cluster, service, machine.slot(), foreign);
+    this.userCode = machine.userCode();
+    this.isMainGroup = service == cluster.service();
+    this.wasRemoved = cluster.protocol().bootstrap().removedAt(machine.slot()) > 0;
+    this.stateMachine = ObservedStateMachine.of(cluster, service, machine.slot(), userCode);
     GroupBuilder<C, R> group =
-        host.group(service.group(), applied)
-            .commands(ForeignCodec.ofCommands(service.commands(), foreign))
-            .replies(ForeignCodec.ofReplies(service.application().replies(), foreign))
-            .storage(place)
+        host.group(service.group(), stateMachine)
+            .commands(ForeignCodec.ofCommands(service.commands(), userCode))
+            .replies(ForeignCodec.ofReplies(service.application().replies(), userCode))
+            .storage(storage)
             .config(config(machine.settings()))
             .snapshots(
                 SnapshotConfig.defaults().withEveryLogBytes(machine.settings().snapshotLogBytes()))
-            .listener(new Watch());
+            .listener(new CheckingListener());
     this.node =
-        isFirst ? machine.script().open(group, place, initial) : group.bootstrapOrResume(initial);
-    this.embedder = new EmbeddedCaller<>(service, machine.slot(), life, node, random, foreign);
-    embedder.begin(machine.settings().embedderNanos());
-    this.calmCaller =
+        isMainGroup
+            ? machine.script().open(group, storage, initial)
+            : group.bootstrapOrResume(initial);
+    this.localCaller = new EmbeddedCaller<>(service, machine.slot(), life, node, random, userCode);
+    localCaller.begin(machine.settings().localCallIntervalNanos());
+    this.faultFreeCaller =
         new FaultFreeCaller<>(
             cluster,
             service,
@@ -95,55 +97,56 @@ public final class ServedGroup<C, R> {
     return node;
   }
 
-  @Nullable Membership toldMembership() {
-    return toldMembership;
+  @Nullable Membership notifiedMembership() {
+    return notifiedMembership;
   }
 
   void readByLease() {
-    embedder.readByLease();
+    localCaller.readByLease();
   }
 
-  void askInCalm() {
-    calmCaller.calmBegins();
+  void startFaultFreeCalls() {
+    faultFreeCaller.startPhase();
   }
 
   /** Writes a few large commands and takes a snapshot, so that the log is soon compacted. */
-  void moveOn() {
+  void triggerCompaction() {
     if (halted) {
       return;
     }
-    long room = machine.settings().maxUncommittedBytes();
+    long capacity = machine.settings().maxUncommittedBytes();
     for (SimulatedNode each : cluster.nodes()) {
-      room = Math.min(room, each.settings().mostReceivedBytes());
+      capacity = Math.min(capacity, each.settings().maxReceivedBytes());
     }
-    embedder.moveOn(FEW, room < 8 * MOST_MOVED_BYTES ? 0 : MOST_MOVED_BYTES / FEW);
+    localCaller.writeAndSnapshot(
+        FILLER_COMMANDS, capacity < 8 * MAX_FILLER_BYTES ? 0 : MAX_FILLER_BYTES / FILLER_COMMANDS);
   }
 
   /** Returns the index of the last applied command. */
   long lastApplied() {
-    return applied.lastIndex();
+    return stateMachine.lastIndex();
   }
 
   /** Stops the local workload and closes the node gracefully. */
   CompletableFuture<@Nullable Void> close() {
-    embedder.end();
+    localCaller.end();
     return node.closeAsync();
   }
 
   /** Checks that every call to the closed node has completed. */
-  void requireAllTold() {
-    service.history().requireAllTold(machine.slot());
+  void requireCallsCompleted() {
+    service.history().requireAllCompleted(machine.slot());
   }
 
   private RaftConfig config(NodeSettings settings) {
-    return (isFirst ? cluster.operators().config() : RaftConfig.builder())
+    return (isMainGroup ? cluster.operators().config() : RaftConfig.builder())
         .heartbeatInterval(Duration.ofNanos(settings.heartbeatNanos()))
         .electionTimeout(Duration.ofNanos(settings.electionTimeoutNanos()))
         .maxBatchBytes(settings.maxBatchBytes())
         .maxInflightBytes(settings.maxInflightBytes())
         .maxInflightMessages(settings.maxInflightMessages())
         .tailCacheBytes(settings.tailCacheBytes())
-        .maxCommandBytes((int) Math.min(MOST_COMMAND_BYTES, settings.maxUncommittedBytes()))
+        .maxCommandBytes((int) Math.min(MAX_COMMAND_BYTES, settings.maxUncommittedBytes()))
         .maxUncommittedBytes(settings.maxUncommittedBytes())
         .maxPendingProposals(settings.maxPendingProposals())
         .maxMailboxItems(settings.maxMailboxItems())
@@ -153,52 +156,52 @@ public final class ServedGroup<C, R> {
   }
 
   /** Forwards node events to the checks, then throws if a listener fault is being injected. */
-  private final class Watch implements RaftListener {
+  private final class CheckingListener implements RaftListener {
     @Override
     public void leadershipGained(long term) {
-      if (isFirst) {
-        cluster.wire().leads(machine.slot(), term);
+      if (isMainGroup) {
+        cluster.wire().recordLeader(machine.slot(), term);
       }
-      if (isFirst && !life.isDead()) {
-        cluster.protocol().promises().leads(machine.slot(), term);
+      if (isMainGroup && !life.isDead()) {
+        cluster.protocol().persistence().checkNewLeader(machine.slot(), term);
       }
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
     public void leadershipLost(long term) {
-      if (isFirst && !life.isDead()) {
-        cluster.calm().leadershipLost(machine.slot(), term);
+      if (isMainGroup && !life.isDead()) {
+        cluster.faultFreePhases().leadershipLost(machine.slot(), term);
       }
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
     public void leaderChanged(Optional<NodeId> leader, long term) {
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
     public void membershipChanged(Membership membership) {
-      toldMembership = membership;
-      foreign.called(Seam.LISTENER);
+      notifiedMembership = membership;
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
     public void removed(long index) {
-      if (isFirst && !life.isDead()) {
-        cluster.operators().checks().removed(machine.slot(), index);
+      if (isMainGroup && !life.isDead()) {
+        cluster.operators().checks().checkRemoval(machine.slot(), index);
         cluster
             .simulation()
             .marks()
             .hitIf(wasRemoved, MembershipCoverage.TOLD_OF_REMOVAL_AFTER_START);
       }
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
     public void healthChanged(boolean serving) {
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
 
     @Override
@@ -207,7 +210,7 @@ public final class ServedGroup<C, R> {
       if (!life.isDead()) {
         machine.halted(life, reason);
       }
-      foreign.called(Seam.LISTENER);
+      userCode.called(Seam.LISTENER);
     }
   }
 }

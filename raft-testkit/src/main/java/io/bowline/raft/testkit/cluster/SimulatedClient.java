@@ -32,12 +32,12 @@ public final class SimulatedClient<C, R> {
   private final SimulatedClock clock;
   private @Nullable Life life;
   private @Nullable RaftClient<C, R> client;
-  private int lives;
+  private int startCount;
   private int inFlight;
-  private int nearest = -1;
+  private int preferredReadSlot = -1;
 
   /** Whether the last completed call was refused as overloaded. */
-  private boolean isFull;
+  private boolean overloaded;
 
   SimulatedClient(
       Cluster cluster, ServiceRunContext<C, R> service, int slot, ClientSettings settings) {
@@ -69,13 +69,13 @@ public final class SimulatedClient<C, R> {
    * Returns the slot of the preferred node for follower reads, or a negative value if there is
    * none.
    */
-  int nearest() {
-    return nearest;
+  int preferredReadSlot() {
+    return preferredReadSlot;
   }
 
   /** Returns the number of processes started so far. Each opens its own session. */
-  int lives() {
-    return lives;
+  int startCount() {
+    return startCount;
   }
 
   /** Starts a new client process unless one is running. */
@@ -83,9 +83,9 @@ public final class SimulatedClient<C, R> {
     if (life != null && !life.isDead()) {
       return;
     }
-    Life fresh = new Life(slot, ++lives);
-    Prng own = random.split("life " + lives);
-    SimulatedDisk none = new SimulatedDisk(own, SimulatedDisk.FORCE_AT_ONCE);
+    Life fresh = new Life(slot, ++startCount);
+    Prng own = random.split("life " + startCount);
+    SimulatedDisk none = new SimulatedDisk(own, SimulatedDisk.IMMEDIATE_FSYNC);
     SimulatedEnvironment environment =
         new SimulatedEnvironment(simulation, fresh, clock, none.mount(), own, 0, 0);
     List<String> addresses = new ArrayList<>();
@@ -95,7 +95,10 @@ public final class SimulatedClient<C, R> {
     life = fresh;
     inFlight = 0;
     Prng place = own.split("nearest");
-    nearest = place.nextInt(4) == 0 ? -1 : place.nextInt(cluster.protocol().foundings().founders());
+    preferredReadSlot =
+        place.nextInt(4) == 0
+            ? -1
+            : place.nextInt(cluster.protocol().bootstrap().initialMemberCount());
     RaftClientBuilder<C, R> builder =
         RaftClient.builder()
             .group(service.group())
@@ -109,8 +112,10 @@ public final class SimulatedClient<C, R> {
             .standby(own.split("standby").nextInt(2) == 0)
             .maxInFlight(settings.maxInFlight())
             .maxInFlightBytes(settings.maxInFlightBytes());
-    client = (nearest < 0 ? builder : builder.readFrom(Names.address(nearest))).open();
-    askLater(fresh);
+    client =
+        (preferredReadSlot < 0 ? builder : builder.readFrom(Names.address(preferredReadSlot)))
+            .open();
+    scheduleCalls(fresh);
   }
 
   /** Kills the process. Its outstanding calls may or may not take effect. */
@@ -126,57 +131,57 @@ public final class SimulatedClient<C, R> {
   public void pause(long nanos) {
     if (life != null) {
       life.pauseUntil(simulation.now() + nanos);
-      history.still().frozen(slot, nanos);
+      history.pauses().frozen(slot, nanos);
     }
   }
 
-  private void askLater(Life mine) {
+  private void scheduleCalls(Life process) {
     simulation.at(
         simulation.now() + random.exponential(settings.thinkNanos()),
-        new Event(Event.Kind.CLIENT, mine) {
+        new Event(Event.Kind.CLIENT, process) {
           @Override
           public void happen() {
             if (!history.isEnded()) {
-              simulation.run(() -> askSome(mine));
+              simulation.run(() -> submitBurst(process));
             }
           }
         });
   }
 
-  private void askSome(Life mine) {
-    int some = inFlight < settings.pipeline() ? 1 + random.nextInt(settings.pipeline()) : 0;
-    some = isFull ? Math.min(some, 1) : some;
-    for (int i = 0; i < some && inFlight < settings.pipeline(); i++) {
-      ask(mine);
+  private void submitBurst(Life process) {
+    int count = inFlight < settings.pipeline() ? 1 + random.nextInt(settings.pipeline()) : 0;
+    count = overloaded ? Math.min(count, 1) : count;
+    for (int i = 0; i < count && inFlight < settings.pipeline(); i++) {
+      submit(process);
     }
-    askLater(mine);
+    scheduleCalls(process);
   }
 
-  private void ask(Life mine) {
-    RaftClient<C, R> asked = client;
-    if (asked == null || history.isEnded()) {
+  private void submit(Life process) {
+    RaftClient<C, R> current = client;
+    if (current == null || history.isEnded()) {
       return;
     }
     inFlight++;
     boolean query = random.chance(settings.queries());
     RecordedCall<C> call = history.invokedInAnyMode(slot, query, random);
-    call.endsWithin(settings.timeoutNanos());
+    call.setTimeout(settings.timeoutNanos());
     CompletableFuture<Outcome<R>> future =
-        call.isQuery() ? asked.query(call.value(), call.mode()) : asked.submit(call.value());
+        call.isQuery() ? current.query(call.value(), call.mode()) : current.submit(call.value());
     history.sent(call);
     CompletableFuture<?> unused =
         future.whenComplete(
             (outcome, thrown) -> {
-              if (!mine.isDead()) {
+              if (!process.isDead()) {
                 inFlight--;
-                isFull =
+                overloaded =
                     outcome instanceof Outcome.NotCommitted<R> not
                         && not.refusal() instanceof Refusal.Overloaded;
                 history.returned(call, outcome, thrown);
                 // An overload refusal can complete synchronously, so calling again here would
                 // recurse.
-                if (!isFull && random.chance(settings.inCallbacks())) {
-                  askInCallback(mine);
+                if (!overloaded && random.chance(settings.inCallbacks())) {
+                  submitFromCallback(process);
                 }
               }
             });
@@ -186,9 +191,9 @@ public final class SimulatedClient<C, R> {
    * Makes a call from a callback. An exception from the workload generator is rethrown in a
    * separate event, because the future would swallow it.
    */
-  private void askInCallback(Life mine) {
+  private void submitFromCallback(Life process) {
     try {
-      ask(mine);
+      submit(process);
     } catch (RuntimeException thrown) {
       simulation.world(
           simulation.now(),

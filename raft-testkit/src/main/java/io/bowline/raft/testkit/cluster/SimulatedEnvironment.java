@@ -58,7 +58,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
    * Creates the environment of a process.
    *
    * @param threads the number of simulated threads per stage
-   * @param foreign injects faults into the callback executor
+   * @param userCode injects faults into the callback executor
    */
   public SimulatedEnvironment(
       Simulation simulation,
@@ -69,7 +69,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
       long stageDelay,
       long applyNanos,
       int threads,
-      ForeignCode foreign) {
+      ForeignCode userCode) {
     this.simulation = simulation;
     this.life = life;
     this.clock = clock;
@@ -89,7 +89,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     StageExecutor calling = stage(Stage.CALLBACK);
     this.callbacks =
         task -> {
-          foreign.executes();
+          userCode.executes();
           calling.execute(task);
         };
   }
@@ -124,12 +124,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   /** Unblocks all tasks that a fault has blocked. */
-  void release() {
+  void unblockTasks() {
     stages.values().forEach(StageExecutor::release);
   }
 
   /** Returns whether a task is, or is about to be, blocked in user code or slow I/O. */
-  public boolean stands() {
+  public boolean hasBlockedTask() {
     return stage(Stage.APPLY).stands()
         || stage(Stage.CALLBACK).stands()
         || stage(Stage.BACKGROUND).stands()
@@ -137,12 +137,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   /** Returns the length of the longest stage queue. */
-  int waiting() {
-    int most = 0;
+  int maxQueueLength() {
+    int max = 0;
     for (StageExecutor stage : stages.values()) {
-      most = Math.max(most, stage.waiting());
+      max = Math.max(max, stage.waiting());
     }
-    return most;
+    return max;
   }
 
   @Override
@@ -152,7 +152,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
 
   /** Returns the fallback executor, used when the callback stage is blocked or rejects a task. */
   @Override
-  public Executor spareCallbacks() {
+  public Executor spareCallbackExecutor() {
     return spare;
   }
 
@@ -166,7 +166,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   @Override
-  public boolean lendsThreads() {
+  public boolean allowsInlineExecution() {
     return lends;
   }
 

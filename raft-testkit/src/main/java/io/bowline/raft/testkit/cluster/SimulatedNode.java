@@ -39,18 +39,18 @@ public final class SimulatedNode {
   private final NodeSettings settings;
   private final Membership initial;
   private final Prng random;
-  private final PauseDurations standstill;
+  private final MachinePauses pauses;
   private final SimulatedDisk disk;
   private final SimulatedClock clock;
   private final StorageChecks checks;
   private final StorageOptions options;
-  private final ForeignCode foreignCode;
-  private final DiskOperationCrash armed;
+  private final ForeignCode userCode;
+  private final DiskOperationCrash diskCrash;
   private final StartScript script;
   private @Nullable NodeProcess process;
-  private @Nullable NodeShutdown ending;
-  private int lives;
-  private boolean startsAgain;
+  private @Nullable NodeShutdown shutdown;
+  private int startCount;
+  private boolean restartPending;
   private long notBefore;
   private long failuresBefore;
 
@@ -65,21 +65,21 @@ public final class SimulatedNode {
     this.settings = settings;
     this.initial = initial;
     this.random = simulation.random("node " + slot);
-    DiskTiming timing = new DiskTiming(random.split("timing"), settings.forceNanos());
-    this.standstill = new PauseDurations(cluster, this, timing);
-    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
-    disk.keepWholePages(settings.wholePages());
+    DiskTiming timing = new DiskTiming(random.split("timing"), settings.fsyncNanos());
+    this.pauses = new MachinePauses(cluster, this, timing);
+    this.disk = new SimulatedDisk(random.split("disk"), timing.fsyncScheduler(simulation, slot));
+    disk.atomicPages(settings.atomicPages());
     disk.writeUnit(random.split("unit").nextBoolean() ? SimulatedFile.PAGE : 1);
     this.clock =
         new SimulatedClock(
             random.split("clock").nextLong(1L << 50), settings.clockPartsPerMillion());
     this.options = new StorageOptions(settings.segmentBytes(), settings.blockAlignment());
     this.script = new StartScript(cluster, slot);
-    this.armed = new DiskOperationCrash(cluster, this);
-    this.foreignCode = new ForeignCode(simulation);
+    this.diskCrash = new DiskOperationCrash(cluster, this);
+    this.userCode = new ForeignCode(simulation);
     this.checks = new StorageChecks(simulation, cluster.protocol(), disk, slot);
     cluster.protocol().add(slot, checks);
-    cluster.protocol().promises().electionTimeout(slot, settings.electionTimeoutNanos());
+    cluster.protocol().persistence().electionTimeout(slot, settings.electionTimeoutNanos());
   }
 
   public boolean isUp() {
@@ -90,8 +90,8 @@ public final class SimulatedNode {
     return slot;
   }
 
-  public int lives() {
-    return lives;
+  public int startCount() {
+    return startCount;
   }
 
   public NodeSettings settings() {
@@ -111,8 +111,8 @@ public final class SimulatedNode {
   }
 
   /** Returns the fault injector for user code on this machine. */
-  ForeignCode foreign() {
-    return foreignCode;
+  ForeignCode userCode() {
+    return userCode;
   }
 
   StorageOptions options() {
@@ -145,55 +145,55 @@ public final class SimulatedNode {
    * Starts a process unless one is running. During a shutdown, the start is deferred until it ends.
    */
   public void start() {
-    startsAgain = ending != null;
-    if (isUp() || !script.starts()) {
+    restartPending = shutdown != null;
+    if (isUp() || !script.shouldStart()) {
       return;
     }
-    if (lives == 0 && simulation.now() < notBefore) {
+    if (startCount == 0 && simulation.now() < notBefore) {
       simulation.marks().hit(NodeCoverage.STARTED_LATE);
       simulation.world(notBefore, slot, "starts late", this::start);
       return;
     }
-    standstill.started();
-    NodeProcess fresh = new NodeProcess(cluster, this, new Life(slot, ++lives), disk.mount());
+    pauses.started();
+    NodeProcess fresh = new NodeProcess(cluster, this, new Life(slot, ++startCount), disk.mount());
     process = fresh;
-    ending = null;
-    startsAgain = false;
-    foreignCode.started();
+    shutdown = null;
+    restartPending = false;
+    userCode.started();
     failuresBefore = disk.failures();
     startedAt = simulation.now();
     boolean soon = simulation.now() - endedAt < 100_000_000L;
-    simulation.marks().hitIf(lives > 1 && soon, NodeCoverage.STARTED_WITHIN_100_MS);
-    armed.started(fresh);
-    checks.starts().begins();
+    simulation.marks().hitIf(startCount > 1 && soon, NodeCoverage.STARTED_WITHIN_100_MS);
+    diskCrash.started(fresh);
+    checks.bootCounter().onStartAttempt();
     simulation.run(() -> open(fresh));
   }
 
   /** Writes and takes a snapshot, so that this node soon compacts its log if it is the leader. */
-  public void moveOn() {
-    withProcess(NodeProcess::moveOn);
+  public void triggerCompaction() {
+    withProcess(NodeProcess::triggerCompaction);
   }
 
-  void withProcess(Consumer<NodeProcess> does) {
+  void withProcess(Consumer<NodeProcess> action) {
     if (isUp() && process != null) {
-      does.accept(process);
+      action.accept(process);
     }
   }
 
   /** Checks that the process stays within its resource limits. */
-  void census() {
+  void checkResourceLimits() {
     if (process != null) {
-      process.census(cluster.protocol().bounds());
+      process.checkResourceLimits(cluster.protocol().resourceLimits());
     }
   }
 
   /** Returns the machine's cumulative resource usage. */
-  Spent spent() {
-    return simulation.counts().of(slot, disk.counts().forces, checks.hints().readBacks());
+  Spent resourceUsage() {
+    return simulation.counts().of(slot, disk.counts().fsyncs, checks.hints().readBacks());
   }
 
   /** Returns the nanoseconds since the process started. */
-  public long age() {
+  public long uptimeNanos() {
     return simulation.now() - startedAt;
   }
 
@@ -210,18 +210,18 @@ public final class SimulatedNode {
       if (fresh.life().number() > 1) {
         checks.requireDurableRecovery(Names.DIRECTORY, options);
       }
-      if (script.isForeign) {
+      if (script.hasOtherNodesDisk) {
         throw simulation.failure(
             "CLONE_ACCEPTED", cluster.id(slot) + " started from another node's disk");
       }
-      tell("started");
+      notifyObserver("started");
     } catch (RaftException e) {
       if (diskHasFailed()) {
         simulation.marks().hit(NodeCoverage.START_FAILED);
         crash();
         return;
       }
-      if (cluster.protocol().isSpoilt(slot)) { // A corrupt disk is not repaired automatically.
+      if (cluster.protocol().isCorrupted(slot)) { // A corrupt disk is not repaired automatically.
         simulation.marks().hit(NodeCoverage.DAMAGE_REFUSED);
         retire();
         return;
@@ -232,24 +232,25 @@ public final class SimulatedNode {
   }
 
   /** Reports a process lifecycle event to the run's observer. */
-  void tell(String what) {
+  void notifyObserver(String what) {
     simulation.observer().life(simulation.now(), slot, what);
   }
 
   /** Checks that an injected fault justifies a halt, then shuts the process down. */
-  void halted(Life mine, String reason) {
-    tell("halted");
+  void halted(Life current, String reason) {
+    notifyObserver("halted");
     simulation.marks().hit(NodeCoverage.NODE_HALTED);
-    boolean byDisk = diskHasFailed() || cluster.protocol().isSpoilt(slot);
-    boolean byForeignCode = !byDisk && foreignCode.mayEndTheNode() != null;
-    simulation.marks().hitIf(byForeignCode, NodeCoverage.HALTED_BY_FOREIGN_CODE);
-    if (byForeignCode && !reason.contains(Thrown.TEXT)) {
+    boolean byDisk = diskHasFailed() || cluster.protocol().isCorrupted(slot);
+    boolean byUserCode = !byDisk && userCode.mayEndTheNode() != null;
+    simulation.marks().hitIf(byUserCode, NodeCoverage.HALTED_BY_FOREIGN_CODE);
+    if (byUserCode && !reason.contains(Thrown.TEXT)) {
       throw simulation.failure(
           "HALT_SAYS_WHY",
           cluster.id(slot) + " halted with a reason that omits the injected exception: " + reason);
     }
-    if (byDisk || byForeignCode) { // Only a restart clears a halt (durability D-e).
-      simulation.world(simulation.now(), slot, "shut down after halt", () -> endHalted(mine));
+    if (byDisk || byUserCode) { // Only a restart clears a halt (durability D-e).
+      simulation.world(
+          simulation.now(), slot, "shut down after halt", () -> shutDownHalted(current));
     } else {
       throw simulation.failure("NODE_RUNS", cluster.id(slot) + " halted: " + reason);
     }
@@ -258,29 +259,29 @@ public final class SimulatedNode {
   /** Kills the process. The machine keeps its page cache. */
   void crash() {
     if (isUp()) {
-      simulation.marks().hitIf(leads(), NodeCoverage.LEADER_CRASHED);
+      simulation.marks().hitIf(isLeader(), NodeCoverage.LEADER_CRASHED);
       end();
       checks.crashed(disk.failures() > 0);
       disk.processCrash();
-      tell("crashed");
+      notifyObserver("crashed");
     }
   }
 
   /**
    * Cuts the power, with the effects described in {@link SimulatedDisk#powerCut(double, double)}.
    */
-  public void powerCut(double survival, double spoilt) {
+  public void powerCut(double survival, double corruption) {
     if (isUp()) {
-      simulation.marks().hitIf(leads(), NodeCoverage.LEADER_LOST_POWER);
+      simulation.marks().hitIf(isLeader(), NodeCoverage.LEADER_LOST_POWER);
       end();
     }
     checks.crashed(true);
-    disk.powerCut(survival, spoilt);
-    tell("power cut");
+    disk.powerCut(survival, corruption);
+    notifyObserver("power cut");
   }
 
   /** Returns whether this node is the latest leader seen on the network. */
-  boolean leads() {
+  boolean isLeader() {
     return cluster.leaderSlot() == slot;
   }
 
@@ -289,66 +290,66 @@ public final class SimulatedNode {
       endedAt = simulation.now();
       simulation.marks().hitIf(cluster.isCandidate(slot), NodeCoverage.CANDIDATE_CRASHED);
       process.life().end();
-      cluster.deaths().died(slot);
+      cluster.crashCoverage().nodeDied(slot);
       process.disk().die();
       cluster.network().crashed(process.life());
-      cluster.abandoned(slot);
+      cluster.abandonCalls(slot);
     }
   }
 
   /** Closes a halted node, as its application would. */
-  private void endHalted(Life mine) {
+  private void shutDownHalted(Life current) {
     NodeProcess halted = process;
-    if (halted != null && halted.life() == mine && !mine.isDead()) {
-      endInOrder(halted);
+    if (halted != null && halted.life() == current && !current.isDead()) {
+      shutDown(halted);
     }
   }
 
   /** Closes the node gracefully and then ends its process. */
   public void stop() {
-    NodeProcess mine = process;
-    if (node() == null || mine == null || ending != null) {
+    NodeProcess current = process;
+    if (node() == null || current == null || shutdown != null) {
       return;
     }
-    simulation.marks().hitIf(leads(), NodeCoverage.LEADER_CLOSED);
-    endInOrder(mine);
+    simulation.marks().hitIf(isLeader(), NodeCoverage.LEADER_CLOSED);
+    shutDown(current);
   }
 
-  private void endInOrder(NodeProcess mine) {
-    if (ending == null) {
-      NodeShutdown begun = new NodeShutdown(simulation, this, mine, this::endedInOrder);
-      ending = begun;
+  private void shutDown(NodeProcess current) {
+    if (shutdown == null) {
+      NodeShutdown begun = new NodeShutdown(simulation, this, current, this::onShutdownComplete);
+      shutdown = begun;
       begun.begin();
     }
   }
 
-  private void endedInOrder() {
-    boolean again = startsAgain || healed;
+  private void onShutdownComplete() {
+    boolean again = restartPending || healed;
     crash();
     if (again) {
       start();
     }
   }
 
-  boolean isEnding() {
-    return ending != null;
+  boolean isShuttingDown() {
+    return shutdown != null;
   }
 
   /** Kills the process if a graceful shutdown is still in progress. */
-  public void endStopped() {
-    if (ending != null) {
+  public void killIfShuttingDown() {
+    if (shutdown != null) {
       crash();
     }
   }
 
   /** Returns the injector of crashes during disk operations. */
-  public DiskOperationCrash armed() {
-    return armed;
+  public DiskOperationCrash diskCrash() {
+    return diskCrash;
   }
 
   /** Returns the machine's process pauses and disk stalls. */
-  PauseDurations standstill() {
-    return standstill;
+  MachinePauses pauses() {
+    return pauses;
   }
 
   /** Returns the running process's environment, or null if the node is down. */
@@ -371,7 +372,7 @@ public final class SimulatedNode {
    * node permanently, while others may follow it. Only an operator can resolve that, so healing
    * retires the node.
    */
-  public void hasAnOldCopy() {
+  public void markRestoredFromOldCopy() {
     script.isOldCopy = true;
   }
 
@@ -386,36 +387,36 @@ public final class SimulatedNode {
   }
 
   /** Checks, at the end of a run, that recovery would find all committed entries on this disk. */
-  public void requireWhole() {
-    cluster.protocol().requireWhole(slot);
+  public void requireCommittedOnDisk() {
+    cluster.protocol().requireAllCommitted(slot);
     checks.requireDurableRecovery(Names.DIRECTORY, options);
   }
 
   /** Clears this machine's faults permanently and starts the process if it is down. */
   void heal() {
     healed = true;
-    makeWhole();
+    clearFaults();
     if (script.isOldCopy) {
       retire();
     }
   }
 
   /** Clears the current faults and starts the process if it is down. New faults may follow. */
-  void makeWhole() {
+  void clearFaults() {
     notBefore = 0;
-    standstill.end();
-    disk.failForces(0);
+    pauses.end();
+    disk.failFsyncs(0);
     disk.failWrites(0);
     disk.full(false);
-    disk.lacksHandles(false);
+    disk.handlesExhausted(false);
     clock.rate(0, simulation.now());
-    foreignCode.behaves();
+    userCode.behaves();
     SimulatedEnvironment world = environment();
     if (world != null) {
-      world.release();
+      world.unblockTasks();
     }
-    endStopped();
-    armed.disarm();
+    killIfShuttingDown();
+    diskCrash.disarm();
     start();
   }
 }

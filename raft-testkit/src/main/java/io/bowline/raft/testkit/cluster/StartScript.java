@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * its group.
  */
 public final class StartScript {
-  private enum Way {
+  private enum StartMode {
     /** A spare machine that has not been set up. */
     NONE,
     BOOTSTRAP_OR_RESUME,
@@ -26,24 +26,26 @@ public final class StartScript {
 
   private final Cluster cluster;
   private final int slot;
-  private Way way;
+  private StartMode mode;
   private int installations;
 
   // The state of the current disk, reset when a new one is installed.
   boolean isRetired;
   boolean isOldCopy;
-  boolean isForeign;
+  boolean hasOtherNodesDisk;
 
   StartScript(Cluster cluster, int slot) {
     this.cluster = cluster;
     this.slot = slot;
-    this.way =
-        slot < cluster.protocol().foundings().founders() ? Way.BOOTSTRAP_OR_RESUME : Way.NONE;
+    this.mode =
+        slot < cluster.protocol().bootstrap().initialMemberCount()
+            ? StartMode.BOOTSTRAP_OR_RESUME
+            : StartMode.NONE;
   }
 
   /** Returns whether the machine has been set up to run a node. */
   public boolean isInstalled() {
-    return way != Way.NONE;
+    return mode != StartMode.NONE;
   }
 
   /**
@@ -54,7 +56,7 @@ public final class StartScript {
     return installations;
   }
 
-  boolean starts() {
+  boolean shouldStart() {
     return isInstalled() && !isRetired;
   }
 
@@ -71,48 +73,48 @@ public final class StartScript {
   /** Sets the machine up with a disk whose incarnation has never been a member. */
   void install(DiskCopy fresh, boolean joins) {
     SimulatedNode machine = cluster.node(slot);
-    if (machine.lives() > 0) {
+    if (machine.startCount() > 0) {
       machine.powerCut(1, 0);
-      fresh.into(cluster, slot);
-      cluster.protocol().budget().renewed(slot);
+      fresh.installIn(cluster, slot);
+      cluster.protocol().corruptionBudget().renewed(slot);
     }
     isRetired = false;
     isOldCopy = false;
-    isForeign = false;
+    hasOtherNodesDisk = false;
     installations++;
-    way =
-        joins || slot >= cluster.protocol().foundings().founders()
-            ? Way.JOIN
-            : Way.BOOTSTRAP_OR_RESUME;
-    hasAnotherDisk();
+    mode =
+        joins || slot >= cluster.protocol().bootstrap().initialMemberCount()
+            ? StartMode.JOIN
+            : StartMode.BOOTSTRAP_OR_RESUME;
+    onDiskReplaced();
   }
 
   /**
    * Switches from bootstrap to join unless another initial member has completed bootstrap. Only
    * such a member prevents empty nodes from bootstrapping a second time (identity 7).
    */
-  void hasAnotherDisk() {
-    BootstrapChecks foundings = cluster.protocol().foundings();
+  void onDiskReplaced() {
+    BootstrapChecks bootstrap = cluster.protocol().bootstrap();
     boolean isGuarded =
-        IntStream.range(0, cluster.protocol().foundings().founders())
-            .anyMatch(other -> other != slot && foundings.isComplete(other));
-    if (way == Way.BOOTSTRAP_OR_RESUME && !isGuarded) {
-      way = Way.JOIN_OR_RESUME;
+        IntStream.range(0, cluster.protocol().bootstrap().initialMemberCount())
+            .anyMatch(other -> other != slot && bootstrap.isComplete(other));
+    if (mode == StartMode.BOOTSTRAP_OR_RESUME && !isGuarded) {
+      mode = StartMode.JOIN_OR_RESUME;
     }
   }
 
   /** Opens the group on the given storage. */
-  <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, StorageProvider place, Membership initial)
+  <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, StorageProvider storage, Membership initial)
       throws RaftException {
-    if (way == Way.BOOTSTRAP_OR_RESUME) {
+    if (mode == StartMode.BOOTSTRAP_OR_RESUME) {
       return group.bootstrapOrResume(initial);
     }
-    return exists(place) ? group.resume() : group.join();
+    return exists(storage) ? group.resume() : group.join();
   }
 
-  private static boolean exists(StorageProvider place) {
+  private static boolean exists(StorageProvider storage) {
     try {
-      return place.exists();
+      return storage.exists();
     } catch (StorageException e) {
       return true; // Resuming will report the error.
     }
@@ -120,6 +122,6 @@ public final class StartScript {
 
   /** Records that the disk belongs to another node, so startup must fail. */
   public void mustNotStart() {
-    isForeign = true;
+    hasOtherNodesDisk = true;
   }
 }

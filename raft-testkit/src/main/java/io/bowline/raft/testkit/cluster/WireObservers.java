@@ -15,7 +15,8 @@ import io.bowline.raft.testkit.simulation.Simulation;
 final class WireObservers {
   private WireObservers() {}
 
-  static void add(Cluster cluster, LeaderStepDownChecks contact, ConfiguredNodeLimits[] bounds) {
+  static void add(
+      Cluster cluster, LeaderStepDownChecks stepDownChecks, ConfiguredNodeLimits[] bounds) {
     Simulation simulation = cluster.simulation();
     SimulatedNetwork network = cluster.network();
     ProtocolChecks protocol = cluster.protocol();
@@ -24,15 +25,15 @@ final class WireObservers {
     network.observe(new SendWindowChecks(simulation, bounds));
     network.observe(new RetransmitBudget(simulation, bounds));
     network.observe(new MessageRateChecks(simulation, bounds));
-    network.observe(contact);
-    ReadChecks reads = new ReadChecks(simulation, protocol, contact, bounds.length);
+    network.observe(stepDownChecks);
+    ReadChecks reads = new ReadChecks(simulation, protocol, stepDownChecks, bounds.length);
     network.observe(reads);
-    cluster.service().readsAreConfirmedBy(reads);
+    cluster.service().setReadChecks(reads);
     network.observe(protocol.applied());
-    cluster.history().watches().areHeldAgainst(protocol.applied());
-    if (SentBufferChecks.isOnIn(simulation)) {
+    cluster.history().watches().setAppliedIndexTracker(protocol.applied());
+    if (SentBufferChecks.isEnabledIn(simulation)) {
       network.observe(new SentBufferChecks(simulation));
     }
-    network.observers().directoriesAre(protocol.foundings()::directory);
+    network.observers().setReplicaLookup(protocol.bootstrap()::replica);
   }
 }

@@ -5,33 +5,33 @@ import org.jspecify.annotations.Nullable;
 
 /** Counters of one disk's operations and faults, used for checks and coverage. */
 public final class DiskCounts {
-  long namesLost;
+  long directoryChangesLost;
   long sectorsLost;
   long sectorsKept;
-  long sectorsSpoilt;
+  long sectorsCorrupted;
   long lengthsLost;
   long evicted;
   public long seals;
-  public long lacks;
-  public long withoutHandle;
+  public long diskFullErrors;
+  public long fileHandleErrors;
 
   /** Free-space queries that reported no space for a snapshot. */
-  long postponed;
+  long snapshotsPostponed;
 
-  private long ownWithoutRoom;
-  private long receivedWithoutRoom;
+  private long fullDuringSnapshotWrite;
+  private long fullDuringSnapshotReceive;
 
   /** Number of snapshot corruptions injected. */
-  public long rotten;
+  public long snapshotsCorrupted;
 
   /** Number of times the disk was replaced. */
   public long replaced;
 
   /** Number of file and directory fsyncs. */
-  public long forces;
+  public long fsyncs;
 
   /** Number of asynchronous fsyncs of the main group's log. */
-  public long logForces;
+  public long logFsyncs;
 
   /** Number of snapshots published. */
   public long snapshots;
@@ -40,23 +40,23 @@ public final class DiskCounts {
   public long logFiles;
 
   /** Counts a write that failed on a full disk during the given snapshot step. */
-  void lacksIn(@Nullable SnapshotStep step) {
-    ownWithoutRoom += step == SnapshotStep.WRITE ? 1 : 0;
-    receivedWithoutRoom += step == SnapshotStep.RECEIVE ? 1 : 0;
+  void recordDiskFull(@Nullable SnapshotStep step) {
+    fullDuringSnapshotWrite += step == SnapshotStep.WRITE ? 1 : 0;
+    fullDuringSnapshotReceive += step == SnapshotStep.RECEIVE ? 1 : 0;
   }
 
-  public void countMarks(Marks marks) {
-    marks.hitIf(namesLost > 0, DiskCoverage.NAMES_LOST);
+  public void recordCoverage(Marks marks) {
+    marks.hitIf(directoryChangesLost > 0, DiskCoverage.NAMES_LOST);
     marks.hitIf(sectorsLost > 0, DiskCoverage.SECTORS_LOST);
     marks.hitIf(sectorsKept > 0, DiskCoverage.SECTORS_KEPT);
-    marks.hitIf(sectorsSpoilt > 0, DiskCoverage.NEIGHBOUR_SPOILT);
+    marks.hitIf(sectorsCorrupted > 0, DiskCoverage.NEIGHBOUR_SPOILT);
     marks.hitIf(lengthsLost > 0, DiskCoverage.FILE_LENGTH_LOST);
     marks.hitIf(evicted > 0, DiskCoverage.CACHE_EVICTED);
     marks.hitIf(seals > 0, DiskCoverage.SEGMENT_SEALED);
-    marks.hitIf(lacks > 0, DiskCoverage.NO_ROOM);
-    marks.hitIf(withoutHandle > 0, DiskCoverage.NO_HANDLE);
-    marks.hitIf(postponed > 0, DiskCoverage.SNAPSHOT_POSTPONED);
-    marks.hitIf(ownWithoutRoom > 0, DiskCoverage.SNAPSHOT_WITHOUT_ROOM);
-    marks.hitIf(receivedWithoutRoom > 0, DiskCoverage.TRANSFER_WITHOUT_ROOM);
+    marks.hitIf(diskFullErrors > 0, DiskCoverage.NO_ROOM);
+    marks.hitIf(fileHandleErrors > 0, DiskCoverage.NO_HANDLE);
+    marks.hitIf(snapshotsPostponed > 0, DiskCoverage.SNAPSHOT_POSTPONED);
+    marks.hitIf(fullDuringSnapshotWrite > 0, DiskCoverage.SNAPSHOT_WITHOUT_ROOM);
+    marks.hitIf(fullDuringSnapshotReceive > 0, DiskCoverage.TRANSFER_WITHOUT_ROOM);
   }
 }

@@ -25,7 +25,7 @@ public final class DiskTiming {
   }
 
   /** Returns a scheduler that delays each fsync and runs its callback on the calling executor. */
-  public SimulatedDisk.Scheduler forces(Simulation simulation, int slot) {
+  public SimulatedDisk.Scheduler fsyncScheduler(Simulation simulation, int slot) {
     return (onDisk, onCaller) -> {
       StageExecutor caller = simulation.running();
       if (caller == null) { // Startup runs outside the stages and syncs synchronously.
@@ -35,7 +35,7 @@ public final class DiskTiming {
       }
       long began = simulation.now();
       simulation.at(
-          began + nextForce(began),
+          began + nextFsyncNanos(began),
           new Event(Event.Kind.DISK, slot) {
             @Override
             public void happen() {
@@ -49,7 +49,7 @@ public final class DiskTiming {
     };
   }
 
-  private long nextForce(long now) {
+  private long nextFsyncNanos(long now) {
     return Math.max(0, stalledUntil - now) + meanNanos / 4 + random.exponential(meanNanos);
   }
 }

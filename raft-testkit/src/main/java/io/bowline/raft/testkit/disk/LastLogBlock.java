@@ -13,23 +13,23 @@ import org.jspecify.annotations.Nullable;
  * of the production reader.
  *
  * @param number the block number, which increases across segments
- * @param isProof whether this is a sync block, which has no entries and proves that all earlier
+ * @param isSyncBlock whether this is a sync block, which has no entries and proves that all earlier
  *     blocks are durable (durability D-c)
  * @param last the log's last index when the block was written
  * @param commit the commit index recorded in the block
  */
-public record LastLogBlock(long number, boolean isProof, long last, long commit) {
+public record LastLogBlock(long number, boolean isSyncBlock, long last, long commit) {
   private static final int MAGIC = 0x4b4c4242; // "BBLK"
   private static final int SYNC = 4;
   private static final int HEADER_BYTES = 128;
 
   /** Offset of the epoch in the segment header. */
-  private static final int EPOCH = 24;
+  private static final int EPOCH_OFFSET = 24;
 
   /** Reads the last durable block of the newest segment, or returns null if there is none. */
   public static @Nullable LastLogBlock of(SimulatedDisk disk, Path directory) throws IOException {
     Path log = directory.resolve("log");
-    ProcessDisk files = disk.onDisk(new Prng(0)).mount();
+    ProcessDisk files = disk.durableCopy(new Prng(0)).mount();
     List<String> names = files.list(log).stream().filter(n -> n.endsWith(".log")).sorted().toList();
     if (names.isEmpty()) {
       return null;
@@ -47,7 +47,7 @@ public record LastLogBlock(long number, boolean isProof, long last, long commit)
       boolean isHeader =
           file.getInt(at) == MAGIC
               // Skip stale blocks in a recycled file.
-              && file.getLong(at + 8) == file.getLong(EPOCH)
+              && file.getLong(at + 8) == file.getLong(EPOCH_OFFSET)
               && file.getLong(at + 16) == at;
       if (isHeader && (newest == null || file.getLong(at + 24) > newest.number())) {
         newest =

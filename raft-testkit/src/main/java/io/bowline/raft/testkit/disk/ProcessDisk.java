@@ -23,7 +23,7 @@ public final class ProcessDisk implements Disk {
   private boolean dead;
   private int openFiles;
   private int changesLeft;
-  private @Nullable Runnable death;
+  private @Nullable Runnable crashAction;
 
   ProcessDisk(SimulatedDisk disk) {
     this.disk = disk;
@@ -42,12 +42,12 @@ public final class ProcessDisk implements Disk {
    */
   public void arm(int changes, Runnable onDeath) {
     changesLeft = changes;
-    death = onDeath;
+    crashAction = onDeath;
   }
 
   /** Cancels the scheduled crash. */
   public void disarm() {
-    death = null;
+    crashAction = null;
   }
 
   /** Returns the tracker of this process's snapshot progress. */
@@ -72,10 +72,10 @@ public final class ProcessDisk implements Disk {
     void run() throws IOException;
   }
 
-  private void change(Path file, boolean goes, Change change) throws IOException {
+  private void change(Path file, boolean removes, Change change) throws IOException {
     requireAlive();
-    steps.changes(file, goes);
-    if (!strikesNow()) {
+    steps.beforeChange(file, removes);
+    if (!countDownToCrash()) {
       change.run();
       return;
     }
@@ -85,13 +85,13 @@ public final class ProcessDisk implements Disk {
     throw kill();
   }
 
-  private boolean strikesNow() {
-    return death != null && --changesLeft == 0;
+  private boolean countDownToCrash() {
+    return crashAction != null && --changesLeft == 0;
   }
 
   private ProcessDied kill() {
-    Runnable onDeath = death;
-    death = null;
+    Runnable onDeath = crashAction;
+    crashAction = null;
     if (onDeath != null) {
       onDeath.run();
     }
@@ -148,7 +148,7 @@ public final class ProcessDisk implements Disk {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    disk.counts().forces++;
+    disk.counts().fsyncs++;
     change(directory, false, () -> disk.syncDirectory(directory));
   }
 
@@ -160,7 +160,7 @@ public final class ProcessDisk implements Disk {
   public long usableBytes(Path directory) {
     requireAlive();
     boolean seen = disk.isFull() && disk.random().nextBoolean();
-    disk.counts().postponed += seen ? 1 : 0;
+    disk.counts().snapshotsPostponed += seen ? 1 : 0;
     return seen ? 0 : Long.MAX_VALUE;
   }
 
@@ -220,13 +220,13 @@ public final class ProcessDisk implements Disk {
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
       requireOpen();
-      steps.changes(path, false);
-      if (strikesNow()) {
-        disk.writeTorn(file, source.slice().limit(someSectors(source, position)), position);
+      steps.beforeChange(path, false);
+      if (countDownToCrash()) {
+        disk.writeTorn(file, source.slice().limit(tornWriteLength(source, position)), position);
         throw kill();
       }
       if (disk.isFull() && position + source.remaining() > file.size()) {
-        disk.counts().lacksIn(steps.current());
+        disk.counts().recordDiskFull(steps.current());
       }
       disk.write(file, source, position);
     }
@@ -235,7 +235,7 @@ public final class ProcessDisk implements Disk {
      * Draws the length of a torn write. It ends at a sector boundary, as docs/design/durability.md
      * assumes.
      */
-    private int someSectors(ByteBuffer source, long position) {
+    private int tornWriteLength(ByteBuffer source, long position) {
       int sectors = source.remaining() / SimulatedFile.SECTOR + 1;
       int end = disk.random().nextInt(sectors + 1) * SimulatedFile.SECTOR;
       int some = end - (int) (position % SimulatedFile.SECTOR);
@@ -245,9 +245,9 @@ public final class ProcessDisk implements Disk {
     @Override
     public void force() throws IOException {
       requireOpen();
-      disk.counts().forces++;
-      boolean fails = disk.nextForceFails();
-      change(path, false, () -> end(file.beginForce(), fails));
+      disk.counts().fsyncs++;
+      boolean fails = disk.nextFsyncFails();
+      change(path, false, () -> completeFsync(file.beginFsync(), fails));
       if (fails) {
         throw new IOException("simulated: fsync failed");
       }
@@ -260,21 +260,21 @@ public final class ProcessDisk implements Disk {
         done.completed(new IOException("the file is closed"));
         return;
       }
-      steps.changes(path, false);
-      if (strikesNow()) {
+      steps.beforeChange(path, false);
+      if (countDownToCrash()) {
         throw kill();
       }
-      disk.counts().forces++;
-      disk.counts().logForces += path.startsWith(Names.DIRECTORY) ? 1 : 0;
-      boolean fails = disk.nextForceFails();
-      SimulatedFile.Force force = file.beginForce();
+      disk.counts().fsyncs++;
+      disk.counts().logFsyncs += path.startsWith(Names.DIRECTORY) ? 1 : 0;
+      boolean fails = disk.nextFsyncFails();
+      SimulatedFile.Fsync force = file.beginFsync();
       disk.scheduler()
           .force(
-              () -> end(force, fails),
+              () -> completeFsync(force, fails),
               () -> done.completed(fails ? new IOException("simulated: fsync failed") : null));
     }
 
-    private void end(SimulatedFile.Force force, boolean fails) {
+    private void completeFsync(SimulatedFile.Fsync force, boolean fails) {
       if (fails) {
         force.fail();
       } else {

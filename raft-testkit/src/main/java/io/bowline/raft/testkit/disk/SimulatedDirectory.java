@@ -19,28 +19,28 @@ final class SimulatedDirectory {
   private final List<Change> pending = new ArrayList<>();
 
   /** Returns a copy with only the durable entries and file contents. */
-  SimulatedDirectory onDisk() {
-    SimulatedDirectory twin = new SimulatedDirectory();
-    onDisk.forEach((name, file) -> twin.cached.put(name, file.onDisk()));
-    twin.sync();
-    return twin;
+  SimulatedDirectory durableCopy() {
+    SimulatedDirectory copy = new SimulatedDirectory();
+    onDisk.forEach((name, file) -> copy.cached.put(name, file.durableCopy()));
+    copy.sync();
+    return copy;
   }
 
   /** Returns a copy that includes unsynced entries and file contents. */
-  SimulatedDirectory asSeen() {
-    SimulatedDirectory twin = new SimulatedDirectory();
-    cached.forEach((name, file) -> twin.cached.put(name, file.asSeen()));
-    twin.sync();
-    return twin;
+  SimulatedDirectory cachedCopy() {
+    SimulatedDirectory copy = new SimulatedDirectory();
+    cached.forEach((name, file) -> copy.cached.put(name, file.cachedCopy()));
+    copy.sync();
+    return copy;
   }
 
   void change(@Nullable String removed, @Nullable String added, SimulatedFile file) {
     Change change = new Change(removed, added, file);
-    play(change, cached);
+    apply(change, cached);
     pending.add(change);
   }
 
-  private static void play(Change change, Map<String, SimulatedFile> names) {
+  private static void apply(Change change, Map<String, SimulatedFile> names) {
     if (change.removed() != null) {
       names.remove(change.removed(), change.file());
     }
@@ -58,9 +58,9 @@ final class SimulatedDirectory {
   void powerCut(double survival, Prng random, DiskCounts counts) {
     for (Change change : pending) {
       if (random.chance(survival)) {
-        play(change, onDisk);
+        apply(change, onDisk);
       } else {
-        counts.namesLost++;
+        counts.directoryChangesLost++;
       }
     }
     pending.clear();
@@ -69,12 +69,12 @@ final class SimulatedDirectory {
   }
 
   /** Returns whether the file is visible in this directory, durably or not. */
-  boolean shows(SimulatedFile file) {
+  boolean contains(SimulatedFile file) {
     return cached.containsValue(file);
   }
 
   /** Returns whether the file's current name is certain to survive a power cut. */
-  boolean isNamed(SimulatedFile file) {
+  boolean hasDurableName(SimulatedFile file) {
     if (pending.isEmpty()) {
       return true;
     }

@@ -59,7 +59,7 @@ public final class SimulatedDisk {
   }
 
   /** Observes writes, except for zero-filled preallocation and segment footers. */
-  public interface Watch {
+  public interface WriteListener {
     /**
      * Reports new content in {@code [from, to)}. {@code bytes} is the length written, including
      * padding.
@@ -68,7 +68,7 @@ public final class SimulatedDisk {
   }
 
   /** Completes every fsync immediately. */
-  public static final Scheduler FORCE_AT_ONCE =
+  public static final Scheduler IMMEDIATE_FSYNC =
       (onDisk, onCaller) -> {
         onDisk.run();
         onCaller.run();
@@ -79,14 +79,14 @@ public final class SimulatedDisk {
   private final Map<Path, String> locks = new TreeMap<>();
   private final Prng random;
   private final Scheduler scheduler;
-  private int forcesToFail;
+  private int fsyncsToFail;
   private int writesToFail;
-  private Watch watch = (file, from, to, bytes) -> {};
+  private WriteListener watch = (file, from, to, bytes) -> {};
   private Predicate<Path> watched = path -> true;
   private long failures;
   private boolean full;
-  private boolean lacksHandles;
-  private boolean wholePages;
+  private boolean handlesExhausted;
+  private boolean atomicPages;
   private int writeUnit = 1;
 
   /**
@@ -94,8 +94,8 @@ public final class SimulatedDisk {
    *
    * @param random decides which data survives a power cut or failed write
    */
-  public static SimulatedDisk alone(Prng random) {
-    return new SimulatedDisk(random, FORCE_AT_ONCE);
+  public static SimulatedDisk standalone(Prng random) {
+    return new SimulatedDisk(random, IMMEDIATE_FSYNC);
   }
 
   /** Creates an empty disk. */
@@ -108,24 +108,24 @@ public final class SimulatedDisk {
     return counts;
   }
 
-  public void watch(Predicate<Path> files, Watch looksOn) {
+  public void watch(Predicate<Path> files, WriteListener listener) {
     watched = files;
-    watch = looksOn;
+    watch = listener;
   }
 
   /** Returns whether the file's current name is certain to survive a power cut. */
-  public boolean isNamed(SimulatedFile file) {
+  public boolean hasDurableName(SimulatedFile file) {
     for (SimulatedDirectory directory : directories.values()) {
-      if (directory.shows(file)) {
-        return directory.isNamed(file);
+      if (directory.contains(file)) {
+        return directory.hasDurableName(file);
       }
     }
     return false;
   }
 
   /** Makes the given number of upcoming file fsyncs fail. */
-  public void failForces(int next) {
-    forcesToFail = next;
+  public void failFsyncs(int next) {
+    fsyncsToFail = next;
   }
 
   /** Makes the given number of upcoming writes fail, possibly after writing some sectors. */
@@ -143,8 +143,8 @@ public final class SimulatedDisk {
   }
 
   /** Sets whether file handles are exhausted, in which case files cannot be opened or created. */
-  public void lacksHandles(boolean itDoes) {
-    lacksHandles = itDoes;
+  public void handlesExhausted(boolean exhausted) {
+    handlesExhausted = exhausted;
   }
 
   /** Returns the number of injected I/O errors. Any of them may halt a node or fail its startup. */
@@ -153,8 +153,8 @@ public final class SimulatedDisk {
   }
 
   /** Sets whether a power cut keeps or loses 4096-byte pages atomically. */
-  public void keepWholePages(boolean whole) {
-    wholePages = whole;
+  public void atomicPages(boolean atomic) {
+    atomicPages = atomic;
   }
 
   /**
@@ -205,12 +205,12 @@ public final class SimulatedDisk {
   /**
    * Simulates a power cut during a read-modify-write. Unsynced data survives with probability
    * {@code survival}, and each unmodified sector of a 4096-byte block being written is corrupted
-   * with probability {@code spoilt}.
+   * with probability {@code corruption}.
    */
-  public void powerCut(double survival, double spoilt) {
+  public void powerCut(double survival, double corruption) {
     locks.clear();
     for (SimulatedFile file : files()) {
-      file.powerCut(survival, wholePages, spoilt, random, counts);
+      file.powerCut(survival, atomicPages, corruption, random, counts);
     }
     for (SimulatedDirectory directory : directories.values()) {
       directory.powerCut(survival, random, counts);
@@ -231,16 +231,16 @@ public final class SimulatedDisk {
   }
 
   /** Returns a copy with only the durable data, as after a worst-case power cut. */
-  public SimulatedDisk onDisk(Prng itsRandom) {
-    SimulatedDisk copy = new SimulatedDisk(itsRandom, FORCE_AT_ONCE);
-    directories.forEach((path, directory) -> copy.directories.put(path, directory.onDisk()));
+  public SimulatedDisk durableCopy(Prng copyRandom) {
+    SimulatedDisk copy = new SimulatedDisk(copyRandom, IMMEDIATE_FSYNC);
+    directories.forEach((path, directory) -> copy.directories.put(path, directory.durableCopy()));
     return copy;
   }
 
   /** Returns a copy that includes unsynced data, like a backup of a running machine. */
-  public SimulatedDisk asSeen(Prng itsRandom) {
-    SimulatedDisk copy = new SimulatedDisk(itsRandom, FORCE_AT_ONCE);
-    directories.forEach((path, directory) -> copy.directories.put(path, directory.asSeen()));
+  public SimulatedDisk cachedCopy(Prng copyRandom) {
+    SimulatedDisk copy = new SimulatedDisk(copyRandom, IMMEDIATE_FSYNC);
+    directories.forEach((path, directory) -> copy.directories.put(path, directory.cachedCopy()));
     return copy;
   }
 
@@ -255,7 +255,7 @@ public final class SimulatedDisk {
   }
 
   /** Returns the file at {@code path}, or null if there is none. */
-  public @Nullable SimulatedFile named(Path path) {
+  public @Nullable SimulatedFile fileAt(Path path) {
     return find(path);
   }
 
@@ -295,8 +295,8 @@ public final class SimulatedDisk {
   }
 
   void requireHandle() throws IOException {
-    if (lacksHandles) {
-      counts.withoutHandle++;
+    if (handlesExhausted) {
+      counts.fileHandleErrors++;
       failures++;
       throw new IOException("simulated: too many open files");
     }
@@ -307,7 +307,7 @@ public final class SimulatedDisk {
     if (exists(path)) {
       throw new FileAlreadyExistsException(path.toString());
     }
-    requireRoom(full);
+    failIfFull(full);
     SimulatedFile file = new SimulatedFile();
     file.watched(watched.test(path));
     directoryOf(path).change(null, name(path), file);
@@ -352,7 +352,7 @@ public final class SimulatedDisk {
   }
 
   void write(SimulatedFile file, ByteBuffer source, long position) throws IOException {
-    requireRoom(full && position + source.remaining() > file.size());
+    failIfFull(full && position + source.remaining() > file.size());
     if (writesToFail > 0) {
       writesToFail--;
       failures++;
@@ -360,20 +360,20 @@ public final class SimulatedDisk {
       file.write(source.slice().limit(some * SimulatedFile.SECTOR), position, random);
       throw new IOException("simulated: input/output error");
     }
-    int known = file.sectorsAlike(source, position);
+    int known = file.unchangedPrefixBytes(source, position);
     ByteBuffer added = source.slice(source.position() + known, source.remaining() - known);
     boolean seals = SimulatedFile.isSeal(added);
-    boolean tells = added.hasRemaining() && !seals && !SimulatedFile.isZero(added);
+    boolean hasContent = added.hasRemaining() && !seals && !SimulatedFile.isZero(added);
     counts.seals += seals ? 1 : 0;
     file.write(source, position, random);
-    if (tells && file.isWatched()) {
+    if (hasContent && file.isWatched()) {
       long from = position + known;
-      watch.wrote(file, from, from + content(added), added.remaining());
+      watch.wrote(file, from, from + contentLength(added), added.remaining());
     }
   }
 
   /** Returns the length without trailing zero padding, which the next write overwrites. */
-  private int content(ByteBuffer added) {
+  private int contentLength(ByteBuffer added) {
     int end = added.remaining();
     while (writeUnit > 1
         && end > SimulatedFile.SECTOR
@@ -388,23 +388,23 @@ public final class SimulatedDisk {
    * written.
    */
   void writeTorn(SimulatedFile file, ByteBuffer source, long position) throws IOException {
-    requireRoom(full && position + source.remaining() > file.size());
+    failIfFull(full && position + source.remaining() > file.size());
     file.write(source, position, random);
   }
 
-  private void requireRoom(boolean lacking) throws IOException {
+  private void failIfFull(boolean lacking) throws IOException {
     if (lacking) {
-      counts.lacks++;
+      counts.diskFullErrors++;
       failures++;
       throw new IOException("simulated: no space left on device");
     }
   }
 
-  boolean nextForceFails() {
-    if (forcesToFail == 0) {
+  boolean nextFsyncFails() {
+    if (fsyncsToFail == 0) {
       return false;
     }
-    forcesToFail--;
+    fsyncsToFail--;
     failures++;
     return true;
   }

@@ -36,7 +36,7 @@ public final class SimulatedFile {
       this.number = number;
     }
 
-    void carry(int sectors) {
+    void markDurable(int sectors) {
       differs &= ~sectors;
       dirty &= ~sectors;
       inFlight &= ~sectors;
@@ -46,8 +46,8 @@ public final class SimulatedFile {
   private boolean watched = true;
 
   /** Sets whether writes to this file are reported to the disk's listener. */
-  void watched(boolean itIs) {
-    watched = itIs;
+  void watched(boolean enabled) {
+    watched = enabled;
   }
 
   boolean isWatched() {
@@ -55,14 +55,14 @@ public final class SimulatedFile {
   }
 
   /** An fsync in progress. It covers the sectors that were dirty when it was called. */
-  final class Force {
+  final class Fsync {
     private final List<Page> pages = new ArrayList<>();
     private final int[] sectors;
     private final long covered = size;
 
-    private Force() {
-      sectors = new int[behind.size()];
-      for (Page page : behind) {
+    private Fsync() {
+      sectors = new int[unsyncedPages.size()];
+      for (Page page : unsyncedPages) {
         page.inFlight |= page.dirty;
         page.dirty = 0;
         sectors[pages.size()] = page.inFlight;
@@ -74,9 +74,9 @@ public final class SimulatedFile {
     void succeed() {
       for (int i = 0; i < sectors.length; i++) {
         Page page = pages.get(i);
-        page.carry(sectors[i] & page.inFlight);
+        page.markDurable(sectors[i] & page.inFlight);
       }
-      behind.removeIf(page -> page.differs == 0);
+      unsyncedPages.removeIf(page -> page.differs == 0);
       diskSize = Math.max(diskSize, covered);
     }
 
@@ -92,7 +92,7 @@ public final class SimulatedFile {
   }
 
   private @Nullable Page[] pages = new Page[16];
-  private final List<Page> behind = new ArrayList<>();
+  private final List<Page> unsyncedPages = new ArrayList<>();
   private long size;
   private long diskSize;
 
@@ -167,18 +167,18 @@ public final class SimulatedFile {
    * Returns how many leading bytes, in whole sectors, equal the file's contents. A page-aligned
    * write repeats the existing start of its first page.
    */
-  int sectorsAlike(ByteBuffer source, long position) {
+  int unchangedPrefixBytes(ByteBuffer source, long position) {
     if (position % SECTOR != 0) {
       return 0;
     }
     int alike = 0;
-    while (source.remaining() - alike >= SECTOR && isAlike(source, alike, position + alike)) {
+    while (source.remaining() - alike >= SECTOR && sectorEquals(source, alike, position + alike)) {
       alike += SECTOR;
     }
     return alike;
   }
 
-  private boolean isAlike(ByteBuffer source, int from, long position) {
+  private boolean sectorEquals(ByteBuffer source, int from, long position) {
     Page page = position + SECTOR <= size ? pageAt((int) (position / PAGE)) : null;
     return page != null
         && source
@@ -207,17 +207,18 @@ public final class SimulatedFile {
   }
 
   private void overwrite(Page page, int from, byte[] chunk, int count, Prng random) {
-    boolean wasBehind = page.differs != 0;
+    boolean wasUnsynced = page.differs != 0;
     for (int sector = from / SECTOR; sector <= (from + count - 1) / SECTOR; sector++) {
       int bit = 1 << sector;
-      if (saysTheSame(page, sector, from, chunk, count)) {
+      if (isUnchanged(page, sector, from, chunk, count)) {
         // Retry a sector left by a failed fsync.
         page.dirty |= page.differs & ~page.inFlight & bit;
         continue;
       }
       boolean early = (page.dirty & bit) != 0 && random.nextInt(4) == 0;
       if (early || (page.inFlight & bit) != 0) {
-        page.carry(bit); // Persist the old contents: by write-back, or for the fsync in progress.
+        page.markDurable(
+            bit); // Persist the old contents: by write-back, or for the fsync in progress.
       }
       if ((page.differs & bit) == 0) {
         if (page.disk == null) {
@@ -229,12 +230,12 @@ public final class SimulatedFile {
       page.dirty |= bit;
     }
     System.arraycopy(chunk, 0, page.cache, from, count);
-    if (!wasBehind && page.differs != 0) {
-      behind.add(page);
+    if (!wasUnsynced && page.differs != 0) {
+      unsyncedPages.add(page);
     }
   }
 
-  private static boolean saysTheSame(Page page, int sector, int from, byte[] chunk, int count) {
+  private static boolean isUnchanged(Page page, int sector, int from, byte[] chunk, int count) {
     int begin = Math.max(from, sector * SECTOR);
     int end = Math.min(from + count, (sector + 1) * SECTOR);
     return Arrays.equals(page.cache, begin, end, chunk, begin - from, end - from);
@@ -253,23 +254,23 @@ public final class SimulatedFile {
     return page;
   }
 
-  Force beginForce() {
-    return new Force();
+  Fsync beginFsync() {
+    return new Fsync();
   }
 
   /**
-   * Discards the cache. Each unsynced sector, or each page if {@code wholePages} is set, survives
+   * Discards the cache. Each unsynced sector, or each page if {@code atomicPages} is set, survives
    * with probability {@code survival}. The other sectors of a page being written are corrupted with
-   * probability {@code spoilt}.
+   * probability {@code corruption}.
    */
   void powerCut(
-      double survival, boolean wholePages, double spoilt, Prng random, DiskCounts counts) {
+      double survival, boolean atomicPages, double corruption, Prng random, DiskCounts counts) {
     long end = diskSize;
     if (size > diskSize && random.chance(survival)) {
       end = size; // The length can become durable without the data.
     }
-    for (Page page : behind) {
-      int kept = kept(survival, wholePages, random) & (page.dirty | page.inFlight);
+    for (Page page : unsyncedPages) {
+      int kept = drawSurvivingSectors(survival, atomicPages, random) & (page.dirty | page.inFlight);
       if (kept != 0) {
         int last = Integer.SIZE - Integer.numberOfLeadingZeros(kept);
         end = Math.max(end, Math.min(size, (long) page.number * PAGE + (long) last * SECTOR));
@@ -277,20 +278,20 @@ public final class SimulatedFile {
       counts.sectorsKept += Integer.bitCount(kept & page.differs);
       counts.sectorsLost += Integer.bitCount(page.differs & ~kept);
       revert(page, page.differs & ~kept);
-      if (spoilt > 0 && (page.dirty | page.inFlight) != 0) {
-        counts.sectorsSpoilt += spoil(page, ~page.differs, spoilt, random);
+      if (corruption > 0 && (page.dirty | page.inFlight) != 0) {
+        counts.sectorsCorrupted += corrupt(page, ~page.differs, corruption, random);
       }
       page.differs = 0;
       page.dirty = 0;
       page.inFlight = 0;
     }
-    behind.clear();
+    unsyncedPages.clear();
     counts.lengthsLost += end < size ? 1 : 0;
     size = end;
     diskSize = end;
   }
 
-  private static int spoil(Page page, int sectors, double chance, Prng random) {
+  private static int corrupt(Page page, int sectors, double chance, Prng random) {
     int count = 0;
     for (int sector = 0; sector < PAGE / SECTOR; sector++) {
       if ((sectors & (1 << sector)) != 0 && random.chance(chance)) {
@@ -303,8 +304,8 @@ public final class SimulatedFile {
     return count;
   }
 
-  private static int kept(double survival, boolean wholePages, Prng random) {
-    if (wholePages) {
+  private static int drawSurvivingSectors(double survival, boolean atomicPages, Prng random) {
+    if (atomicPages) {
       return random.chance(survival) ? 0xff : 0;
     }
     int mask = 0;
@@ -330,21 +331,21 @@ public final class SimulatedFile {
    * contents.
    */
   void evict() {
-    for (Page page : behind) {
+    for (Page page : unsyncedPages) {
       int clean = page.differs & ~page.dirty & ~page.inFlight;
       revert(page, clean);
       page.differs &= ~clean;
     }
-    behind.removeIf(page -> page.differs == 0);
+    unsyncedPages.removeIf(page -> page.differs == 0);
   }
 
   /** Returns a fully durable copy of the cached contents. */
-  SimulatedFile asSeen() {
+  SimulatedFile cachedCopy() {
     return copy(false);
   }
 
   /** Returns a copy of only the durable contents, as after a worst-case power cut. */
-  SimulatedFile onDisk() {
+  SimulatedFile durableCopy() {
     return copy(true);
   }
 
@@ -355,11 +356,11 @@ public final class SimulatedFile {
     copy.diskSize = copy.size;
     for (Page page : pages) {
       if (page != null) {
-        Page twin = copy.newPage(page.number);
-        System.arraycopy(page.cache, 0, twin.cache, 0, PAGE);
-        twin.disk = page.disk;
-        revert(twin, asOnDisk ? page.differs : 0);
-        twin.disk = null;
+        Page pageCopy = copy.newPage(page.number);
+        System.arraycopy(page.cache, 0, pageCopy.cache, 0, PAGE);
+        pageCopy.disk = page.disk;
+        revert(pageCopy, asOnDisk ? page.differs : 0);
+        pageCopy.disk = null;
       }
     }
     return copy;

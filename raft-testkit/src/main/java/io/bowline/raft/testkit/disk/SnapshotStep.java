@@ -14,7 +14,7 @@ public enum SnapshotStep {
   COMPACT;
 
   /** Returns whether this step occurs only when a leader sends a snapshot. */
-  public boolean isOfTransfer() {
+  public boolean requiresTransfer() {
     return this == RECEIVE || this == INSTALL;
   }
 }

@@ -15,13 +15,13 @@ public final class SnapshotStepTracker {
    * Disk modifications attributed to an install: syncing the snapshot's name, deleting older
    * snapshots, creating a log segment and deleting the old ones.
    */
-  private static final int CHANGES_OF_AN_INSTALL = 8;
+  private static final int CHANGES_PER_INSTALL = 8;
 
   private @Nullable SnapshotStep current;
   private @Nullable SnapshotStep awaited;
   private int changesLeft;
   private Runnable reached = () -> {};
-  private int installs;
+  private int installChangesLeft;
 
   SnapshotStepTracker() {}
 
@@ -38,13 +38,13 @@ public final class SnapshotStepTracker {
   }
 
   /** Cancels the action registered with {@link #await}. */
-  public void forget() {
+  public void cancel() {
     awaited = null;
   }
 
   /** Called before a file is modified, renamed or deleted. */
-  void changes(Path file, boolean goes) {
-    current = step(file, goes);
+  void beforeChange(Path file, boolean removes) {
+    current = step(file, removes);
     if (current != null && current == awaited && --changesLeft <= 0) {
       awaited = null;
       reached.run();
@@ -53,29 +53,29 @@ public final class SnapshotStepTracker {
 
   /** Called after a file was renamed. */
   void renamed(Path from) {
-    installs = from.endsWith(RECEIVED) ? CHANGES_OF_AN_INSTALL : installs;
+    installChangesLeft = from.endsWith(RECEIVED) ? CHANGES_PER_INSTALL : installChangesLeft;
   }
 
-  private @Nullable SnapshotStep step(Path file, boolean goes) {
+  private @Nullable SnapshotStep step(Path file, boolean removes) {
     Path directory = file.getParent();
     if (file.endsWith(SNAPSHOTS)) {
-      return ofInstall(SnapshotStep.PUBLISH);
+      return installOr(SnapshotStep.PUBLISH);
     } else if (directory == null) {
       return null;
     } else if (directory.endsWith(SNAPSHOTS)) {
-      return goes ? ofInstall(SnapshotStep.PUBLISH) : written(file);
+      return removes ? installOr(SnapshotStep.PUBLISH) : written(file);
     } else if (!directory.endsWith(LOG)) {
       return null;
     }
-    return ofInstall(goes && file.toString().endsWith(".log") ? SnapshotStep.COMPACT : null);
+    return installOr(removes && file.toString().endsWith(".log") ? SnapshotStep.COMPACT : null);
   }
 
   /** Attributes the modifications that follow the rename of a received snapshot to its install. */
-  private @Nullable SnapshotStep ofInstall(@Nullable SnapshotStep otherwise) {
-    if (installs == 0) {
+  private @Nullable SnapshotStep installOr(@Nullable SnapshotStep otherwise) {
+    if (installChangesLeft == 0) {
       return otherwise;
     }
-    installs--;
+    installChangesLeft--;
     return SnapshotStep.INSTALL;
   }
 

@@ -14,8 +14,8 @@ public sealed interface CalmFault extends Fault {
   record Calm() implements CalmFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      cluster.calm().begin();
-      return cluster.calm()::end;
+      cluster.faultFreePhases().begin();
+      return cluster.faultFreePhases()::end;
     }
   }
 }

@@ -18,7 +18,7 @@ public sealed interface ClientFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       cluster.clients().get(client).crash();
-      cluster.deaths().clientDied();
+      cluster.crashCoverage().clientDied();
       return () -> cluster.clients().get(client).start();
     }
   }

@@ -33,18 +33,18 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (cluster.isBeingFounded(slot)) { // It has no vote or acknowledgement to lose yet.
+      if (cluster.isBootstrapping(slot)) { // It has no vote or acknowledgement to lose yet.
         cluster.powerCut(slot, 1);
         cluster.simulation().marks().hit(FaultMark.WIPED_BEFORE_FOUNDING);
-        DiskCopy.empty().intoBeforeFounding(cluster, slot);
+        DiskCopy.empty().installBeforeBootstrap(cluster, slot);
         return () -> cluster.restart(slot);
       }
-      if (!cluster.maySpoil(slot)) {
+      if (!cluster.mayCorruptDisk(slot)) {
         return () -> {};
       }
       cluster.powerCut(slot, 1);
       cluster.simulation().marks().hit(FaultMark.DISK_WIPED);
-      DiskCopy.empty().into(cluster, slot);
+      DiskCopy.empty().installIn(cluster, slot);
       return () -> cluster.restart(slot);
     }
   }
@@ -83,16 +83,16 @@ sealed interface DamageFault extends Fault {
       }
       return () -> {
         boolean safe =
-            cluster.maySpoil(slot)
+            cluster.mayCorruptDisk(slot)
                 && !durable.isDown()
                 && machine.script().installations() == installations
                 && copy.vote().equals(durable.ballot())
-                && cluster.protocol().budget().othersHoldAllOf(slot);
+                && cluster.protocol().corruptionBudget().othersHoldAllOf(slot);
         if (safe) {
           cluster.powerCut(slot, 1);
           cluster.simulation().marks().hit(FaultMark.DISK_RESTORED);
-          copy.into(cluster, slot);
-          machine.hasAnOldCopy();
+          copy.installIn(cluster, slot);
+          machine.markRestoredFromOldCopy();
           cluster.restart(slot);
         }
       };
@@ -104,15 +104,15 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (!cluster.maySpoil(slot)
+      if (!cluster.mayCorruptDisk(slot)
           || node.equals(other)
-          || !cluster.protocol().foundings().isComplete(cluster.slot(other))) {
+          || !cluster.protocol().bootstrap().isComplete(cluster.slot(other))) {
         return () -> {};
       }
-      DiskCopy copy = DiskCopy.ofAnother(cluster, cluster.slot(other));
+      DiskCopy copy = DiskCopy.forAnotherNode(cluster, cluster.slot(other));
       cluster.powerCut(slot, 1);
       cluster.simulation().marks().hit(FaultMark.DISK_CLONED);
-      copy.into(cluster, slot);
+      copy.installIn(cluster, slot);
       cluster.node(slot).script().mustNotStart();
       return () -> cluster.restart(slot);
     }
@@ -130,13 +130,13 @@ sealed interface DamageFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       DurableStateModel durable = cluster.protocol().node(slot).durable();
-      if (!cluster.maySpoil(slot) || durable.isDown() || !durable.canRot()) {
+      if (!cluster.mayCorruptDisk(slot) || durable.isDown() || !durable.canCorruptBlock()) {
         return () -> {};
       }
       cluster.powerCut(slot, 1);
       cluster.simulation().marks().hit(FaultMark.DISK_ROTTEN);
-      durable.rot(how, new Prng(order));
-      cluster.protocol().spoilt(slot);
+      durable.corruptBlock(how, new Prng(order));
+      cluster.protocol().markCorrupted(slot);
       return () -> cluster.restart(slot);
     }
   }
@@ -153,12 +153,12 @@ sealed interface DamageFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       DurableStateModel durable = cluster.protocol().node(slot).durable();
-      if (!cluster.maySpoil(slot) || durable.isDown() || !durable.canRot()) {
+      if (!cluster.mayCorruptDisk(slot) || durable.isDown() || !durable.canCorruptBlock()) {
         return () -> {};
       }
       cluster.simulation().marks().hit(FaultMark.WRITE_MISDIRECTED);
       durable.misdirect(new Prng(order));
-      cluster.protocol().spoilt(slot);
+      cluster.protocol().markCorrupted(slot);
       return () -> {};
     }
   }
@@ -173,33 +173,33 @@ sealed interface DamageFault extends Fault {
    * @param survival the probability that an unsynced sector survives
    */
   record SpoiltNeighbour(NodeId node, long stallNanos, double survival) implements DamageFault {
-    private static final double SPOILT = 0.5;
+    private static final double CORRUPTION_PROBABILITY = 0.5;
 
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       Simulation simulation = cluster.simulation();
-      cluster.stall(slot, stallNanos);
+      cluster.stallDisk(slot, stallNanos);
       simulation.world(
-          simulation.now() + stallNanos, slot, "cut in a write", () -> cut(cluster, slot));
+          simulation.now() + stallNanos, slot, "cut in a write", () -> cutPower(cluster, slot));
       return () -> cluster.restart(slot);
     }
 
-    private void cut(Cluster cluster, int slot) {
+    private void cutPower(Cluster cluster, int slot) {
       SimulatedNode machine = cluster.node(slot);
       if (machine.settings().blockAlignment() == SimulatedFile.PAGE) {
-        cluster.powerCut(slot, survival, SPOILT);
+        cluster.powerCut(slot, survival, CORRUPTION_PROBABILITY);
         return;
       }
       DurableStateModel durable = cluster.protocol().node(slot).durable();
       boolean safe =
-          cluster.maySpoil(slot)
+          cluster.mayCorruptDisk(slot)
               && !durable.isDown()
-              && cluster.protocol().budget().othersHoldAllOf(slot);
-      cluster.powerCut(slot, survival, safe ? SPOILT : 0);
+              && cluster.protocol().corruptionBudget().othersHoldAllOf(slot);
+      cluster.powerCut(slot, survival, safe ? CORRUPTION_PROBABILITY : 0);
       if (safe) {
-        durable.endMayBeSpoilt();
-        cluster.protocol().spoilt(slot);
+        durable.allowCorruptTail();
+        cluster.protocol().markCorrupted(slot);
       }
     }
   }
@@ -209,18 +209,18 @@ sealed interface DamageFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (!cluster.protocol().node(slot).durable().ballotRests()) {
+      if (!cluster.protocol().node(slot).durable().tryReserveBallotCorruption()) {
         return () -> {}; // A write is in progress, so the other copy may be torn.
       }
       cluster.powerCut(slot, 1);
-      rot(cluster, cluster.node(slot).disk(), new Prng(order));
+      corrupt(cluster, cluster.node(slot).disk(), new Prng(order));
       return () -> cluster.restart(slot);
     }
 
     /** Corrupts one byte in a random slot of the chosen term and vote file. */
-    private void rot(Cluster cluster, SimulatedDisk disk, Prng random) {
+    private void corrupt(Cluster cluster, SimulatedDisk disk, Prng random) {
       String name = copy ? "ballot.copy" : "ballot";
-      SimulatedFile file = disk.named(Names.DIRECTORY.resolve(name));
+      SimulatedFile file = disk.fileAt(Names.DIRECTORY.resolve(name));
       if (file != null && file.size() > 0) {
         long at = random.nextInt(2) * (long) SimulatedFile.PAGE + random.nextInt(500);
         file.damage(at, new byte[] {(byte) (1 + random.nextInt(255))}, true);

@@ -29,7 +29,7 @@ public sealed interface DirectoryFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       SimulatedNode machine = cluster.node(cluster.slot(node));
-      if (machine.lives() == 0) {
+      if (machine.startCount() == 0) {
         machine.startsNotBefore(cluster.simulation().now() + nanos);
       }
       return () -> {};
@@ -52,25 +52,26 @@ public sealed interface DirectoryFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       DurableStateModel durable = cluster.protocol().node(slot).durable();
-      if (durable.isDown() || !durable.rests()) {
+      if (durable.isDown() || !durable.isFullyDurable()) {
         return () -> {};
       }
       if (!running) {
         cluster.crash(slot);
       }
-      DiskCopy copy = running ? DiskCopy.asSeen(cluster, slot) : DiskCopy.of(cluster, slot);
-      int before = cluster.node(slot).lives();
-      startAgainAndAgain(cluster, slot);
+      DiskCopy copy =
+          running ? DiskCopy.includingUnsynced(cluster, slot) : DiskCopy.of(cluster, slot);
+      int before = cluster.node(slot).startCount();
+      scheduleRestarts(cluster, slot);
       StartScript script = cluster.node(slot).script();
       int installations = script.installations();
       return () -> {
         if (script.installations() == installations) {
-          putBack(cluster, slot, copy, before);
+          restoreCopy(cluster, slot, copy, before);
         }
       };
     }
 
-    private void startAgainAndAgain(Cluster cluster, int slot) {
+    private void scheduleRestarts(Cluster cluster, int slot) {
       Simulation simulation = cluster.simulation();
       for (int step = 0; step < starts; step++) {
         long time = simulation.now() + 2L * step * STEP_NANOS;
@@ -79,22 +80,24 @@ public sealed interface DirectoryFault extends Fault {
       }
     }
 
-    private void putBack(Cluster cluster, int slot, DiskCopy copy, int before) {
+    private void restoreCopy(Cluster cluster, int slot, DiskCopy copy, int before) {
       SimulatedNode machine = cluster.node(slot);
       DurableStateModel durable = cluster.protocol().node(slot).durable();
       boolean safe =
-          cluster.maySpoil(slot)
-              && machine.lives() - before >= starts
+          cluster.mayCorruptDisk(slot)
+              && machine.startCount() - before >= starts
               && !durable.isDown()
               && copy.vote().equals(durable.ballot())
-              && cluster.protocol().budget().othersHoldAllOf(slot);
+              && cluster.protocol().corruptionBudget().othersHoldAllOf(slot);
       if (safe) {
         cluster.powerCut(slot, 1);
         cluster.simulation().marks().hit(FaultMark.COPY_RETURNED);
-        copy.into(cluster, slot);
-        machine.hasAnOldCopy();
+        copy.installIn(cluster, slot);
+        machine.markRestoredFromOldCopy();
         // Restarts that no peer observes give the copy the higher restart counter (identity 12).
-        for (int unheard = running ? 0 : machine.lives() - before; unheard > 0; unheard--) {
+        for (int hiddenRestarts = running ? 0 : machine.startCount() - before;
+            hiddenRestarts > 0;
+            hiddenRestarts--) {
           cluster.restart(slot);
           cluster.crash(slot);
         }
@@ -113,14 +116,14 @@ public sealed interface DirectoryFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       DurableStateModel durable = cluster.protocol().node(slot).durable();
-      if (!cluster.maySpoil(slot) || durable.isDown() || !durable.rests()) {
+      if (!cluster.mayCorruptDisk(slot) || durable.isDown() || !durable.isFullyDurable()) {
         return () -> {};
       }
       cluster.powerCut(slot, 1);
       SimulatedNode machine = cluster.node(slot);
       DiskCopy own = DiskCopy.of(cluster, slot);
       int installations = machine.script().installations();
-      DiskCopy.empty().into(cluster, slot);
+      DiskCopy.empty().installIn(cluster, slot);
       cluster.restart(slot);
       Simulation simulation = cluster.simulation();
       simulation.world(
@@ -129,8 +132,8 @@ public sealed interface DirectoryFault extends Fault {
           "its own directory is back",
           () ->
               cluster
-                  .calm()
-                  .afterwards(
+                  .faultFreePhases()
+                  .injectOrDefer(
                       () -> {
                         if (cluster.isHealed()
                             || machine.script().installations() != installations) {
@@ -138,7 +141,7 @@ public sealed interface DirectoryFault extends Fault {
                         }
                         machine.powerCut(1, 0);
                         simulation.marks().hit(FaultMark.DIRECTORY_FLIPPED);
-                        own.into(cluster, slot);
+                        own.installIn(cluster, slot);
                         cluster.restart(slot);
                       }));
       return () -> {};

@@ -15,7 +15,7 @@ public sealed interface DiskFault extends Fault {
   record DiskStall(NodeId node, long nanos) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      cluster.stall(cluster.slot(node), nanos);
+      cluster.stallDisk(cluster.slot(node), nanos);
       return () -> {};
     }
   }
@@ -25,9 +25,9 @@ public sealed interface DiskFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.node(slot).disk().failForces(1);
+      cluster.node(slot).disk().failFsyncs(1);
       return () -> {
-        cluster.node(slot).disk().failForces(0);
+        cluster.node(slot).disk().failFsyncs(0);
         cluster.restart(slot);
       };
     }
@@ -53,9 +53,9 @@ public sealed interface DiskFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.node(slot).disk().lacksHandles(true);
+      cluster.node(slot).disk().handlesExhausted(true);
       return () -> {
-        cluster.node(slot).disk().lacksHandles(false);
+        cluster.node(slot).disk().handlesExhausted(false);
         cluster.restart(slot);
       };
     }
@@ -66,13 +66,13 @@ public sealed interface DiskFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      long before = cluster.node(slot).disk().counts().lacks;
-      int life = cluster.node(slot).lives();
+      long before = cluster.node(slot).disk().counts().diskFullErrors;
+      int life = cluster.node(slot).startCount();
       cluster.node(slot).disk().full(true);
       return () -> {
-        boolean lacked = cluster.node(slot).disk().counts().lacks > before;
-        boolean same = cluster.node(slot).lives() == life && cluster.node(slot).isUp();
-        cluster.simulation().marks().hitIf(lacked && same, FaultMark.ROOM_CAME_BACK);
+        boolean ranOutOfSpace = cluster.node(slot).disk().counts().diskFullErrors > before;
+        boolean sameProcess = cluster.node(slot).startCount() == life && cluster.node(slot).isUp();
+        cluster.simulation().marks().hitIf(ranOutOfSpace && sameProcess, FaultMark.ROOM_CAME_BACK);
         cluster.node(slot).disk().full(false);
         cluster.restart(slot);
       };

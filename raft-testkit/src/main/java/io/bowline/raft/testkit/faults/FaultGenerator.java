@@ -35,13 +35,13 @@ final class FaultGenerator {
   }
 
   void begin() {
-    network();
-    nodes();
-    disks();
-    damages();
-    clocks();
-    clients();
-    storms();
+    scheduleNetworkFaults();
+    scheduleNodeFaults();
+    scheduleDiskFaults();
+    scheduleDamageFaults();
+    scheduleClockFaults();
+    scheduleClientAndRestartFaults();
+    scheduleScenarios();
     new BootstrapFaultGenerator(this, nemesis, cluster, simulation.random("founding")).begin();
     new UserCodeFaultGenerator(this, simulation.random("foreign code")).begin();
     new SnapshotFaultGenerator(this, simulation.random("snapshots")).begin();
@@ -54,109 +54,138 @@ final class FaultGenerator {
     return random.nextInt(seeds) == 0;
   }
 
-  private void network() {
-    rate(new NetworkFault.Loss(oneIn(20) ? random.nextDouble() * 0.3 : some(0.1)));
-    rate(new NetworkFault.Duplicates(some(0.2)));
-    rate(new NetworkFault.Stale(some(0.05)));
-    rate(new NetworkFault.Resets(random.logUniform(10, 1_000) * 1e-6));
-    rate(new NetworkFault.Corruption(oneIn(2) ? 0 : random.logUniform(10, 1_000) * 1e-6));
-    plague(oneIn(2), draw(2, 30), this::partition, 0.2, 20);
-    plague(oneIn(2), draw(5, 30), this::slowPath, 1, 20);
-    plague(oneIn(5), draw(5, 60), () -> new NetworkFault.HalfOpen(anyNode(), other()), 1, 60);
-    plague(oneIn(5), draw(5, 60), () -> new NetworkFault.Refusing(anyNode()), 0.5, 10);
-    plague(oneIn(5), draw(5, 60), () -> new NetworkFault.Held(anyNode()), 0.2, 10);
-    plague(oneIn(6), draw(2, 30), this::sendsFail, 0.05, 5);
-    plague(oneIn(10), draw(5, 30), this::swizzle, 3, 20);
-    plague(oneIn(6), draw(1, 10), this::absurdNumber, 0.5, 5);
+  private void scheduleNetworkFaults() {
+    injectForEntireRun(
+        new NetworkFault.Loss(oneIn(20) ? random.nextDouble() * 0.3 : randomProbability(0.1)));
+    injectForEntireRun(new NetworkFault.Duplicates(randomProbability(0.2)));
+    injectForEntireRun(new NetworkFault.Stale(randomProbability(0.05)));
+    injectForEntireRun(new NetworkFault.Resets(random.logUniform(10, 1_000) * 1e-6));
+    injectForEntireRun(
+        new NetworkFault.Corruption(oneIn(2) ? 0 : random.logUniform(10, 1_000) * 1e-6));
+    injectRepeatedly(oneIn(2), randomNanos(2, 30), this::partition, 0.2, 20);
+    injectRepeatedly(oneIn(2), randomNanos(5, 30), this::slowPath, 1, 20);
+    injectRepeatedly(
+        oneIn(5),
+        randomNanos(5, 60),
+        () -> new NetworkFault.HalfOpen(pickTarget(), randomNode()),
+        1,
+        60);
+    injectRepeatedly(
+        oneIn(5), randomNanos(5, 60), () -> new NetworkFault.Refusing(pickTarget()), 0.5, 10);
+    injectRepeatedly(
+        oneIn(5), randomNanos(5, 60), () -> new NetworkFault.Held(pickTarget()), 0.2, 10);
+    injectRepeatedly(oneIn(6), randomNanos(2, 30), this::sendsFail, 0.05, 5);
+    injectRepeatedly(oneIn(10), randomNanos(5, 30), this::swizzle, 3, 20);
+    injectRepeatedly(oneIn(6), randomNanos(1, 10), this::absurdNumber, 0.5, 5);
   }
 
-  private void rate(NetworkFault fault) {
+  private void injectForEntireRun(NetworkFault fault) {
     if (!FaultTextCodec.format(fault).endsWith("=0.0")) {
-      nemesis.strike(fault, WHOLE_RUN);
+      nemesis.inject(fault, WHOLE_RUN);
     }
   }
 
-  private double some(double most) {
-    double drawn = random.nextDouble() * most;
+  private double randomProbability(double max) {
+    double drawn = random.nextDouble() * max;
     return random.nextInt(5) < 2 ? 0 : drawn;
   }
 
-  private void nodes() {
-    plague(oneIn(2), draw(5, 60), this::crash, 0.1, 10);
-    plague(oneIn(2), draw(5, 60), this::powerCut, 0.1, 10);
-    plague(oneIn(2), draw(5, 60), this::pause, 1, 2);
-    plague(oneIn(5), draw(10, 60), this::doubleCut, 0.5, 5);
-    once(oneIn(5), draw(3, 30), () -> new NodeFault.PowerCutOfAll(survival()), 0.1, 5);
-    once(oneIn(10), draw(3, 30), this::rollingCuts, 1, 2);
+  private void scheduleNodeFaults() {
+    injectRepeatedly(oneIn(2), randomNanos(5, 60), this::crash, 0.1, 10);
+    injectRepeatedly(oneIn(2), randomNanos(5, 60), this::powerCut, 0.1, 10);
+    injectRepeatedly(oneIn(2), randomNanos(5, 60), this::pause, 1, 2);
+    injectRepeatedly(oneIn(5), randomNanos(10, 60), this::doubleCut, 0.5, 5);
+    injectOnce(
+        oneIn(5),
+        randomNanos(3, 30),
+        () -> new NodeFault.PowerCutOfAll(randomSectorSurvival()),
+        0.1,
+        5);
+    injectOnce(oneIn(10), randomNanos(3, 30), this::rollingCuts, 1, 2);
   }
 
-  private void disks() {
-    plague(oneIn(2), draw(10, 60), this::diskStall, 1, 2);
-    plague(oneIn(4), draw(10, 60), () -> new DiskFault.ForceFailure(anyNode()), 0.5, 10);
-    plague(oneIn(8), draw(10, 60), () -> new DiskFault.WriteFailure(anyNode()), 0.5, 10);
-    plague(oneIn(4), draw(10, 60), () -> new DiskFault.DiskFull(anyNode()), 1, 15);
-    plague(oneIn(8), draw(10, 60), () -> new DiskFault.NoHandles(anyNode()), 1, 30);
+  private void scheduleDiskFaults() {
+    injectRepeatedly(oneIn(2), randomNanos(10, 60), this::diskStall, 1, 2);
+    injectRepeatedly(
+        oneIn(4), randomNanos(10, 60), () -> new DiskFault.ForceFailure(pickTarget()), 0.5, 10);
+    injectRepeatedly(
+        oneIn(8), randomNanos(10, 60), () -> new DiskFault.WriteFailure(pickTarget()), 0.5, 10);
+    injectRepeatedly(
+        oneIn(4), randomNanos(10, 60), () -> new DiskFault.DiskFull(pickTarget()), 1, 15);
+    injectRepeatedly(
+        oneIn(8), randomNanos(10, 60), () -> new DiskFault.NoHandles(pickTarget()), 1, 30);
   }
 
-  private void damages() {
-    once(oneIn(12), draw(4, 30), () -> new DamageFault.Wipe(anyNode()), 0.1, 10);
-    once(oneIn(12), draw(2, 15), () -> new DamageFault.OldCopy(anyNode()), 1, 20);
-    once(oneIn(20), draw(4, 30), () -> new DamageFault.CloneOf(anyNode(), other()), 0.1, 5);
-    once(oneIn(10), draw(4, 30), this::rot, 0.1, 5);
-    plague(oneIn(12), draw(5, 30), this::ballotRot, 0.1, 5);
-    once(oneIn(12), draw(4, 30), this::misdirected, 0.1, 5);
-    plague(oneIn(20), draw(5, 30), this::spoiltNeighbour, 1, 5);
+  private void scheduleDamageFaults() {
+    injectOnce(oneIn(12), randomNanos(4, 30), () -> new DamageFault.Wipe(pickTarget()), 0.1, 10);
+    injectOnce(oneIn(12), randomNanos(2, 15), () -> new DamageFault.OldCopy(pickTarget()), 1, 20);
+    injectOnce(
+        oneIn(20),
+        randomNanos(4, 30),
+        () -> new DamageFault.CloneOf(pickTarget(), randomNode()),
+        0.1,
+        5);
+    injectOnce(oneIn(10), randomNanos(4, 30), this::rot, 0.1, 5);
+    injectRepeatedly(oneIn(12), randomNanos(5, 30), this::ballotRot, 0.1, 5);
+    injectOnce(oneIn(12), randomNanos(4, 30), this::misdirected, 0.1, 5);
+    injectRepeatedly(oneIn(20), randomNanos(5, 30), this::spoiltNeighbour, 1, 5);
   }
 
   private Fault rot() {
-    return new DamageFault.Rot(anyNode(), random.nextInt(3), random.nextLong(1L << 32));
+    return new DamageFault.Rot(pickTarget(), random.nextInt(3), random.nextLong(1L << 32));
   }
 
   private Fault ballotRot() {
-    return new DamageFault.BallotRot(anyNode(), random.nextBoolean(), random.nextLong(1L << 32));
+    return new DamageFault.BallotRot(pickTarget(), random.nextBoolean(), random.nextLong(1L << 32));
   }
 
   private Fault misdirected() {
-    return new DamageFault.Misdirected(anyNode(), random.nextLong(1L << 32));
+    return new DamageFault.Misdirected(pickTarget(), random.nextLong(1L << 32));
   }
 
   private Fault spoiltNeighbour() {
     return new DamageFault.SpoiltNeighbour(
-        anyNode(), random.logUniform(20 * MILLI, SECOND), survival());
+        pickTarget(), random.logUniform(20 * MILLI, SECOND), randomSectorSurvival());
   }
 
-  private void clocks() {
+  private void scheduleClockFaults() {
     if (oneIn(10)) {
       long fivePercent = random.nextBoolean() ? 50_000 : -50_000;
-      nemesis.strike(new ClockFault.ClockRate(anyNode(), fivePercent), WHOLE_RUN);
+      nemesis.inject(new ClockFault.ClockRate(pickTarget(), fivePercent), WHOLE_RUN);
     }
-    plague(oneIn(5), draw(10, 60), this::suspend, 1, 2);
+    injectRepeatedly(oneIn(5), randomNanos(10, 60), this::suspend, 1, 2);
   }
 
-  private void clients() {
+  private void scheduleClientAndRestartFaults() {
     int clients = cluster.clients().size();
-    plague(
-        oneIn(2), draw(2, 30), () -> new ClientFault.ClientCrash(random.nextInt(clients)), 0.01, 2);
-    plague(oneIn(5), draw(2, 30), () -> clientPause(random.nextInt(clients)), 1, 2);
-    plague(oneIn(2), draw(5, 60), () -> new OperatorFault.Stop(anyNode()), 0.5, 5);
-    once(oneIn(10), draw(3, 30), this::rollingRestart, 1, 2);
+    injectRepeatedly(
+        oneIn(2),
+        randomNanos(2, 30),
+        () -> new ClientFault.ClientCrash(random.nextInt(clients)),
+        0.01,
+        2);
+    injectRepeatedly(
+        oneIn(5), randomNanos(2, 30), () -> clientPause(random.nextInt(clients)), 1, 2);
+    injectRepeatedly(
+        oneIn(2), randomNanos(5, 60), () -> new OperatorFault.Stop(pickTarget()), 0.5, 5);
+    injectOnce(oneIn(10), randomNanos(3, 30), this::rollingRestart, 1, 2);
   }
 
-  private void storms() {
-    plague(oneIn(12), draw(5, 20), this::figure8, 20, 30);
-    plague(oneIn(12), draw(5, 20), this::cacheStorm, 3, 10);
-    plague(oneIn(12), draw(5, 20), this::abaStorm, 8, 10);
-    plague(oneIn(12), draw(2, 10), this::minimalQuorum, 1, 10);
-    plague(oneIn(12), draw(5, 20), this::rejoinStorm, 2, 10);
-    once(oneIn(12), draw(3, 20), this::electionCut, 4, 8);
-    plague(oneIn(8), draw(3, 15), this::longTail, 4, 8);
-    plague(oneIn(8), draw(3, 15), this::stoodClock, 8, 9);
-    plague(oneIn(6), draw(4, 15), this::secondVote, 6, 9);
-    plague(oneIn(12), draw(2, 15), this::unanswered, 1, 8);
-    plague(oneIn(6), draw(3, 15), this::threeLeaders, 6, 10);
+  private void scheduleScenarios() {
+    injectRepeatedly(oneIn(12), randomNanos(5, 20), this::figure8, 20, 30);
+    injectRepeatedly(oneIn(12), randomNanos(5, 20), this::cacheStorm, 3, 10);
+    injectRepeatedly(oneIn(12), randomNanos(5, 20), this::abaStorm, 8, 10);
+    injectRepeatedly(oneIn(12), randomNanos(2, 10), this::minimalQuorum, 1, 10);
+    injectRepeatedly(oneIn(12), randomNanos(5, 20), this::rejoinStorm, 2, 10);
+    injectOnce(oneIn(12), randomNanos(3, 20), this::electionCut, 4, 8);
+    injectRepeatedly(oneIn(8), randomNanos(3, 15), this::longTail, 4, 8);
+    injectRepeatedly(oneIn(8), randomNanos(3, 15), this::stoodClock, 8, 9);
+    injectRepeatedly(oneIn(6), randomNanos(4, 15), this::secondVote, 6, 9);
+    injectRepeatedly(oneIn(12), randomNanos(2, 15), this::unanswered, 1, 8);
+    injectRepeatedly(oneIn(6), randomNanos(3, 15), this::threeLeaders, 6, 10);
   }
 
-  private long draw(int lowSeconds, int highSeconds) {
+  private long randomNanos(int lowSeconds, int highSeconds) {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
@@ -164,54 +193,70 @@ final class FaultGenerator {
    * If enabled, injects faults repeatedly. The mean interval is in nanoseconds; the bounds on each
    * fault's duration are in seconds.
    */
-  void plague(boolean on, long mean, Supplier<Fault> fault, double shortest, double longest) {
-    if (on) {
-      again(mean, fault, shortest, longest);
+  void injectRepeatedly(
+      boolean enabled,
+      long meanNanos,
+      Supplier<Fault> fault,
+      double minSeconds,
+      double maxSeconds) {
+    if (enabled) {
+      scheduleNext(meanNanos, fault, minSeconds, maxSeconds);
     }
   }
 
-  private void again(long mean, Supplier<Fault> fault, double shortest, double longest) {
+  private void scheduleNext(
+      long meanNanos, Supplier<Fault> fault, double minSeconds, double maxSeconds) {
     simulation.world(
-        simulation.now() + random.exponential(mean),
+        simulation.now() + random.exponential(meanNanos),
         -1,
         "nemesis",
         () -> {
           if (!nemesis.isStopped()) {
-            if (!cluster.calm().isQuiet()) { // Deferring these faults would cause a burst.
-              nemesis.strike(fault.get(), length(shortest, longest));
+            if (!cluster
+                .faultFreePhases()
+                .faultsSuppressed()) { // Deferring these faults would cause a burst.
+              nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds));
             }
-            again(mean, fault, shortest, longest);
+            scheduleNext(meanNanos, fault, minSeconds, maxSeconds);
           }
         });
   }
 
-  void once(boolean on, long mean, Supplier<Fault> fault, double shortest, double longest) {
-    if (on) {
+  void injectOnce(
+      boolean enabled,
+      long meanNanos,
+      Supplier<Fault> fault,
+      double minSeconds,
+      double maxSeconds) {
+    if (enabled) {
       simulation.world(
-          simulation.now() + random.exponential(mean),
+          simulation.now() + random.exponential(meanNanos),
           -1,
           "nemesis",
           () ->
               cluster
-                  .calm()
-                  .afterwards(() -> nemesis.strike(fault.get(), length(shortest, longest))));
+                  .faultFreePhases()
+                  .injectOrDefer(
+                      () ->
+                          nemesis.inject(
+                              fault.get(), randomDurationNanos(minSeconds, maxSeconds))));
     }
   }
 
-  private long length(double shortest, double longest) {
-    return random.logUniform((long) (shortest * SECOND), (long) (longest * SECOND));
+  private long randomDurationNanos(double minSeconds, double maxSeconds) {
+    return random.logUniform((long) (minSeconds * SECOND), (long) (maxSeconds * SECOND));
   }
 
   /**
    * Picks a target node. Chooses the leader half of the time, because a uniform choice rarely
    * would.
    */
-  NodeId anyNode() {
+  NodeId pickTarget() {
     int leader = cluster.leaderSlot();
-    return leader >= 0 && random.nextBoolean() ? cluster.id(leader) : other();
+    return leader >= 0 && random.nextBoolean() ? cluster.id(leader) : randomNode();
   }
 
-  private NodeId other() {
+  private NodeId randomNode() {
     List<SimulatedNode> used =
         cluster.nodes().stream().filter(node -> node.script().isInstalled()).toList();
     return cluster.id(used.get(random.nextInt(used.size())).slot());
@@ -221,22 +266,22 @@ final class FaultGenerator {
     boolean oneWay = random.nextBoolean();
     boolean outwards = random.nextBoolean();
     int mode = random.nextInt(5);
-    NodeId node = anyNode();
+    NodeId node = pickTarget();
     TreeSet<NodeId> side = new TreeSet<>();
     side.add(node);
     if (mode == 0 && cluster.size() > 2) {
-      return new NetworkFault.Bridge(node, new TreeSet<>(List.of(anyNode())));
+      return new NetworkFault.Bridge(node, new TreeSet<>(List.of(pickTarget())));
     }
     if (mode == 1) {
-      someOthers(side, cluster.size());
+      addRandomNodes(side, cluster.size());
     } else if (mode == 2) { // A minority that includes the chosen node.
-      someOthers(side, Math.max(1, (cluster.size() - 1) / 2));
+      addRandomNodes(side, Math.max(1, (cluster.size() - 1) / 2));
     }
     return new NetworkFault.Partition(side, !oneWay || outwards, !oneWay || !outwards);
   }
 
-  private void someOthers(Set<NodeId> side, int most) {
-    for (int slot = 0; slot < cluster.size() && side.size() < most; slot++) {
+  private void addRandomNodes(Set<NodeId> side, int max) {
+    for (int slot = 0; slot < cluster.size() && side.size() < max; slot++) {
       if (random.nextBoolean()) {
         side.add(cluster.id(slot));
       }
@@ -246,61 +291,65 @@ final class FaultGenerator {
   private Fault absurdNumber() {
     long[] values = {0, 1L << 62, Long.MAX_VALUE};
     return new NetworkFault.AbsurdNumber(
-        anyNode(), random.nextInt(40), random.nextInt(12), values[random.nextInt(values.length)]);
+        pickTarget(),
+        random.nextInt(40),
+        random.nextInt(12),
+        values[random.nextInt(values.length)]);
   }
 
   private Fault sendsFail() {
-    return new NetworkFault.SendsFail(anyNode(), random.logUniform(10, 1_000) * 1e-3);
+    return new NetworkFault.SendsFail(pickTarget(), random.logUniform(10, 1_000) * 1e-3);
   }
 
   private Fault swizzle() {
     TreeSet<NodeId> side = new TreeSet<>();
-    side.add(anyNode());
-    someOthers(side, cluster.size());
+    side.add(pickTarget());
+    addRandomNodes(side, cluster.size());
     return new NetworkFault.Swizzle(
         side, random.logUniform(50 * MILLI, SECOND), random.nextLong(1L << 32));
   }
 
   private Fault slowPath() {
-    return new NetworkFault.SlowPath(anyNode(), other(), 5 + random.nextInt(45));
+    return new NetworkFault.SlowPath(pickTarget(), randomNode(), 5 + random.nextInt(45));
   }
 
   private Fault crash() {
-    NodeId node = anyNode();
+    NodeId node = pickTarget();
     return random.nextBoolean()
         ? new NodeFault.Crash(node)
         : new NodeFault.CrashInCall(node, 1 + random.nextInt(20), Double.NaN);
   }
 
   private Fault powerCut() {
-    NodeId node = anyNode();
+    NodeId node = pickTarget();
     return random.nextBoolean()
-        ? new NodeFault.PowerCut(node, survival())
-        : new NodeFault.CrashInCall(node, 1 + random.nextInt(20), survival());
+        ? new NodeFault.PowerCut(node, randomSectorSurvival())
+        : new NodeFault.CrashInCall(node, 1 + random.nextInt(20), randomSectorSurvival());
   }
 
   private Fault doubleCut() {
-    return new NodeFault.DoublePowerCut(anyNode(), 1 + random.nextInt(30), survival());
+    return new NodeFault.DoublePowerCut(
+        pickTarget(), 1 + random.nextInt(30), randomSectorSurvival());
   }
 
   private Fault rollingCuts() {
-    return new NodeFault.RollingPowerCuts(draw(1, 4), survival());
+    return new NodeFault.RollingPowerCuts(randomNanos(1, 4), randomSectorSurvival());
   }
 
   private Fault rollingRestart() {
-    return new OperatorFault.RollingRestart(draw(1, 4));
+    return new OperatorFault.RollingRestart(randomNanos(1, 4));
   }
 
-  private double survival() {
+  private double randomSectorSurvival() {
     return random.nextInt(3) / 2.0;
   }
 
   private Fault pause() {
-    return new NodeFault.Pause(anyNode(), random.logUniform(SECOND / 20, 10 * SECOND));
+    return new NodeFault.Pause(pickTarget(), random.logUniform(SECOND / 20, 10 * SECOND));
   }
 
   private Fault suspend() {
-    return new ClockFault.Suspend(anyNode(), random.logUniform(SECOND, 20 * SECOND));
+    return new ClockFault.Suspend(pickTarget(), random.logUniform(SECOND, 20 * SECOND));
   }
 
   private Fault clientPause(int client) {
@@ -308,7 +357,7 @@ final class FaultGenerator {
   }
 
   private Fault diskStall() {
-    return new DiskFault.DiskStall(anyNode(), random.logUniform(SECOND / 2, 10 * SECOND));
+    return new DiskFault.DiskStall(pickTarget(), random.logUniform(SECOND / 2, 10 * SECOND));
   }
 
   private Fault figure8() {
@@ -320,13 +369,13 @@ final class FaultGenerator {
 
   private Fault cacheStorm() {
     return new StormFault.CacheStorm(
-        anyNode(),
+        pickTarget(),
         random.logUniform(50 * MILLI, SECOND),
         random.logUniform(200 * MILLI, 3 * SECOND));
   }
 
   private Fault abaStorm() {
-    return new StormFault.AbaStorm(other(), random.logUniform(2 * SECOND, 8 * SECOND));
+    return new StormFault.AbaStorm(randomNode(), random.logUniform(2 * SECOND, 8 * SECOND));
   }
 
   private Fault minimalQuorum() {
@@ -338,7 +387,7 @@ final class FaultGenerator {
   }
 
   private Fault rejoinStorm() {
-    return new StormFault.RejoinStorm(anyNode(), random.logUniform(100 * MILLI, 2 * SECOND));
+    return new StormFault.RejoinStorm(pickTarget(), random.logUniform(100 * MILLI, 2 * SECOND));
   }
 
   private Fault longTail() {
@@ -347,7 +396,8 @@ final class FaultGenerator {
   }
 
   private Fault stoodClock() {
-    return new LeaderStorm.StoodClock(draw(2, 8), random.nextBoolean(), random.nextLong(1L << 32));
+    return new LeaderStorm.StoodClock(
+        randomNanos(2, 8), random.nextBoolean(), random.nextLong(1L << 32));
   }
 
   private Fault threeLeaders() {
@@ -363,6 +413,7 @@ final class FaultGenerator {
   }
 
   private Fault electionCut() {
-    return new StormFault.ElectionPowerCut(random.logUniform(300 * MILLI, 4 * SECOND), survival());
+    return new StormFault.ElectionPowerCut(
+        random.logUniform(300 * MILLI, 4 * SECOND), randomSectorSurvival());
   }
 }

@@ -75,7 +75,7 @@ public record FaultSchedule(List<Strike> strikes) {
         continue;
       }
       try {
-        strikes.add(parseStrike(trimmed));
+        strikes.add(parseLine(trimmed));
       } catch (IllegalArgumentException | ArithmeticException e) {
         throw new IllegalArgumentException("'" + trimmed + "': " + e.getMessage(), e);
       }
@@ -83,7 +83,7 @@ public record FaultSchedule(List<Strike> strikes) {
     return new FaultSchedule(strikes);
   }
 
-  private static Strike parseStrike(String line) {
+  private static Strike parseLine(String line) {
     String[] parts = line.split(" ", 4);
     if (parts.length < 4 || !parts[1].equals("for")) {
       throw new IllegalArgumentException("expected the form '1.5s for 2s Fault name=value ...'");

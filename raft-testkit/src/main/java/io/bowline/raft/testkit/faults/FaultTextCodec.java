@@ -30,7 +30,7 @@ final class FaultTextCodec {
   }
 
   /** Returns whether all of the fault's targets exist. Shrinking may have removed some. */
-  static boolean fits(Fault fault, Cluster cluster) {
+  static boolean targetsExist(Fault fault, Cluster cluster) {
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
       Object value = value(component, fault);
       if (value instanceof NodeId id && !cluster.has(id)) {
@@ -69,7 +69,7 @@ final class FaultTextCodec {
       }
       values.put(part.substring(0, at), part.substring(at + 1));
     }
-    return make(type, values);
+    return instantiate(type, values);
   }
 
   private static Class<?> type(String kind) {
@@ -83,7 +83,7 @@ final class FaultTextCodec {
     throw new IllegalArgumentException("unknown fault " + kind);
   }
 
-  private static Fault make(Class<?> type, Map<String, String> values) {
+  private static Fault instantiate(Class<?> type, Map<String, String> values) {
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] arguments = new Object[components.length];

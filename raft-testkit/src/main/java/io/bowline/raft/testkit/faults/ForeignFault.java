@@ -36,8 +36,8 @@ public sealed interface ForeignFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.foreign(slot, foreign -> foreign.throwsNext(seam, what, times));
-      return () -> cluster.behaves(slot);
+      cluster.injectUserCodeFault(slot, foreign -> foreign.throwsNext(seam, what, times));
+      return () -> cluster.clearUserCodeFaults(slot);
     }
   }
 
@@ -50,8 +50,8 @@ public sealed interface ForeignFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.foreign(slot, foreign -> foreign.interruptsNext(seam, times));
-      return () -> cluster.behaves(slot);
+      cluster.injectUserCodeFault(slot, foreign -> foreign.interruptsNext(seam, times));
+      return () -> cluster.clearUserCodeFaults(slot);
     }
   }
 
@@ -64,8 +64,8 @@ public sealed interface ForeignFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.foreign(slot, foreign -> foreign.rejectsNext(times));
-      return () -> cluster.behaves(slot);
+      cluster.injectUserCodeFault(slot, foreign -> foreign.rejectsNext(times));
+      return () -> cluster.clearUserCodeFaults(slot);
     }
   }
 
@@ -80,8 +80,8 @@ public sealed interface ForeignFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      SimulatedEnvironment world = machine.environment();
-      if (world == null) {
+      SimulatedEnvironment environment = machine.environment();
+      if (environment == null) {
         return () -> {};
       }
       Marks marks = cluster.simulation().marks();
@@ -90,22 +90,25 @@ public sealed interface ForeignFault extends Fault {
       } else {
         boolean late = nanos > ServedGroup.PROPOSAL_TIMEOUT.toNanos();
         marks.hitIf(late, FaultMark.APPLY_BLOCKED_PAST_DEADLINE);
-        if (nanos > ClientSettings.LONGEST_CALL_NANOS) {
+        if (nanos > ClientSettings.MAX_CALL_NANOS) {
           Simulation simulation = cluster.simulation();
           simulation.world(
               simulation.now() + nanos,
               slot,
               "apply has stood",
-              () -> marks.hitIf(stands(cluster, world), FaultMark.APPLY_STOOD_PAST_ALL_DEADLINES));
+              () ->
+                  marks.hitIf(
+                      isApplyBlocked(cluster, environment),
+                      FaultMark.APPLY_STOOD_PAST_ALL_DEADLINES));
         }
       }
-      world.stage(inCallback ? Stage.CALLBACK : Stage.APPLY).nextStands(nanos);
+      environment.stage(inCallback ? Stage.CALLBACK : Stage.APPLY).nextStands(nanos);
       return () -> {};
     }
   }
 
-  private static boolean stands(Cluster cluster, SimulatedEnvironment world) {
-    return !cluster.isHealed() && world.stage(Stage.APPLY).stands();
+  private static boolean isApplyBlocked(Cluster cluster, SimulatedEnvironment environment) {
+    return !cluster.isHealed() && environment.stage(Stage.APPLY).stands();
   }
 
   /** Makes the state machine take the given nanoseconds for each batch or query. */
@@ -113,15 +116,15 @@ public sealed interface ForeignFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       SimulatedNode machine = cluster.node(cluster.slot(node));
-      SimulatedEnvironment world = machine.environment();
-      if (world == null) {
+      SimulatedEnvironment environment = machine.environment();
+      if (environment == null) {
         return () -> {};
       }
-      long before = cluster.ghost().lastIndex();
-      world.stage(Stage.APPLY).eachStands(nanos);
+      long before = cluster.referenceLog().lastIndex();
+      environment.stage(Stage.APPLY).eachStands(nanos);
       return () -> {
-        world.stage(Stage.APPLY).release();
-        boolean served = cluster.ghost().lastIndex() > before;
+        environment.stage(Stage.APPLY).release();
+        boolean served = cluster.referenceLog().lastIndex() > before;
         cluster.simulation().marks().hitIf(served, FaultMark.COMMITTED_WHILE_APPLY_IS_SLOW);
       };
     }

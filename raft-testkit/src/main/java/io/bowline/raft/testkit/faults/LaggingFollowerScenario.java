@@ -11,26 +11,26 @@ import java.util.TreeSet;
  * entries and compact its log past the node's last index.
  */
 final class LaggingFollowerScenario {
-  private static final long LOOK_NANOS = 100_000_000;
+  private static final long POLL_NANOS = 100_000_000;
 
   /**
    * The time after which the scenario gives up, because a stalled group or a full disk prevents
    * snapshots.
    */
-  private static final long PATIENCE_NANOS = 10_000_000_000L;
+  private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private final Cluster cluster;
   private final int slot;
   private final boolean isDown;
-  private final Runnable back;
+  private final Runnable rejoin;
   private final long endsAt;
 
-  private LaggingFollowerScenario(Cluster cluster, int slot, boolean isDown, Runnable back) {
+  private LaggingFollowerScenario(Cluster cluster, int slot, boolean isDown, Runnable rejoin) {
     this.cluster = cluster;
     this.slot = slot;
     this.isDown = isDown;
-    this.back = back;
-    this.endsAt = cluster.simulation().now() + PATIENCE_NANOS;
+    this.rejoin = rejoin;
+    this.endsAt = cluster.simulation().now() + TIMEOUT_NANOS;
   }
 
   /**
@@ -38,11 +38,11 @@ final class LaggingFollowerScenario {
    * to lag.
    */
   private static boolean isPossible(Cluster cluster, int slot) {
-    return cluster.nodes().stream().noneMatch(node -> node.armed().awaitsTransfer())
-        && !cluster.protocol().foundings().staysOut(slot)
+    return cluster.nodes().stream().noneMatch(node -> node.diskCrash().awaitsTransfer())
+        && !cluster.protocol().bootstrap().isNonMember(slot)
         && cluster
             .protocol()
-            .foundings()
+            .bootstrap()
             .isQuorum(other -> other != slot && cluster.node(other).isUp());
   }
 
@@ -50,54 +50,54 @@ final class LaggingFollowerScenario {
    * Crashes the node if the group can spare it. The scenario ends early if something else restarts
    * the node.
    *
-   * @param armed sets up the fault for the coming snapshot transfer
+   * @param armFault sets up the fault for the coming snapshot transfer
    * @return a no-op, because the scenario ends itself once the node needs a snapshot
    */
-  static Runnable down(Cluster cluster, int slot, Runnable armed) {
+  static Runnable startByCrash(Cluster cluster, int slot, Runnable armFault) {
     if (isPossible(cluster, slot)) {
-      armed.run();
+      armFault.run();
       cluster.crash(slot);
-      new LaggingFollowerScenario(cluster, slot, true, () -> cluster.restart(slot)).lookLater();
+      new LaggingFollowerScenario(cluster, slot, true, () -> cluster.restart(slot)).schedulePoll();
     }
     return () -> {};
   }
 
   /**
-   * Like {@link #down}, but blocks the node's incoming messages, and optionally its outgoing ones,
-   * instead of crashing it.
+   * Like {@link #startByCrash}, but blocks the node's incoming messages, and optionally its
+   * outgoing ones, instead of crashing it.
    */
-  static Runnable alone(Cluster cluster, int slot, boolean isHeard, Runnable armed) {
+  static Runnable startByPartition(Cluster cluster, int slot, boolean canSend, Runnable armFault) {
     if (isPossible(cluster, slot)) {
-      armed.run();
+      armFault.run();
       TreeSet<NodeId> alone = new TreeSet<>(Set.of(cluster.id(slot)));
-      Runnable join = new NetworkFault.Partition(alone, !isHeard, true).strike(cluster);
-      new LaggingFollowerScenario(cluster, slot, false, join).lookLater();
+      Runnable join = new NetworkFault.Partition(alone, !canSend, true).strike(cluster);
+      new LaggingFollowerScenario(cluster, slot, false, join).schedulePoll();
     }
     return () -> {};
   }
 
-  private void lookLater() {
+  private void schedulePoll() {
     Simulation simulation = cluster.simulation();
-    simulation.world(simulation.now() + LOOK_NANOS, slot, "is it left behind", this::look);
+    simulation.world(simulation.now() + POLL_NANOS, slot, "is it left behind", this::poll);
   }
 
-  private void look() {
+  private void poll() {
     if (cluster.isHealed() || (isDown && cluster.node(slot).isUp())) {
-      cluster.disarm(slot);
+      cluster.disarmCrash(slot);
       return; // The node was healed or restarted elsewhere.
     }
     int leader = cluster.leaderSlot();
     long last = cluster.protocol().node(slot).durable().log().last();
-    if (leader >= 0 && cluster.protocol().kept().logBegins(leader) > last) {
-      back.run();
+    if (leader >= 0 && cluster.protocol().retainedLogs().compactedIndex(leader) > last) {
+      rejoin.run();
     } else if (cluster.simulation().now() > endsAt) {
-      cluster.disarm(slot);
-      back.run();
+      cluster.disarmCrash(slot);
+      rejoin.run();
     } else {
-      if (leader >= 0 && !cluster.calm().isQuiet()) {
-        cluster.node(leader).moveOn();
+      if (leader >= 0 && !cluster.faultFreePhases().faultsSuppressed()) {
+        cluster.node(leader).triggerCompaction();
       }
-      lookLater();
+      schedulePoll();
     }
   }
 }

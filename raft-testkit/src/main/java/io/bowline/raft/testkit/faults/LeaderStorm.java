@@ -25,7 +25,7 @@ sealed interface LeaderStorm extends Fault {
    * @param leadNanos how long the new leader serves first
    */
   record LongTail(boolean kills, long leadNanos) implements LeaderStorm {
-    private static final long LOOK_NANOS = 20_000_000;
+    private static final long POLL_NANOS = 20_000_000;
 
     @Override
     public Runnable strike(Cluster cluster) {
@@ -33,53 +33,53 @@ sealed interface LeaderStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Tail tail = new Tail(cluster, leader, this);
+      LongTailScenario tail = new LongTailScenario(cluster, leader, this);
       tail.block(true);
-      tail.look();
+      tail.pollForNewLeader();
       return tail::end;
     }
 
-    private static final class Tail {
+    private static final class LongTailScenario {
       private final Cluster cluster;
-      private final int old;
-      private final LongTail storm;
+      private final int oldLeader;
+      private final LongTail fault;
       private boolean cut;
       private boolean ended;
       private int killed = -1;
 
-      Tail(Cluster cluster, int old, LongTail storm) {
+      LongTailScenario(Cluster cluster, int oldLeader, LongTail fault) {
         this.cluster = cluster;
-        this.old = old;
-        this.storm = storm;
+        this.oldLeader = oldLeader;
+        this.fault = fault;
       }
 
       void block(boolean blocked) {
         cut = blocked;
         for (int slot = 0; slot < cluster.size(); slot++) {
-          if (slot != old) {
-            cluster.network().block(old, slot, blocked);
-            cluster.network().block(slot, old, blocked);
+          if (slot != oldLeader) {
+            cluster.network().block(oldLeader, slot, blocked);
+            cluster.network().block(slot, oldLeader, blocked);
           }
         }
       }
 
-      void look() {
+      void pollForNewLeader() {
         if (ended) {
           return;
         }
-        if (cluster.leaderSlot() == old) {
-          later(LOOK_NANOS, this::look);
+        if (cluster.leaderSlot() == oldLeader) {
+          schedule(POLL_NANOS, this::pollForNewLeader);
         } else {
-          later(storm.leadNanos(), this::meet);
+          schedule(fault.leadNanos(), this::rejoinOldLeader);
         }
       }
 
-      private void meet() {
+      private void rejoinOldLeader() {
         int now = cluster.leaderSlot();
-        if (ended || now == old) {
+        if (ended || now == oldLeader) {
           return;
         }
-        if (storm.kills()) {
+        if (fault.kills()) {
           killed = now;
           cluster.crash(now);
         }
@@ -96,9 +96,9 @@ sealed interface LeaderStorm extends Fault {
         }
       }
 
-      private void later(long nanos, Runnable next) {
+      private void schedule(long nanos, Runnable next) {
         Simulation simulation = cluster.simulation();
-        simulation.world(simulation.now() + nanos, old, "long tail", next);
+        simulation.world(simulation.now() + nanos, oldLeader, "long tail", next);
       }
     }
   }
@@ -122,39 +122,39 @@ sealed interface LeaderStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      boolean[] withIt = withIt(cluster.size(), leader);
+      boolean[] minority = minority(cluster.size(), leader);
       if (answersLate) {
-        delay(cluster, withIt, leader, true);
+        delay(cluster, minority, leader, true);
         Simulation simulation = cluster.simulation();
         simulation.world(
             simulation.now() + ROUNDS_NANOS,
             leader,
             "clock stands",
-            () -> stand(cluster, withIt, leader));
+            () -> freezeClock(cluster, minority, leader));
       } else {
-        stand(cluster, withIt, leader);
+        freezeClock(cluster, minority, leader);
       }
       return () -> {};
     }
 
     /** Selects a random minority that includes the leader. */
-    private boolean[] withIt(int size, int leader) {
-      boolean[] withIt = new boolean[size];
-      withIt[leader] = true;
+    private boolean[] minority(int size, int leader) {
+      boolean[] minority = new boolean[size];
+      minority[leader] = true;
       Prng random = new Prng(order);
       for (int left = random.nextInt((size - 1) / 2); left > 0; ) {
         int other = random.nextInt(size);
-        left -= withIt[other] ? 0 : 1;
-        withIt[other] = true;
+        left -= minority[other] ? 0 : 1;
+        minority[other] = true;
       }
-      return withIt;
+      return minority;
     }
 
-    private void stand(Cluster cluster, boolean[] withIt, int leader) {
+    private void freezeClock(Cluster cluster, boolean[] minority, int leader) {
       Simulation simulation = cluster.simulation();
-      cluster.standClock(leader, nanos);
-      LeaderStorm.block(cluster, withIt, true);
-      for (int eighths = 2; eighths < 6 && cluster.history().modes().hasLeases(); eighths++) {
+      cluster.stopClock(leader, nanos);
+      LeaderStorm.block(cluster, minority, true);
+      for (int eighths = 2; eighths < 6 && cluster.history().readModes().hasLeases(); eighths++) {
         simulation.world(
             simulation.now() + nanos * eighths / 8,
             leader,
@@ -166,8 +166,8 @@ sealed interface LeaderStorm extends Fault {
           leader,
           "paths open",
           () -> {
-            LeaderStorm.block(cluster, withIt, false);
-            delay(cluster, withIt, leader, false);
+            LeaderStorm.block(cluster, minority, false);
+            delay(cluster, minority, leader, false);
           });
     }
 
@@ -198,34 +198,34 @@ sealed interface LeaderStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      Row row = new Row(cluster, leader, this);
-      row.begin();
-      return row::end;
+      ThreeLeadersScenario scenario = new ThreeLeadersScenario(cluster, leader, this);
+      scenario.begin();
+      return scenario::end;
     }
 
     /** Partitions each successive leader from the majority. */
-    private static final class Row implements SimulatedNetwork.Observer {
+    private static final class ThreeLeadersScenario implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int first;
-      private final ThreeLeaders storm;
+      private final ThreeLeaders fault;
       private final Prng random;
-      private final boolean company;
+      private final boolean canIsolateTwo;
       private boolean[] side;
       private int leading = -1;
       private int leaders = 1;
 
-      Row(Cluster cluster, int first, ThreeLeaders storm) {
+      ThreeLeadersScenario(Cluster cluster, int first, ThreeLeaders fault) {
         this.cluster = cluster;
         this.first = first;
-        this.storm = storm;
-        this.random = new Prng(storm.order());
-        this.company = cluster.size() >= 5; // A quorum survives the loss of two nodes.
+        this.fault = fault;
+        this.random = new Prng(fault.order());
+        this.canIsolateTwo = cluster.size() >= 5; // A quorum survives the loss of two nodes.
         this.side = new boolean[cluster.size()];
       }
 
       void begin() {
         side[first] = true;
-        if (company && random.nextBoolean()) {
+        if (canIsolateTwo && random.nextBoolean()) {
           side[(first + 1 + random.nextInt(cluster.size() - 1)) % cluster.size()] = true;
         }
         LeaderStorm.block(cluster, side, true);
@@ -244,7 +244,7 @@ sealed interface LeaderStorm extends Fault {
         if (leaders == 2) {
           simulation.world(simulation.now(), from, "second leader", () -> cut(from));
         } else {
-          simulation.world(simulation.now() + storm.leadNanos(), from, "all meet", this::end);
+          simulation.world(simulation.now() + fault.leadNanos(), from, "all meet", this::end);
         }
       }
 
@@ -253,7 +253,7 @@ sealed interface LeaderStorm extends Fault {
           LeaderStorm.block(cluster, side, false);
           side = new boolean[cluster.size()];
           side[second] = true;
-          side[first] = company && random.nextBoolean();
+          side[first] = canIsolateTwo && random.nextBoolean();
           LeaderStorm.block(cluster, side, true);
         }
       }
@@ -295,7 +295,7 @@ sealed interface LeaderStorm extends Fault {
         }
       }
       block(cluster, one, other, true);
-      Voters voters = new Voters(cluster, one, other, downNanos, random.nextBoolean());
+      VoterCrasher voters = new VoterCrasher(cluster, one, other, downNanos, random.nextBoolean());
       cluster.network().observe(voters);
       return () -> {
         cluster.network().unobserve(voters);
@@ -312,7 +312,7 @@ sealed interface LeaderStorm extends Fault {
     }
 
     /** Crashes each voter once, as soon as it grants a vote. */
-    private static final class Voters implements SimulatedNetwork.Observer {
+    private static final class VoterCrasher implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int one;
       private final int other;
@@ -320,7 +320,7 @@ sealed interface LeaderStorm extends Fault {
       private final boolean losesVotes;
       private final boolean[] killed;
 
-      Voters(Cluster cluster, int one, int other, long downNanos, boolean losesVotes) {
+      VoterCrasher(Cluster cluster, int one, int other, long downNanos, boolean losesVotes) {
         this.cluster = cluster;
         this.one = one;
         this.other = other;
@@ -337,7 +337,7 @@ sealed interface LeaderStorm extends Fault {
         }
       }
 
-      private void kill(int voter, int asker) {
+      private void kill(int voter, int candidate) {
         if (killed[voter] || voter == one || voter == other) {
           return;
         }
@@ -347,12 +347,12 @@ sealed interface LeaderStorm extends Fault {
         simulation.world(now, voter, "voted and dies", () -> cluster.crash(voter));
         simulation.world(now + downNanos, voter, "voter is back", () -> cluster.restart(voter));
         if (losesVotes) { // Neither candidate wins, so both retry.
-          cluster.network().block(voter, asker, true);
+          cluster.network().block(voter, candidate, true);
           simulation.world(
               now + downNanos,
               voter,
               "voter is heard",
-              () -> cluster.network().block(voter, asker, false));
+              () -> cluster.network().block(voter, candidate, false));
         }
       }
     }

@@ -90,32 +90,32 @@ public sealed interface LeadershipFault extends Fault {
       List<String> attributes = List.of("preferred at " + cluster.simulation().now());
       cluster
           .operators()
-          .ask(
+          .submit(
               List.of(new MemberChange.Describe(node, priority, attributes)),
               Duration.ofSeconds(2));
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, cluster.slot(node));
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, cluster.slot(node));
       if (vice != Vice.NONE) {
-        storm.later(gapNanos, () -> attack(cluster, storm));
+        injector.schedule(gapNanos, () -> disrupt(cluster, injector));
       }
       return () -> {
-        storm.end();
+        injector.end();
         if (vice == Vice.CRASH_LOOP) {
           cluster.restart(cluster.slot(node));
         }
       };
     }
 
-    private void attack(Cluster cluster, ScenarioFaultInjector storm) {
+    private void disrupt(Cluster cluster, ScenarioFaultInjector injector) {
       int slot = cluster.slot(node);
       if (vice == Vice.CRASH_LOOP) {
         cluster.crash(slot);
-        storm.later(gapNanos / 3, () -> cluster.restart(slot));
+        injector.schedule(gapNanos / 3, () -> cluster.restart(slot));
       } else if (vice == Vice.PAUSES) {
         cluster.pause(slot, gapNanos / 3);
       } else {
-        cluster.stall(slot, gapNanos / 3);
+        cluster.stallDisk(slot, gapNanos / 3);
       }
-      storm.later(gapNanos, () -> attack(cluster, storm));
+      injector.schedule(gapNanos, () -> disrupt(cluster, injector));
     }
   }
 
@@ -136,25 +136,25 @@ public sealed interface LeadershipFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int leader = cluster.leaderSlot();
-      int asker = cluster.slot(node);
-      if (leader < 0 || leader == asker) {
+      int candidate = cluster.slot(node);
+      if (leader < 0 || leader == candidate) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
-      storm.keepWritersAway(true); // Writes would leave the candidate's log too short.
-      storm.later(DRAIN_NANOS, () -> storm.cut(asker, true));
-      storm.later(
-          DRAIN_NANOS + TIMEOUTS * cluster.calm().patienceNanos(),
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, leader);
+      injector.blockWrites(true); // Writes would leave the candidate's log too short.
+      injector.schedule(DRAIN_NANOS, () -> injector.setLinkBlocked(candidate, true));
+      injector.schedule(
+          DRAIN_NANOS + TIMEOUTS * cluster.faultFreePhases().maxElectionTimeoutNanos(),
           () -> {
-            storm.cutFromAll(true);
+            injector.setIsolated(true);
             for (int slot = 0; slot < cluster.size(); slot++) {
-              if (slot != leader && slot != asker && cluster.node(slot).isUp()) {
+              if (slot != leader && slot != candidate && cluster.node(slot).isUp()) {
                 cluster.crash(slot);
                 cluster.restart(slot);
               }
             }
           });
-      return storm::end;
+      return injector::end;
     }
   }
 
@@ -182,7 +182,7 @@ public sealed interface LeadershipFault extends Fault {
       if (leader >= 0) {
         told.forEach(
             node ->
-                FalsePeerExitInjector.tell(
+                FalsePeerExitInjector.inject(
                     cluster.network(), cluster.slot(node), cluster.id(leader)));
       }
       return () -> {};

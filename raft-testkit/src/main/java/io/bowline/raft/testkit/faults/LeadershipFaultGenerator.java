@@ -13,39 +13,40 @@ import java.util.TreeSet;
 final class LeadershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
-  private final FaultGenerator mix;
+  private final FaultGenerator generator;
   private final Nemesis nemesis;
   private final Cluster cluster;
   private final Prng random;
 
-  LeadershipFaultGenerator(FaultGenerator mix, Nemesis nemesis, Cluster cluster, Prng random) {
-    this.mix = mix;
+  LeadershipFaultGenerator(
+      FaultGenerator generator, Nemesis nemesis, Cluster cluster, Prng random) {
+    this.generator = generator;
     this.nemesis = nemesis;
     this.cluster = cluster;
     this.random = random;
   }
 
   void begin() {
-    boolean hasLeases = cluster.history().modes().hasLeases();
-    mix.plague(
+    boolean hasLeases = cluster.history().readModes().hasLeases();
+    generator.injectRepeatedly(
         random.nextInt(3) == 0, random.logUniform(SECOND, 8 * SECOND), this::transfer, 0.3, 4);
     boolean prefers = random.nextInt(6) == 0;
-    mix.once(prefers, 2 * SECOND, this::prefer, 10, 40);
-    mix.plague(prefers && random.nextBoolean(), 8 * SECOND, this::prefer, 5, 20);
-    mix.plague(
+    generator.injectOnce(prefers, 2 * SECOND, this::prefer, 10, 40);
+    generator.injectRepeatedly(prefers && random.nextBoolean(), 8 * SECOND, this::prefer, 5, 20);
+    generator.injectRepeatedly(
         random.nextInt(6) == 0,
         random.logUniform(SECOND / 2, 8 * SECOND),
         this::falseHint,
         0.01,
         0.02);
     if (hasLeases) {
-      mix.plague(
+      generator.injectRepeatedly(
           random.nextInt(3) == 0,
           8 * SECOND,
-          () -> new LeadershipFault.StartInPromise(anyFounder()),
+          () -> new LeadershipFault.StartInPromise(randomInitialMember()),
           4,
           6);
-      mix.plague(
+      generator.injectRepeatedly(
           random.nextInt(4) == 0,
           8 * SECOND,
           () -> new LeaderStorm.StoodClock(8 * SECOND, false, random.nextLong(1L << 32)),
@@ -53,8 +54,8 @@ final class LeadershipFaultGenerator {
           9);
     } else if (nemesis.allows(FaultArea.DISK) && nemesis.allows(FaultArea.NODE)) {
       Prng draws = random.split("lost lease bound");
-      NodeId voter = cluster.id(draws.nextInt(cluster.protocol().foundings().founders()));
-      mix.once(
+      NodeId voter = cluster.id(draws.nextInt(cluster.protocol().bootstrap().initialMemberCount()));
+      generator.injectOnce(
           draws.nextInt(6) == 0,
           4 * SECOND,
           () -> new LeadershipFault.LostLeaseBound(voter),
@@ -63,8 +64,8 @@ final class LeadershipFaultGenerator {
     }
   }
 
-  private NodeId anyFounder() {
-    return cluster.id(random.nextInt(cluster.protocol().foundings().founders()));
+  private NodeId randomInitialMember() {
+    return cluster.id(random.nextInt(cluster.protocol().bootstrap().initialMemberCount()));
   }
 
   private <T> T anyOf(T[] all) {
@@ -82,7 +83,7 @@ final class LeadershipFaultGenerator {
   private Fault prefer() {
 
     return new LeadershipFault.Prefer(
-        anyFounder(),
+        randomInitialMember(),
         1 + random.nextInt(3),
         anyOf(Vice.values()),
         random.logUniform(SECOND, 6 * SECOND));
@@ -93,13 +94,13 @@ final class LeadershipFaultGenerator {
    * new leader.
    */
   private Fault falseHint() {
-    TreeSet<NodeId> told = new TreeSet<>();
+    TreeSet<NodeId> recipients = new TreeSet<>();
     boolean toAll = random.nextInt(3) == 0;
     for (int slot = 0; slot < cluster.size(); slot++) {
       if (toAll || random.nextBoolean()) {
-        told.add(cluster.id(slot));
+        recipients.add(cluster.id(slot));
       }
     }
-    return new LeadershipFault.FalseHint(told);
+    return new LeadershipFault.FalseHint(recipients);
   }
 }

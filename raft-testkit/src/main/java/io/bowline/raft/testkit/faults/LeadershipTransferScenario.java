@@ -17,17 +17,17 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
   private final LeadershipFault.Transfer fault;
   private final Prng random;
   private final int leader;
-  private final ScenarioFaultInjector clock;
-  private final List<Runnable> undone = new ArrayList<>();
-  private boolean waits;
-  private boolean waitsForTheLastWord;
+  private final ScenarioFaultInjector scheduler;
+  private final List<Runnable> undoActions = new ArrayList<>();
+  private boolean awaitingTrigger;
+  private boolean triggerOnTimeoutNowOnly;
 
   private LeadershipTransferScenario(Cluster cluster, LeadershipFault.Transfer fault, int leader) {
     this.cluster = cluster;
     this.fault = fault;
     this.random = new Prng(fault.order());
     this.leader = leader;
-    this.clock = new ScenarioFaultInjector(cluster, leader);
+    this.scheduler = new ScenarioFaultInjector(cluster, leader);
   }
 
   /** Starts the scenario and returns the action that aborts it. */
@@ -37,27 +37,27 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
     }
     LeadershipTransferScenario steps =
         new LeadershipTransferScenario(cluster, fault, cluster.leaderSlot());
-    steps.ask();
+    steps.requestTransfer();
     return steps::end;
   }
 
-  private void ask() {
+  private void requestTransfer() {
     int voter = otherVoter();
     int any = random.nextInt(cluster.size());
     LeadershipTransferOperator transfers = cluster.operators().transfers();
     cluster.network().observe(this);
     switch (fault.aim()) {
-      case VOTER -> transfers.ask(leader, cluster.id(voter));
-      case BEST -> transfers.ask(leader, null);
-      case ANY_MACHINE -> transfers.ask(leader, cluster.id(any));
-      case NOBODY -> transfers.ask(leader, NodeId.of("nobody"));
-      case AT_ANY_NODE -> transfers.ask(any, cluster.id(voter));
+      case VOTER -> transfers.request(leader, cluster.id(voter));
+      case BEST -> transfers.request(leader, null);
+      case ANY_MACHINE -> transfers.request(leader, cluster.id(any));
+      case NOBODY -> transfers.request(leader, NodeId.of("nobody"));
+      case AT_ANY_NODE -> transfers.request(any, cluster.id(voter));
     }
     int moment = random.nextInt(3);
-    waits = moment > 0;
-    waitsForTheLastWord = moment > 1;
-    if (!waits) {
-      strike(voter);
+    awaitingTrigger = moment > 0;
+    triggerOnTimeoutNowOnly = moment > 1;
+    if (!awaitingTrigger) {
+      injectFault(voter);
     }
   }
 
@@ -78,48 +78,49 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {
     boolean isDue =
         message instanceof Message.TimeoutNow
-            || (message instanceof Message.Release && !waitsForTheLastWord);
-    if (waits && from == leader && isDue) {
-      waits = false;
-      clock.later(
-          random.nextBoolean() ? 0 : random.logUniform(100_000L, 100_000_000L), () -> strike(to));
+            || (message instanceof Message.Release && !triggerOnTimeoutNowOnly);
+    if (awaitingTrigger && from == leader && isDue) {
+      awaitingTrigger = false;
+      scheduler.schedule(
+          random.nextBoolean() ? 0 : random.logUniform(100_000L, 100_000_000L),
+          () -> injectFault(to));
     }
   }
 
-  private void strike(int successor) {
+  private void injectFault(int successor) {
     switch (fault.mishap()) {
       case NONE -> {}
-      case SECOND_ONE -> cluster.operators().transfers().ask(leader, cluster.id(otherVoter()));
+      case SECOND_ONE -> cluster.operators().transfers().request(leader, cluster.id(otherVoter()));
       case SUCCESSOR_DIES -> kill(successor);
       case LEADER_DIES -> kill(leader);
       case SUCCESSOR_CUT_OFF -> cutOff(successor);
       case LEADER_CUT_OFF -> cutOff(leader);
       case WORDS_LATE -> {
         cluster.network().delay(leader, successor, true);
-        undone.add(() -> cluster.network().delay(leader, successor, false));
+        undoActions.add(() -> cluster.network().delay(leader, successor, false));
       }
       case REQUESTS_LATE -> {
-        ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, successor);
-        storm.delayAll(true);
-        undone.add(() -> storm.delayAll(false));
+        ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, successor);
+        injector.delayAll(true);
+        undoActions.add(() -> injector.delayAll(false));
       }
     }
   }
 
   private void kill(int slot) {
     cluster.crash(slot);
-    undone.add(() -> cluster.restart(slot));
+    undoActions.add(() -> cluster.restart(slot));
   }
 
   private void cutOff(int slot) {
-    ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, slot);
-    storm.cutFromAll(true);
-    undone.add(storm::end);
+    ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, slot);
+    injector.setIsolated(true);
+    undoActions.add(injector::end);
   }
 
   private void end() {
     cluster.network().unobserve(this);
-    clock.end();
-    undone.forEach(Runnable::run);
+    scheduler.end();
+    undoActions.forEach(Runnable::run);
   }
 }

@@ -33,19 +33,19 @@ final class LeaseBoundLoss {
   private final Cluster cluster;
   private final int leader;
   private final int voter;
-  private final ScenarioFaultInjector storm;
+  private final ScenarioFaultInjector injector;
 
   private LeaseBoundLoss(Cluster cluster, int leader, int voter) {
     this.cluster = cluster;
     this.leader = leader;
     this.voter = voter;
-    this.storm = new ScenarioFaultInjector(cluster, leader);
+    this.injector = new ScenarioFaultInjector(cluster, leader);
   }
 
   /** Starts the fault if the cluster's state allows it, and returns the action that ends it. */
   static Runnable inject(Cluster cluster, int voter) {
     int leader = cluster.leaderSlot();
-    MemberIncarnations.Committed current = cluster.operators().read();
+    MemberIncarnations.Committed current = cluster.operators().readMembership();
     if (leader < 0 || leader == voter || current == null || cluster.size() < 3) {
       return () -> {};
     }
@@ -53,25 +53,27 @@ final class LeaseBoundLoss {
     if (settings.leaseBoundNanos() == 0) {
       MemberChange enable =
           new MemberChange.Settings(ClusterSettings.withLeases(settings, LEASE_NANOS));
-      cluster.operators().ask(List.of(enable), Duration.ofSeconds(2));
+      cluster.operators().submit(List.of(enable), Duration.ofSeconds(2));
     }
     LeaseBoundLoss fault = new LeaseBoundLoss(cluster, leader, voter);
     fault.compact();
-    return fault.storm::end;
+    return fault.injector::end;
   }
 
   private void compact() {
-    MemberIncarnations.Committed current = cluster.operators().read();
-    if (current == null || cluster.leaderSlot() != leader || cluster.calm().isQuiet()) {
+    MemberIncarnations.Committed current = cluster.operators().readMembership();
+    if (current == null
+        || cluster.leaderSlot() != leader
+        || cluster.faultFreePhases().faultsSuppressed()) {
       return;
     }
     if (current.membership().settings().leaseBoundNanos() > 0
-        && cluster.protocol().kept().logBegins(voter) > current.index()) {
+        && cluster.protocol().retainedLogs().compactedIndex(voter) > current.index()) {
       startElection();
     } else {
-      cluster.node(leader).moveOn();
-      cluster.node(voter).moveOn();
-      storm.later(POLL_NANOS, this::compact);
+      cluster.node(leader).triggerCompaction();
+      cluster.node(voter).triggerCompaction();
+      injector.schedule(POLL_NANOS, this::compact);
     }
   }
 
@@ -82,29 +84,31 @@ final class LeaseBoundLoss {
             .findFirst()
             .orElseThrow();
     // Further writes would leave the candidate's log too short to win a vote.
-    storm.keepWritersAway(true);
-    storm.later(DRAIN_NANOS, () -> storm.cut(candidate, true));
-    storm.later(DRAIN_NANOS + 2 * cluster.calm().patienceNanos(), this::restartWithoutSnapshots);
+    injector.blockWrites(true);
+    injector.schedule(DRAIN_NANOS, () -> injector.setLinkBlocked(candidate, true));
+    injector.schedule(
+        DRAIN_NANOS + 2 * cluster.faultFreePhases().maxElectionTimeoutNanos(),
+        this::restartWithoutSnapshots);
   }
 
   private void restartWithoutSnapshots() {
-    if (cluster.node(voter).isUp() && cluster.maySpoil(voter)) {
-      storm.cutFromAll(true);
+    if (cluster.node(voter).isUp() && cluster.mayCorruptDisk(voter)) {
+      injector.setIsolated(true);
       cluster.crash(voter);
       corruptSnapshotHeaders(cluster.node(voter).disk());
-      cluster.protocol().budget().lostState(voter);
+      cluster.protocol().corruptionBudget().lostState(voter);
       cluster.restart(voter);
     }
-    storm.later(LEASE_NANOS, storm::end);
+    injector.schedule(LEASE_NANOS, injector::end);
   }
 
   private static void corruptSnapshotHeaders(SimulatedDisk disk) {
     for (String name : disk.list(SNAPSHOTS)) {
-      SimulatedFile file = disk.named(SNAPSHOTS.resolve(name));
+      SimulatedFile file = disk.fileAt(SNAPSHOTS.resolve(name));
       if (name.endsWith(".snapshot") && file != null && file.size() > 0) {
         file.damage(0, new byte[] {1}, true);
       }
     }
-    disk.counts().rotten++;
+    disk.counts().snapshotsCorrupted++;
   }
 }

@@ -104,27 +104,28 @@ public sealed interface MemberFault extends Fault {
    */
   record Exodus(long order) implements MemberFault {
     private static final long PAUSE_NANOS = 100_000_000L;
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(3);
 
     @Override
     public Runnable strike(Cluster cluster) {
-      MemberIncarnations.Committed read = cluster.operators().read();
+      MemberIncarnations.Committed read = cluster.operators().readMembership();
       List<Member> others =
           new ArrayList<>(read == null ? List.of() : ReferenceQuorum.incoming(read.membership()));
-      boolean hasRoom = IntStream.range(0, cluster.size()).anyMatch(cluster.operators()::isFree);
-      if (others.size() < 3 || !hasRoom) {
+      boolean hasSpareMachine =
+          IntStream.range(0, cluster.size()).anyMatch(cluster.operators()::isFree);
+      if (others.size() < 3 || !hasSpareMachine) {
         return () -> {};
       }
       Prng random = new Prng(order);
       int away = Names.slot(others.remove(random.nextInt(others.size())).id());
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, away);
-      storm.cutFromAll(true);
-      replaceNext(cluster, storm, others, random);
-      return storm::end;
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, away);
+      injector.setIsolated(true);
+      replaceNext(cluster, injector, others, random);
+      return injector::end;
     }
 
     private static void replaceNext(
-        Cluster cluster, ScenarioFaultInjector storm, List<Member> others, Prng random) {
+        Cluster cluster, ScenarioFaultInjector injector, List<Member> others, Prng random) {
       Membership now = Objects.requireNonNull(cluster.protocol().members().committed());
       Member next =
           now.members().stream()
@@ -135,19 +136,20 @@ public sealed interface MemberFault extends Fault {
               .orElse(null);
       if (next == null) {
         cluster.simulation().marks().hit(MembershipCoverage.ALL_OTHERS_REPLACED);
-        storm.end();
+        injector.end();
         return;
       }
       Runnable again =
-          () -> storm.later(PAUSE_NANOS, () -> replaceNext(cluster, storm, others, random));
-      MembershipChangeGenerator draw =
+          () ->
+              injector.schedule(PAUSE_NANOS, () -> replaceNext(cluster, injector, others, random));
+      MembershipChangeGenerator generator =
           new MembershipChangeGenerator(cluster, now, random).replace(next);
-      draw.newcomers().forEach(cluster::restart);
-      OperatorRequest errand = cluster.operators().ask(draw.changes(), PATIENCE);
-      if (errand == null) {
+      generator.newcomers().forEach(cluster::restart);
+      OperatorRequest request = cluster.operators().submit(generator.changes(), CHANGE_TIMEOUT);
+      if (request == null) {
         again.run();
       } else {
-        errand.then(outcome -> again.run());
+        request.then(outcome -> again.run());
       }
     }
   }

@@ -36,8 +36,8 @@ final class MembershipChangeScenario {
   private final Cluster cluster;
   private final Simulation simulation;
   private final Prng random;
-  private final List<Runnable> undone = new ArrayList<>();
-  private boolean over;
+  private final List<Runnable> undoActions = new ArrayList<>();
+  private boolean ended;
 
   private MembershipChangeScenario(Cluster cluster, Prng random) {
     this.cluster = cluster;
@@ -51,41 +51,42 @@ final class MembershipChangeScenario {
    */
   static Runnable begin(Cluster cluster, MembershipChangeKind kind, Trouble trouble, Prng random) {
     MembershipChangeScenario change = new MembershipChangeScenario(cluster, random);
-    MemberIncarnations.Committed read = cluster.operators().read();
-    if (read != null) {
-      change.begin(trouble == Trouble.STALE ? change.earlier() : read, kind, trouble);
+    MemberIncarnations.Committed base = cluster.operators().readMembership();
+    if (base != null) {
+      change.begin(trouble == Trouble.STALE ? change.staleMembership() : base, kind, trouble);
     }
     return change::end;
   }
 
-  private MemberIncarnations.Committed earlier() {
+  private MemberIncarnations.Committed staleMembership() {
     List<MemberIncarnations.Committed> history = cluster.protocol().members().history();
     return history.get(Math.max(0, history.size() - 2 - random.nextInt(3)));
   }
 
   private void begin(
-      MemberIncarnations.Committed read, MembershipChangeKind kind, Trouble trouble) {
-    MembershipChangeGenerator draw = draw(read, kind);
+      MemberIncarnations.Committed base, MembershipChangeKind kind, Trouble trouble) {
+    MembershipChangeGenerator generator = generateChange(base, kind);
     int node =
-        draw.subject() < 0
-            ? random.nextInt(cluster.protocol().foundings().founders())
-            : draw.subject();
-    for (int newcomer : draw.newcomers()) {
+        generator.subject() < 0
+            ? random.nextInt(cluster.protocol().bootstrap().initialMemberCount())
+            : generator.subject();
+    for (int newcomer : generator.newcomers()) {
       if (trouble != Trouble.NODE_IS_AWAY || newcomer != node) {
         cluster.restart(newcomer);
       }
     }
-    undone.add(() -> draw.newcomers().forEach(cluster::restart));
-    OperatorRequest errand =
-        ask(read, draw.changes(), trouble != Trouble.STALE && random.nextInt(5) == 0);
-    if (errand != null) {
+    undoActions.add(() -> generator.newcomers().forEach(cluster::restart));
+    OperatorRequest request =
+        requestChange(
+            base, generator.changes(), trouble != Trouble.STALE && random.nextInt(5) == 0);
+    if (request != null) {
       if (random.nextInt(4) == 0) {
-        errand.givesUp();
+        request.disableRetries();
       }
       if (random.nextInt(4) == 0) {
-        errand.then(outcome -> later(random.logUniform(MILLI, SECOND), this::addRemoved));
+        request.then(outcome -> schedule(random.logUniform(MILLI, SECOND), this::addRemoved));
       }
-      befall(trouble, read, errand, node);
+      injectFault(trouble, base, request, node);
     }
   }
 
@@ -93,102 +94,104 @@ final class MembershipChangeScenario {
    * Generates a change, falling back to another kind if there is no learner to promote or machine
    * to add.
    */
-  private MembershipChangeGenerator draw(
-      MemberIncarnations.Committed read, MembershipChangeKind kind) {
-    MembershipChangeGenerator draw =
-        new MembershipChangeGenerator(cluster, read.membership(), random).draw(kind);
-    return draw.changes().isEmpty()
-        ? draw.draw(
+  private MembershipChangeGenerator generateChange(
+      MemberIncarnations.Committed base, MembershipChangeKind kind) {
+    MembershipChangeGenerator generator =
+        new MembershipChangeGenerator(cluster, base.membership(), random).draw(kind);
+    return generator.changes().isEmpty()
+        ? generator.draw(
             random.nextBoolean() ? MembershipChangeKind.REMOVE : MembershipChangeKind.SEVERAL)
-        : draw;
+        : generator;
   }
 
-  private @Nullable OperatorRequest ask(
-      MemberIncarnations.Committed read, List<MemberChange> changes, boolean withoutIndex) {
+  private @Nullable OperatorRequest requestChange(
+      MemberIncarnations.Committed base, List<MemberChange> changes, boolean withoutIndex) {
     boolean forced = random.nextInt(8) == 0;
-    RequestedMembershipChange wish =
+    RequestedMembershipChange change =
         new RequestedMembershipChange(
             changes,
-            read.membership(),
-            withoutIndex && cluster.operators().areDone() ? -1 : read.index(),
+            base.membership(),
+            withoutIndex && cluster.operators().areDone() ? -1 : base.index(),
             forced,
             simulation.now());
     Duration within = Duration.ofNanos(random.logUniform(SECOND / 2, 4 * SECOND));
-    return !changes.isEmpty() && cluster.operators().mayAsk(wish)
-        ? cluster.operators().ask(wish, within)
+    return !changes.isEmpty() && cluster.operators().maySubmit(change)
+        ? cluster.operators().submit(change, within)
         : null;
   }
 
-  private void befall(
-      Trouble trouble, MemberIncarnations.Committed read, OperatorRequest errand, int node) {
+  private void injectFault(
+      Trouble trouble, MemberIncarnations.Committed base, OperatorRequest request, int node) {
     switch (trouble) {
       case NONE, STALE -> {}
-      case BACK_AS_COPY -> copyAll(read, errand);
-      case LEADER_DIES -> atAppend(errand, this::leaderDies);
-      case LEADER_IS_CUT_OFF -> atAppend(errand, entry -> cutOff(cluster.leaderSlot(), -1));
-      case LEADER_REACHES_ONE -> atAppend(errand, entry -> cutOff(cluster.leaderSlot(), node));
-      case NODE_DIES -> atAppend(errand, entry -> kill(node));
+      case BACK_AS_COPY -> backUpDepartingMembers(base, request);
+      case LEADER_DIES -> atAppend(request, this::crashLeader);
+      case LEADER_IS_CUT_OFF -> atAppend(request, entry -> cutOff(cluster.leaderSlot(), -1));
+      case LEADER_REACHES_ONE -> atAppend(request, entry -> cutOff(cluster.leaderSlot(), node));
+      case NODE_DIES -> atAppend(request, entry -> kill(node));
       case NODE_IS_WIPED ->
           atAppend(
-              errand, entry -> undone.add(new DamageFault.Wipe(cluster.id(node)).strike(cluster)));
+              request,
+              entry -> undoActions.add(new DamageFault.Wipe(cluster.id(node)).strike(cluster)));
       case NODE_IS_SLOW ->
-          later(
+          schedule(
               random.nextLong(200 * MILLI),
-              () -> cluster.stall(node, random.logUniform(SECOND, 6 * SECOND)));
+              () -> cluster.stallDisk(node, random.logUniform(SECOND, 6 * SECOND)));
       case NODE_IS_AWAY -> kill(node);
       case NODE_IS_CUT_OFF -> cutOff(node, -1);
-      case OTHER_IS_AWAY -> otherIsAway(read, errand, node);
+      case OTHER_IS_AWAY -> isolateAnotherVoter(base, request, node);
 
-      case CANCELLED -> cancel(errand);
-      case RIVAL -> later(random.logUniform(MILLI / 10, 300 * MILLI), () -> rival(read));
+      case CANCELLED -> cancel(request);
+      case RIVAL ->
+          schedule(random.logUniform(MILLI / 10, 300 * MILLI), () -> requestCompetingChange(base));
       case TWIN ->
-          later(
+          schedule(
               random.logUniform(MILLI / 10, SECOND),
-              () -> ask(read, errand.wish().changes(), false));
+              () -> requestChange(base, request.change().changes(), false));
     }
   }
 
   /** Tries to add a removed replica again, as an operator might after removing the wrong node. */
   private void addRemoved() {
-    MemberIncarnations.Committed read = cluster.operators().read();
-    if (read != null) {
-      ask(
-          read,
-          new MembershipChangeGenerator(cluster, read.membership(), random)
+    MemberIncarnations.Committed base = cluster.operators().readMembership();
+    if (base != null) {
+      requestChange(
+          base,
+          new MembershipChangeGenerator(cluster, base.membership(), random)
               .draw(MembershipChangeKind.ADD_REMOVED)
               .changes(),
           false);
     }
   }
 
-  private void rival(MemberIncarnations.Committed read) {
+  private void requestCompetingChange(MemberIncarnations.Committed base) {
     MembershipChangeKind[] kinds = MembershipChangeKind.values();
-    MembershipChangeGenerator draw = draw(read, kinds[random.nextInt(kinds.length)]);
-    draw.newcomers().forEach(cluster::restart);
-    ask(read, draw.changes(), false);
+    MembershipChangeGenerator generator = generateChange(base, kinds[random.nextInt(kinds.length)]);
+    generator.newcomers().forEach(cluster::restart);
+    requestChange(base, generator.changes(), false);
   }
 
   /**
    * Runs the action at a randomly chosen one of the change's up to three membership entries, if
    * that entry is ever appended.
    */
-  private void atAppend(OperatorRequest errand, Consumer<MembershipAt> strikes) {
-    RequestedMembershipChange wish = errand.wish();
-    int entries = (wish.newcomers().isEmpty() ? 0 : 1) + (wish.concernsVoters() ? 2 : 0);
+  private void atAppend(OperatorRequest request, Consumer<MembershipAt> action) {
+    RequestedMembershipChange change = request.change();
+    int entries = (change.newcomers().isEmpty() ? 0 : 1) + (change.concernsVoters() ? 2 : 0);
     int[] left = {1 + random.nextInt(Math.max(1, entries))};
     Consumer<MembershipAt> watcher =
         entry -> {
           if (--left[0] == 0) {
-            later(
+            schedule(
                 random.nextBoolean() ? 0 : random.logUniform(MILLI / 10, 30 * MILLI),
-                () -> strikes.accept(entry));
+                () -> action.accept(entry));
           }
         };
     cluster.protocol().members().watch(watcher);
-    undone.add(() -> cluster.protocol().members().unwatch(watcher));
+    undoActions.add(() -> cluster.protocol().members().unwatch(watcher));
   }
 
-  private void leaderDies(MembershipAt entry) {
+  private void crashLeader(MembershipAt entry) {
     Membership committed = cluster.protocol().members().committed();
     if (cluster.protocol().commitIndex() < entry.id().index() && committed != null) {
       MembershipCoverage other =
@@ -203,7 +206,7 @@ final class MembershipChangeScenario {
                   : other);
     }
     if (entry.membership().isJoint() && random.nextInt(3) == 0) {
-      cluster.operators().goAway();
+      cluster.operators().suspend();
     }
     kill(cluster.leaderSlot());
   }
@@ -214,38 +217,39 @@ final class MembershipChangeScenario {
     } else {
       cluster.powerCut(slot, random.nextInt(3) / 2.0);
     }
-    later(random.logUniform(50 * MILLI, 8 * SECOND), () -> cluster.restart(slot));
-    undone.add(() -> cluster.restart(slot));
+    schedule(random.logUniform(50 * MILLI, 8 * SECOND), () -> cluster.restart(slot));
+    undoActions.add(() -> cluster.restart(slot));
   }
 
-  private void cutOff(int slot, int but) {
-    ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, slot);
+  private void cutOff(int slot, int except) {
+    ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, slot);
     for (int other = 0; other < cluster.size(); other++) {
-      storm.cut(other, other != but);
+      injector.setLinkBlocked(other, other != except);
     }
-    undone.add(storm::end);
+    undoActions.add(injector::end);
   }
 
   /**
    * Isolates another voter and delays the request, so that the leader can notice the outage first.
    */
-  private void otherIsAway(MemberIncarnations.Committed read, OperatorRequest errand, int node) {
+  private void isolateAnotherVoter(
+      MemberIncarnations.Committed base, OperatorRequest request, int node) {
     List<Integer> others =
-        ReferenceQuorum.incoming(read.membership()).stream()
+        ReferenceQuorum.incoming(base.membership()).stream()
             .map(voter -> Names.slot(voter.id()))
             .filter(slot -> slot != node && slot != cluster.leaderSlot())
             .toList();
     if (!others.isEmpty()) {
       cutOff(others.get(random.nextInt(others.size())), -1);
-      errand.waitFor(random.nextLong(3 * cluster.calm().patienceNanos()));
+      request.waitFor(random.nextLong(3 * cluster.faultFreePhases().maxElectionTimeoutNanos()));
     }
   }
 
-  private void cancel(OperatorRequest errand) {
+  private void cancel(OperatorRequest request) {
     if (random.nextBoolean()) {
-      atAppend(errand, entry -> cancel());
+      atAppend(request, entry -> cancel());
     } else {
-      later(random.logUniform(MILLI, 500 * MILLI), this::cancel);
+      schedule(random.logUniform(MILLI, 500 * MILLI), this::cancel);
     }
   }
 
@@ -260,51 +264,52 @@ final class MembershipChangeScenario {
   /**
    * Copies the disk of each member being removed, and restores the copy shortly after the removal.
    */
-  private void copyAll(MemberIncarnations.Committed read, OperatorRequest errand) {
-    for (Member voter : read.membership().members()) {
+  private void backUpDepartingMembers(MemberIncarnations.Committed base, OperatorRequest request) {
+    for (Member voter : base.membership().members()) {
       int slot = Names.slot(voter.id());
       DurableStateModel durable = cluster.protocol().node(slot).durable();
-      if (errand.wish().plan().member(voter.id()) == null
-          && !cluster.protocol().budget().isLost(voter)
+      if (request.change().plannedVoters().member(voter.id()) == null
+          && !cluster.protocol().corruptionBudget().isLost(voter)
           && !durable.isDown()) {
         DiskCopy copy = DiskCopy.of(cluster, slot);
-        errand.then(
-            outcome -> later(random.logUniform(10 * MILLI, SECOND), () -> putBack(voter, copy)));
+        request.then(
+            outcome ->
+                schedule(random.logUniform(10 * MILLI, SECOND), () -> restoreCopy(voter, copy)));
       }
     }
   }
 
-  private void putBack(Member voter, DiskCopy copy) {
+  private void restoreCopy(Member voter, DiskCopy copy) {
     int slot = Names.slot(voter.id());
 
     boolean isSafe =
-        cluster.protocol().foundings().isThere(voter)
-            && cluster.protocol().foundings().removedAt(slot) > 0
-            && cluster.maySpoil(slot)
+        cluster.protocol().bootstrap().replicaExists(voter)
+            && cluster.protocol().bootstrap().removedAt(slot) > 0
+            && cluster.mayCorruptDisk(slot)
             && copy.vote().equals(cluster.protocol().node(slot).durable().ballot())
-            && cluster.protocol().budget().othersHoldAllOf(slot);
+            && cluster.protocol().corruptionBudget().othersHoldAllOf(slot);
     if (isSafe) {
       cluster.powerCut(slot, 1);
-      copy.into(cluster, slot);
+      copy.installIn(cluster, slot);
       cluster.restart(slot);
       simulation.marks().hit(MembershipCoverage.REMOVED_BACK_AS_COPY);
     }
   }
 
-  private void later(long nanos, Runnable next) {
+  private void schedule(long nanos, Runnable next) {
     simulation.world(
         simulation.now() + nanos,
         -1,
         "trouble",
         () -> {
-          if (!over && !cluster.isHealed()) {
+          if (!ended && !cluster.isHealed()) {
             next.run();
           }
         });
   }
 
   private void end() {
-    over = true;
-    undone.forEach(Runnable::run);
+    ended = true;
+    undoActions.forEach(Runnable::run);
   }
 }

@@ -26,34 +26,45 @@ final class MembershipFaultGenerator {
    * Faults with extra weight. {@code BACK_AS_COPY} needs it because it applies only to removals,
    * and only if the data loss is tolerable.
    */
-  private static final List<Trouble> OFTEN = List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
+  private static final List<Trouble> FREQUENT_FAULTS =
+      List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
 
-  private final FaultGenerator mix;
+  private final FaultGenerator generator;
   private final Nemesis nemesis;
   private final Cluster cluster;
   private final Prng random;
 
-  MembershipFaultGenerator(FaultGenerator mix, Nemesis nemesis, Cluster cluster, Prng random) {
+  MembershipFaultGenerator(
+      FaultGenerator generator, Nemesis nemesis, Cluster cluster, Prng random) {
     this.nemesis = nemesis;
-    this.mix = mix;
+    this.generator = generator;
     this.cluster = cluster;
     this.random = random;
   }
 
   void begin() {
     long mean = random.logUniform(3 * SECOND, 15 * SECOND);
-    mix.plague(
-        random.nextInt(6) == 0, mean, () -> new OperatorFault.Demote(mix.anyNode()), 0.5, 10);
-    mix.plague(random.nextInt(4) == 0, mean, () -> new OperatorFault.LoneMove(mix.anyNode()), 3, 8);
-    mix.once(random.nextInt(12) == 0, 6 * SECOND, MemberFault.LastOfTwo::new, 8, 12);
-    boolean hasSpares = cluster.size() > cluster.protocol().foundings().founders();
-    mix.plague(
+    generator.injectRepeatedly(
+        random.nextInt(6) == 0,
+        mean,
+        () -> new OperatorFault.Demote(generator.pickTarget()),
+        0.5,
+        10);
+    generator.injectRepeatedly(
+        random.nextInt(4) == 0,
+        mean,
+        () -> new OperatorFault.LoneMove(generator.pickTarget()),
+        3,
+        8);
+    generator.injectOnce(random.nextInt(12) == 0, 6 * SECOND, MemberFault.LastOfTwo::new, 8, 12);
+    boolean hasSpares = cluster.size() > cluster.protocol().bootstrap().initialMemberCount();
+    generator.injectRepeatedly(
         hasSpares || random.nextInt(6) == 0,
         random.logUniform(SECOND, 4 * SECOND),
         this::change,
         1,
         6);
-    mix.once(
+    generator.injectOnce(
         hasSpares && random.nextInt(3) == 0,
         5 * SECOND,
         () -> new MemberFault.Exodus(random.nextLong(1L << 32)),
@@ -61,13 +72,13 @@ final class MembershipFaultGenerator {
         20);
     if (hasSpares && random.nextInt(4) == 0) {
       int off = random.nextInt(3);
-      nemesis.strike(new MemberFault.Unguarded(off == 0, off == 1), FaultGenerator.WHOLE_RUN);
+      nemesis.inject(new MemberFault.Unguarded(off == 0, off == 1), FaultGenerator.WHOLE_RUN);
     }
   }
 
   private Fault change() {
     Trouble[] all = Trouble.values();
-    Trouble often = OFTEN.get(random.nextInt(OFTEN.size()));
+    Trouble often = FREQUENT_FAULTS.get(random.nextInt(FREQUENT_FAULTS.size()));
     Trouble trouble = random.nextInt(5) < 2 ? often : all[random.nextInt(all.length)];
     return new MemberFault.Change(
         KINDS.get(random.nextInt(KINDS.size())), trouble, random.nextLong(1L << 32));

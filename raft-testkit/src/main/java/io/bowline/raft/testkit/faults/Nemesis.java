@@ -26,25 +26,25 @@ public final class Nemesis {
   private static final long WHOLE_RUN = 3_600_000_000_000L;
 
   /** A run longer than this may have two fault-free phases. */
-  private static final long TWO_PHASES = 25_000_000_000L;
+  private static final long TWO_PHASE_THRESHOLD_NANOS = 25_000_000_000L;
 
   /**
    * The minimum length of a fault-free phase, including settling, in multiples of the longest
    * election timeout.
    */
-  private static final long LEAST_TIMEOUTS = 5;
+  private static final long MIN_PHASE_TIMEOUTS = 5;
 
-  private static final long MOST_TIMEOUTS = 8;
+  private static final long MAX_PHASE_TIMEOUTS = 8;
 
   private final Simulation simulation;
   private final Cluster cluster;
   private final Set<FaultArea> areas;
   private final @Nullable FaultSchedule given;
-  private final Map<String, Long> struck = new TreeMap<>();
-  private final List<FaultSchedule.Strike> strikes = new ArrayList<>();
-  private final List<UnderWay> underWay = new ArrayList<>();
+  private final Map<String, Long> injectionCounts = new TreeMap<>();
+  private final List<FaultSchedule.Strike> injections = new ArrayList<>();
+  private final List<ActiveFault> activeFaults = new ArrayList<>();
   private boolean stopped;
-  private int on;
+  private int activeTemporaryFaults;
 
   /**
    * Creates the fault injector for one run.
@@ -61,31 +61,31 @@ public final class Nemesis {
 
   /** Returns the number of injections per fault kind. */
   public Map<String, Long> struck() {
-    return struck;
+    return injectionCounts;
   }
 
   /** Returns the faults injected so far, as a schedule that another run can replay. */
   public FaultSchedule schedule() {
-    return new FaultSchedule(strikes);
+    return new FaultSchedule(injections);
   }
 
   /** Schedules the given or generated faults for a run of the given length. */
   public void begin(Duration length) {
     if (given == null) {
       new FaultGenerator(simulation, cluster, this).begin();
-      drawCalm(length.toNanos());
+      scheduleFaultFreePhases(length.toNanos());
       return;
     }
     for (FaultSchedule.Strike strike : given.strikes()) {
       if (strike.atNanos() <= simulation.now()) {
-        strike(strike.fault(), strike.lengthNanos());
+        inject(strike.fault(), strike.lengthNanos());
         continue;
       }
       simulation.world(
           strike.atNanos(),
           -1,
           strike.fault().kind(),
-          () -> strike(strike.fault(), strike.lengthNanos()));
+          () -> inject(strike.fault(), strike.lengthNanos()));
     }
   }
 
@@ -93,15 +93,17 @@ public final class Nemesis {
    * Schedules one fault-free phase, or up to two in a long run. Uses its own random stream, so that
    * it does not disturb fault generation.
    */
-  private void drawCalm(long runNanos) {
+  private void scheduleFaultFreePhases(long runNanos) {
     Prng random = simulation.random("calm");
-    long patience = cluster.calm().patienceNanos();
-    int phases = runNanos > TWO_PHASES ? 1 + random.nextInt(2) : 1;
+    long electionTimeout = cluster.faultFreePhases().maxElectionTimeoutNanos();
+    int phases = runNanos > TWO_PHASE_THRESHOLD_NANOS ? 1 + random.nextInt(2) : 1;
     for (int phase = 0; phase < phases; phase++) {
-      long length = random.nextLong(LEAST_TIMEOUTS * patience, MOST_TIMEOUTS * patience);
+      long length =
+          random.nextLong(
+              MIN_PHASE_TIMEOUTS * electionTimeout, MAX_PHASE_TIMEOUTS * electionTimeout);
       long latest = Math.max(1, runNanos / phases - length);
       long at = phase * runNanos / phases + random.nextLong(latest);
-      simulation.world(at, -1, "nemesis", () -> strike(new CalmFault.Calm(), length));
+      simulation.world(at, -1, "nemesis", () -> inject(new CalmFault.Calm(), length));
     }
   }
 
@@ -114,15 +116,15 @@ public final class Nemesis {
     return stopped;
   }
 
-  private void marks() {
+  private void recordCoverage() {
     Marks marks = simulation.marks();
-    marks.hitIf(on > 0, FaultMark.FAULTS_OVERLAP);
-    marks.hitIf(on > 2, FaultMark.FOUR_FAULTS_OVERLAP);
+    marks.hitIf(activeTemporaryFaults > 0, FaultMark.FAULTS_OVERLAP);
+    marks.hitIf(activeTemporaryFaults > 2, FaultMark.FOUR_FAULTS_OVERLAP);
     int leader = cluster.leaderSlot();
     boolean led = leader >= 0 && cluster.node(leader).isUp();
     marks.hitIf(!led && simulation.now() > 0, FaultMark.FAULT_WITHOUT_LEADER);
     for (SimulatedNode node : cluster.nodes()) {
-      boolean fresh = node.lives() > 1 && node.isUp() && node.age() < 100_000_000L;
+      boolean fresh = node.startCount() > 1 && node.isUp() && node.uptimeNanos() < 100_000_000L;
       marks.hitIf(fresh, FaultMark.FAULT_IN_RECOVERY_WINDOW);
     }
   }
@@ -135,17 +137,17 @@ public final class Nemesis {
    * Injects a fault if its area is enabled and its targets exist. During a fault-free phase, defers
    * it until the phase ends.
    */
-  void strike(Fault fault, long length) {
-    if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.fits(fault, cluster)) {
+  void inject(Fault fault, long length) {
+    if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.targetsExist(fault, cluster)) {
       return;
     }
-    if (cluster.calm().isQuiet()) {
-      cluster.calm().afterwards(() -> strike(fault, length));
+    if (cluster.faultFreePhases().faultsSuppressed()) {
+      cluster.faultFreePhases().injectOrDefer(() -> inject(fault, length));
       return;
     }
-    struck.merge(fault.kind(), 1L, Long::sum);
+    injectionCounts.merge(fault.kind(), 1L, Long::sum);
     FaultSchedule.Strike strike = new FaultSchedule.Strike(simulation.now(), fault, length);
-    strikes.add(strike);
+    injections.add(strike);
     if (simulation.trace().isWritten()) {
       simulation.trace().line(simulation.now(), -1, strike.toString());
     }
@@ -154,11 +156,11 @@ public final class Nemesis {
       simulation.observer().fault(simulation.now(), until, FaultTextCodec.format(fault));
     }
     if (fault instanceof CalmFault) {
-      beCalm(fault, length);
+      beginFaultFreePhase(fault, length);
     } else {
-      marks();
-      UnderWay begun = new UnderWay(fault, length < WHOLE_RUN);
-      underWay.add(begun);
+      recordCoverage();
+      ActiveFault begun = new ActiveFault(fault, length < WHOLE_RUN);
+      activeFaults.add(begun);
       simulation.world(simulation.now() + length, -1, "undo", begun::end);
     }
   }
@@ -166,37 +168,39 @@ public final class Nemesis {
   /**
    * Starts a fault-free phase by ending all active faults. Permanent faults resume after the phase.
    */
-  private void beCalm(Fault calm, long length) {
+  private void beginFaultFreePhase(Fault calm, long length) {
     Runnable over = calm.strike(cluster); // First, so that undo actions inject nothing.
-    List<UnderWay> ended = List.copyOf(underWay);
-    ended.forEach(UnderWay::end);
-    for (UnderWay one : ended) {
-      if (!one.counts) {
-        cluster.calm().afterwards(() -> underWay.add(new UnderWay(one.fault, false)));
+    List<ActiveFault> ended = List.copyOf(activeFaults);
+    ended.forEach(ActiveFault::end);
+    for (ActiveFault one : ended) {
+      if (!one.temporary) {
+        cluster
+            .faultFreePhases()
+            .injectOrDefer(() -> activeFaults.add(new ActiveFault(one.fault, false)));
       }
     }
     simulation.world(simulation.now() + length, -1, "calm is over", over);
   }
 
   /** An injected fault and its undo action. */
-  private final class UnderWay {
+  private final class ActiveFault {
     private final Fault fault;
-    private final boolean counts;
+    private final boolean temporary;
     private final Runnable undo;
     private boolean over;
 
-    UnderWay(Fault fault, boolean counts) {
+    ActiveFault(Fault fault, boolean temporary) {
       this.fault = fault;
-      this.counts = counts;
+      this.temporary = temporary;
       this.undo = fault.strike(cluster);
-      on += counts ? 1 : 0;
+      activeTemporaryFaults += temporary ? 1 : 0;
     }
 
     void end() {
       if (!over) {
         over = true;
-        on -= counts ? 1 : 0;
-        underWay.remove(this);
+        activeTemporaryFaults -= temporary ? 1 : 0;
+        activeFaults.remove(this);
         undo.run();
       }
     }

@@ -30,7 +30,7 @@ public sealed interface NetworkFault extends Fault {
   record AbsurdNumber(NodeId node, int skips, int number, long value) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      cluster.network().absurd().says(cluster.slot(node), skips, number, value);
+      cluster.network().invalidNumbers().schedule(cluster.slot(node), skips, number, value);
       return () -> {};
     }
   }
@@ -125,33 +125,33 @@ public sealed interface NetworkFault extends Fault {
       }
       Prng random = new Prng(order);
       boolean[] clogged = new boolean[paths.size()];
-      boolean[] over = new boolean[1];
-      later(cluster, random, paths, clogged, over);
+      boolean[] ended = new boolean[1];
+      scheduleToggle(cluster, random, paths, clogged, ended);
       return () -> {
-        over[0] = true;
+        ended[0] = true;
         for (int i = 0; i < clogged.length; i++) {
-          turn(cluster, paths, clogged, i, false);
+          setBlocked(cluster, paths, clogged, i, false);
         }
       };
     }
 
-    private void later(
-        Cluster cluster, Prng random, List<int[]> paths, boolean[] clogged, boolean[] over) {
+    private void scheduleToggle(
+        Cluster cluster, Prng random, List<int[]> paths, boolean[] clogged, boolean[] ended) {
       Simulation simulation = cluster.simulation();
       simulation.world(
           simulation.now() + stepNanos / 2 + random.nextLong(stepNanos + 1),
           -1,
           "swizzle",
           () -> {
-            if (!over[0] && !paths.isEmpty()) {
+            if (!ended[0] && !paths.isEmpty()) {
               int next = random.nextInt(paths.size());
-              turn(cluster, paths, clogged, next, !clogged[next]);
-              later(cluster, random, paths, clogged, over);
+              setBlocked(cluster, paths, clogged, next, !clogged[next]);
+              scheduleToggle(cluster, random, paths, clogged, ended);
             }
           });
     }
 
-    private static void turn(
+    private static void setBlocked(
         Cluster cluster, List<int[]> paths, boolean[] clogged, int which, boolean blocked) {
       if (clogged[which] != blocked) {
         clogged[which] = blocked;

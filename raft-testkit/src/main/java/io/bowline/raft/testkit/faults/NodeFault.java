@@ -32,8 +32,8 @@ public sealed interface NodeFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.arm(slot, changes, survival);
-      return () -> cluster.disarm(slot);
+      cluster.armCrash(slot, changes, survival);
+      return () -> cluster.disarmCrash(slot);
     }
   }
 
@@ -56,9 +56,9 @@ public sealed interface NodeFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       cluster.powerCut(slot, survival);
-      cluster.arm(slot, changes, survival);
+      cluster.armCrash(slot, changes, survival);
       cluster.restart(slot);
-      return () -> cluster.disarm(slot);
+      return () -> cluster.disarmCrash(slot);
     }
   }
 
@@ -66,7 +66,7 @@ public sealed interface NodeFault extends Fault {
   record PowerCutOfAll(double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      cluster.powerCutOfAll(survival);
+      cluster.powerCutAll(survival);
       return () -> {
         for (int slot = 0; slot < cluster.size(); slot++) {
           cluster.restart(slot);

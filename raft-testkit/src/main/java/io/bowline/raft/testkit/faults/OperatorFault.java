@@ -28,7 +28,7 @@ public sealed interface OperatorFault extends Fault {
       int slot = cluster.slot(node);
       cluster.node(slot).stop();
       return () -> {
-        cluster.node(slot).endStopped();
+        cluster.node(slot).killIfShuttingDown();
         cluster.restart(slot);
       };
     }
@@ -38,20 +38,20 @@ public sealed interface OperatorFault extends Fault {
   record Demote(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      Duration patience = Duration.ofSeconds(1);
+      Duration timeout = Duration.ofSeconds(1);
       OperatorRequest demotion =
-          cluster.operators().ask(List.of(new MemberChange.Demote(node)), patience);
-      Runnable back =
+          cluster.operators().submit(List.of(new MemberChange.Demote(node)), timeout);
+      Runnable promote =
           () -> {
             if (!cluster.isHealed()) {
-              cluster.operators().ask(List.of(new MemberChange.Promote(node)), patience);
+              cluster.operators().submit(List.of(new MemberChange.Promote(node)), timeout);
             }
           };
       return () -> {
         if (demotion != null && demotion.isEnded()) {
-          back.run();
+          promote.run();
         } else if (demotion != null) {
-          demotion.then(outcome -> back.run());
+          demotion.then(outcome -> promote.run());
         }
       };
     }
@@ -66,20 +66,20 @@ public sealed interface OperatorFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int old = cluster.leaderSlot();
       RaftNode<?, ?> leader = old < 0 ? null : cluster.node(old).node();
-      MemberIncarnations.Committed read = cluster.operators().read();
+      MemberIncarnations.Committed read = cluster.operators().readMembership();
       if (leader == null || read == null || cluster.size() < 3) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
-      storm.cutFromAll(true);
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, old);
+      injector.setIsolated(true);
       List<MemberChange> move =
           List.of(new MemberChange.Move(node, Names.alias(cluster.slot(node))));
-      RequestedMembershipChange wish =
+      RequestedMembershipChange change =
           new RequestedMembershipChange(
               move, read.membership(), read.index(), true, cluster.simulation().now());
-      cluster.operators().ask(wish, Duration.ofMillis(500)).askOnce();
-      storm.look(() -> cluster.leaderSlot() != old, storm::end);
-      return storm::end;
+      cluster.operators().submit(change, Duration.ofMillis(500)).submitOnce();
+      injector.runWhen(() -> cluster.leaderSlot() != old, injector::end);
+      return injector::end;
     }
   }
 
@@ -97,7 +97,7 @@ public sealed interface OperatorFault extends Fault {
             slot,
             "and start",
             () -> {
-              node.endStopped();
+              node.killIfShuttingDown();
               node.start();
             });
       }

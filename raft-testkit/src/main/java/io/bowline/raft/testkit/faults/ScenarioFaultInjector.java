@@ -10,31 +10,31 @@ import java.util.function.BooleanSupplier;
  */
 final class ScenarioFaultInjector {
   private final Cluster cluster;
-  private final int middle;
-  private final boolean[] cut;
-  private boolean writersAreAway;
+  private final int target;
+  private final boolean[] blockedLinks;
+  private boolean writesBlocked;
   private boolean ended;
 
-  ScenarioFaultInjector(Cluster cluster, int middle) {
+  ScenarioFaultInjector(Cluster cluster, int target) {
     this.cluster = cluster;
-    this.middle = middle;
-    this.cut = new boolean[cluster.size()];
+    this.target = target;
+    this.blockedLinks = new boolean[cluster.size()];
   }
 
   /**
    * Blocks or unblocks both directions between the target and another node. Clients are unaffected.
    */
-  void cut(int other, boolean blocked) {
-    if (other != middle && cut[other] != blocked) {
-      cut[other] = blocked;
-      cluster.network().block(middle, other, blocked);
-      cluster.network().block(other, middle, blocked);
+  void setLinkBlocked(int other, boolean blocked) {
+    if (other != target && blockedLinks[other] != blocked) {
+      blockedLinks[other] = blocked;
+      cluster.network().block(target, other, blocked);
+      cluster.network().block(other, target, blocked);
     }
   }
 
-  void cutFromAll(boolean blocked) {
-    for (int other = 0; other < cut.length; other++) {
-      cut(other, blocked);
+  void setIsolated(boolean blocked) {
+    for (int other = 0; other < blockedLinks.length; other++) {
+      setLinkBlocked(other, blocked);
     }
   }
 
@@ -42,19 +42,19 @@ final class ScenarioFaultInjector {
    * Sets whether sends from the target to its peers, and from its peers to the target, fail
    * immediately.
    */
-  void fail(boolean out, boolean in) {
+  void failSends(boolean out, boolean in) {
     double[][] failures = cluster.network().rates().failures;
-    for (int other = 0; other < cut.length; other++) {
-      failures[middle][other] = out && !isOver() ? 1 : 0;
-      failures[other][middle] = in && !isOver() ? 1 : 0;
+    for (int other = 0; other < blockedLinks.length; other++) {
+      failures[target][other] = out && !isOver() ? 1 : 0;
+      failures[other][target] = in && !isOver() ? 1 : 0;
     }
   }
 
   /** Holds or releases the target's messages to other nodes. */
   void delayAll(boolean held) {
-    for (int other = 0; other < cut.length; other++) {
-      if (other != middle) {
-        cluster.network().delay(middle, other, held);
+    for (int other = 0; other < blockedLinks.length; other++) {
+      if (other != target) {
+        cluster.network().delay(target, other, held);
       }
     }
   }
@@ -63,38 +63,38 @@ final class ScenarioFaultInjector {
    * Blocks or unblocks writes. While they are blocked, only queries are generated and clients
    * cannot reach nodes to retry commands.
    */
-  void keepWritersAway(boolean away) {
-    if (away != writersAreAway) {
-      writersAreAway = away;
-      cluster.history().questions().onlyQueries(away);
-      for (int client = cut.length; client < cluster.machines(); client++) {
-        for (int node = 0; node < cut.length; node++) {
-          cluster.network().block(client, node, away);
+  void blockWrites(boolean blocked) {
+    if (blocked != writesBlocked) {
+      writesBlocked = blocked;
+      cluster.history().requestGenerator().onlyQueries(blocked);
+      for (int client = blockedLinks.length; client < cluster.machines(); client++) {
+        for (int node = 0; node < blockedLinks.length; node++) {
+          cluster.network().block(client, node, blocked);
         }
       }
     }
   }
 
   /** Runs the action after a delay, unless the scenario has ended by then. */
-  void later(long nanos, Runnable next) {
+  void schedule(long nanos, Runnable action) {
     Simulation simulation = cluster.simulation();
     simulation.world(
         simulation.now() + nanos,
-        middle,
+        target,
         "storm",
         () -> {
           if (!isOver()) {
-            next.run();
+            action.run();
           }
         });
   }
 
   /** Polls the condition and runs the action once it holds. */
-  void look(BooleanSupplier isSo, Runnable next) {
-    if (isSo.getAsBoolean()) {
-      next.run();
+  void runWhen(BooleanSupplier condition, Runnable action) {
+    if (condition.getAsBoolean()) {
+      action.run();
     } else {
-      later(TimingStorm.LOOK_NANOS, () -> look(isSo, next));
+      schedule(TimingStorm.POLL_NANOS, () -> runWhen(condition, action));
     }
   }
 
@@ -103,8 +103,8 @@ final class ScenarioFaultInjector {
   }
 
   void end() {
-    cutFromAll(false);
-    keepWritersAway(false);
+    setIsolated(false);
+    blockWrites(false);
     ended = true;
   }
 }

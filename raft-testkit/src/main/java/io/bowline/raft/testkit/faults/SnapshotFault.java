@@ -51,11 +51,11 @@ sealed interface SnapshotFault extends Fault {
       int slot = absence == Absence.DEPOSED && leader >= 0 ? leader : cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
       // The no-op trigger only marks this node as the lagging one.
-      Runnable armed = () -> machine.armed().at(SnapshotStep.RECEIVE, 1, () -> {});
+      Runnable armed = () -> machine.diskCrash().atSnapshotStep(SnapshotStep.RECEIVE, 1, () -> {});
       return switch (absence) {
-        case DOWN -> LaggingFollowerScenario.down(cluster, slot, armed);
-        case ALONE -> LaggingFollowerScenario.alone(cluster, slot, false, armed);
-        case DEPOSED -> LaggingFollowerScenario.alone(cluster, slot, true, armed);
+        case DOWN -> LaggingFollowerScenario.startByCrash(cluster, slot, armed);
+        case ALONE -> LaggingFollowerScenario.startByPartition(cluster, slot, false, armed);
+        case DEPOSED -> LaggingFollowerScenario.startByPartition(cluster, slot, true, armed);
       };
     }
   }
@@ -80,12 +80,15 @@ sealed interface SnapshotFault extends Fault {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
       Runnable armed =
-          () -> machine.armed().at(step, changes, () -> machine.armed().arm(1, survival));
-      if (step.isOfTransfer()) {
-        return LaggingFollowerScenario.down(cluster, slot, armed);
+          () ->
+              machine
+                  .diskCrash()
+                  .atSnapshotStep(step, changes, () -> machine.diskCrash().arm(1, survival));
+      if (step.requiresTransfer()) {
+        return LaggingFollowerScenario.startByCrash(cluster, slot, armed);
       }
       armed.run();
-      return () -> cluster.disarm(slot);
+      return () -> cluster.disarmCrash(slot);
     }
   }
 
@@ -102,16 +105,19 @@ sealed interface SnapshotFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      if (step.isOfTransfer()) {
-        return LaggingFollowerScenario.down(
+      if (step.requiresTransfer()) {
+        return LaggingFollowerScenario.startByCrash(
             cluster,
             slot,
-            () -> machine.armed().at(step, changes, () -> fillForAWhile(cluster, slot)));
+            () ->
+                machine
+                    .diskCrash()
+                    .atSnapshotStep(step, changes, () -> fillForAWhile(cluster, slot)));
       }
-      machine.armed().at(step, changes, () -> machine.disk().full(true));
+      machine.diskCrash().atSnapshotStep(step, changes, () -> machine.disk().full(true));
       return () -> {
         machine.disk().full(false);
-        cluster.disarm(slot);
+        cluster.disarmCrash(slot);
       };
     }
 
@@ -143,14 +149,18 @@ sealed interface SnapshotFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      return LaggingFollowerScenario.alone(
+      return LaggingFollowerScenario.startByPartition(
           cluster,
           slot,
           false,
-          () -> machine.armed().at(SnapshotStep.RECEIVE, changes, () -> cutSoon(cluster, slot)));
+          () ->
+              machine
+                  .diskCrash()
+                  .atSnapshotStep(
+                      SnapshotStep.RECEIVE, changes, () -> scheduleDisconnect(cluster, slot)));
     }
 
-    private static void cutSoon(Cluster cluster, int slot) {
+    private static void scheduleDisconnect(Cluster cluster, int slot) {
       Simulation simulation = cluster.simulation();
       simulation.world(
           simulation.now(),
@@ -188,7 +198,7 @@ sealed interface SnapshotFault extends Fault {
       List<String> kept =
           disk.list(DIRECTORY).stream().filter(name -> name.endsWith(".snapshot")).toList();
       boolean isLost = all || kept.size() < 2;
-      boolean othersHaveIt = cluster.size() > 2 && cluster.maySpoil(slot);
+      boolean othersHaveIt = cluster.size() > 2 && cluster.mayCorruptDisk(slot);
       if (kept.isEmpty() || (isLost && !othersHaveIt)) {
         return () -> {};
       }
@@ -197,9 +207,9 @@ sealed interface SnapshotFault extends Fault {
       for (String name : all ? kept : kept.subList(kept.size() - 1, kept.size())) {
         damage(disk, DIRECTORY.resolve(name), random);
       }
-      disk.counts().rotten++;
+      disk.counts().snapshotsCorrupted++;
       if (isLost) {
-        cluster.protocol().budget().lostState(slot);
+        cluster.protocol().corruptionBudget().lostState(slot);
       }
       cluster.simulation().marks().hit(SnapshotCoverage.SNAPSHOT_ROTTEN);
       return () -> cluster.restart(slot);
@@ -207,7 +217,7 @@ sealed interface SnapshotFault extends Fault {
 
     /** Corrupts a byte near the start of a page, because the end of a page may be padding. */
     private static void damage(SimulatedDisk disk, Path path, Prng random) {
-      SimulatedFile file = disk.named(path);
+      SimulatedFile file = disk.fileAt(path);
       if (file != null && file.size() > 0) {
         long page = random.nextLong(file.size() / SimulatedFile.PAGE);
         long at = page * SimulatedFile.PAGE + random.nextInt(60);
@@ -225,15 +235,15 @@ sealed interface SnapshotFault extends Fault {
 
     @Override
     public Runnable strike(Cluster cluster) {
-      SimulatedEnvironment world = cluster.node(cluster.slot(node)).environment();
-      if (world == null) {
+      SimulatedEnvironment environment = cluster.node(cluster.slot(node)).environment();
+      if (environment == null) {
         return () -> {};
       }
-      world.stage(Stage.STATE).eachStands(nanos);
+      environment.stage(Stage.STATE).eachStands(nanos);
       return () -> {
-        boolean stood = world.stage(Stage.STATE).waiting() > 0;
-        cluster.simulation().marks().hitIf(stood, SnapshotCoverage.STATE_STOOD);
-        world.stage(Stage.STATE).release();
+        boolean wasBlocked = environment.stage(Stage.STATE).waiting() > 0;
+        cluster.simulation().marks().hitIf(wasBlocked, SnapshotCoverage.STATE_STOOD);
+        environment.stage(Stage.STATE).release();
       };
     }
   }

@@ -10,38 +10,38 @@ final class SnapshotFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  private final FaultGenerator mix;
+  private final FaultGenerator generator;
   private final Prng random;
 
-  SnapshotFaultGenerator(FaultGenerator mix, Prng random) {
-    this.mix = mix;
+  SnapshotFaultGenerator(FaultGenerator generator, Prng random) {
+    this.generator = generator;
     this.random = random;
   }
 
   void begin() {
-    mix.plague(oneIn(2), draw(3, 15), this::behind, 5, 20);
-    mix.plague(oneIn(3), draw(5, 30), this::crash, 5, 20);
-    mix.plague(oneIn(8), draw(5, 30), this::full, 5, 20);
-    mix.plague(oneIn(8), draw(5, 30), this::cut, 5, 20);
-    mix.once(oneIn(6), draw(8, 40), this::rot, 0.1, 5);
-    mix.plague(oneIn(6), draw(5, 30), this::slow, 1, 15);
+    generator.injectRepeatedly(oneIn(2), randomNanos(3, 15), this::laggingNode, 5, 20);
+    generator.injectRepeatedly(oneIn(3), randomNanos(5, 30), this::crash, 5, 20);
+    generator.injectRepeatedly(oneIn(8), randomNanos(5, 30), this::diskFull, 5, 20);
+    generator.injectRepeatedly(oneIn(8), randomNanos(5, 30), this::interruptedTransfer, 5, 20);
+    generator.injectOnce(oneIn(6), randomNanos(8, 40), this::corruptSnapshot, 0.1, 5);
+    generator.injectRepeatedly(oneIn(6), randomNanos(5, 30), this::slowSnapshot, 1, 15);
   }
 
   private boolean oneIn(int seeds) {
     return random.nextInt(seeds) == 0;
   }
 
-  private long draw(int lowSeconds, int highSeconds) {
+  private long randomNanos(int lowSeconds, int highSeconds) {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  private Fault behind() {
+  private Fault laggingNode() {
     Absence[] all = Absence.values();
-    return new SnapshotFault.StaysBehind(mix.anyNode(), all[random.nextInt(all.length)]);
+    return new SnapshotFault.StaysBehind(generator.pickTarget(), all[random.nextInt(all.length)]);
   }
 
   private Fault crash() {
-    NodeId node = mix.anyNode();
+    NodeId node = generator.pickTarget();
     SnapshotStep[] steps = SnapshotStep.values();
     SnapshotStep any = steps[random.nextInt(steps.length)];
     SnapshotStep step = random.nextInt(3) == 0 ? SnapshotStep.INSTALL : any;
@@ -50,21 +50,22 @@ final class SnapshotFaultGenerator {
     return new SnapshotFault.CrashInSnapshot(node, step, changes, survival);
   }
 
-  private Fault full() {
+  private Fault diskFull() {
     SnapshotStep step = random.nextBoolean() ? SnapshotStep.WRITE : SnapshotStep.RECEIVE;
-    return new SnapshotFault.FullInSnapshot(mix.anyNode(), step, 1 + random.nextInt(4));
+    return new SnapshotFault.FullInSnapshot(generator.pickTarget(), step, 1 + random.nextInt(4));
   }
 
-  private Fault cut() {
-    return new SnapshotFault.CutInTransfer(mix.anyNode(), 1 + random.nextInt(4));
+  private Fault interruptedTransfer() {
+    return new SnapshotFault.CutInTransfer(generator.pickTarget(), 1 + random.nextInt(4));
   }
 
-  private Fault rot() {
+  private Fault corruptSnapshot() {
     return new SnapshotFault.RottenSnapshot(
-        mix.anyNode(), random.nextInt(3) == 0, random.nextLong(1L << 32));
+        generator.pickTarget(), random.nextInt(3) == 0, random.nextLong(1L << 32));
   }
 
-  private Fault slow() {
-    return new SnapshotFault.SlowState(mix.anyNode(), random.logUniform(50 * MILLI, 10 * SECOND));
+  private Fault slowSnapshot() {
+    return new SnapshotFault.SlowState(
+        generator.pickTarget(), random.logUniform(50 * MILLI, 10 * SECOND));
   }
 }

@@ -39,8 +39,8 @@ sealed interface StormFault extends Fault {
       private final Cluster cluster;
       private final Figure8 storm;
       private final Prng random;
-      private int left;
-      private int cut = -1;
+      private int roundsLeft;
+      private int partitionedLeader = -1;
       private int reached = -1;
       private int killed = -1;
 
@@ -48,26 +48,26 @@ sealed interface StormFault extends Fault {
         this.cluster = cluster;
         this.storm = storm;
         this.random = new Prng(storm.order());
-        this.left = storm.rounds();
+        this.roundsLeft = storm.rounds();
       }
 
       void begin() {
         int leader = cluster.leaderSlot();
-        if (left-- <= 0 || cluster.size() < 3) {
+        if (roundsLeft-- <= 0 || cluster.size() < 3) {
           end();
           return;
         }
         if (leader >= 0 && cluster.node(leader).isUp()) {
-          cut = leader;
+          partitionedLeader = leader;
           reached = (leader + 1 + random.nextInt(cluster.size() - 1)) % cluster.size();
           block(true);
         }
-        later(this::kill);
+        schedule(this::kill);
       }
 
       private void kill() {
-        if (cut >= 0) {
-          int victim = cut;
+        if (partitionedLeader >= 0) {
+          int victim = partitionedLeader;
           cluster.crash(victim);
           block(false);
           if (killed >= 0) {
@@ -75,21 +75,21 @@ sealed interface StormFault extends Fault {
           }
           killed = victim;
         }
-        later(this::begin);
+        schedule(this::begin);
       }
 
       private void block(boolean blocked) {
         for (int slot = 0; slot < cluster.size(); slot++) {
-          if (slot != cut && slot != reached) {
-            cluster.network().block(cut, slot, blocked);
+          if (slot != partitionedLeader && slot != reached) {
+            cluster.network().block(partitionedLeader, slot, blocked);
           }
         }
-        cut = blocked ? cut : -1;
+        partitionedLeader = blocked ? partitionedLeader : -1;
       }
 
       void end() {
-        left = 0;
-        if (cut >= 0) {
+        roundsLeft = 0;
+        if (partitionedLeader >= 0) {
           block(false);
         }
         if (killed >= 0) {
@@ -98,7 +98,7 @@ sealed interface StormFault extends Fault {
         }
       }
 
-      private void later(Runnable next) {
+      private void schedule(Runnable next) {
         Simulation simulation = cluster.simulation();
         long length = storm.roundNanos() / 2 + random.nextLong(storm.roundNanos());
         simulation.world(simulation.now() + length, -1, "figure 8", next);
@@ -119,7 +119,7 @@ sealed interface StormFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       Simulation simulation = cluster.simulation();
-      cluster.stall(slot, stallNanos);
+      cluster.stallDisk(slot, stallNanos);
       long dies = simulation.now() + stallNanos;
       simulation.world(dies - 1, slot, "cache storm", () -> cluster.crash(slot));
       simulation.world(dies + 1, slot, "start", () -> cluster.restart(slot));
@@ -136,7 +136,7 @@ sealed interface StormFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       Simulation simulation = cluster.simulation();
-      cluster.stall(cluster.slot(node), nanos);
+      cluster.stallDisk(cluster.slot(node), nanos);
       int leader = cluster.leaderSlot();
       if (leader < 0) {
         return () -> {};
@@ -242,7 +242,7 @@ sealed interface StormFault extends Fault {
         marks.hit(FaultMark.BOTH_DIED_UNANSWERED);
         died[1] = client;
         cluster.clients().get(client).crash();
-        cluster.deaths().clientDied();
+        cluster.crashCoverage().clientDied();
       }
     }
   }

@@ -8,38 +8,45 @@ final class TimingFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  private final FaultGenerator mix;
+  private final FaultGenerator generator;
   private final Nemesis nemesis;
   private final Prng random;
 
-  TimingFaultGenerator(FaultGenerator mix, Nemesis nemesis, Prng random) {
-    this.mix = mix;
+  TimingFaultGenerator(FaultGenerator generator, Nemesis nemesis, Prng random) {
+    this.generator = generator;
     this.nemesis = nemesis;
     this.random = random;
   }
 
   void begin() {
     if (oneIn(12)) { // Must be injected before any node starts.
-      nemesis.strike(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
+      nemesis.inject(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
     }
     if (oneIn(16)) { // Start at once: earlier writes would trigger their own deadline checks.
-      long stands = random.logUniform(7 * SECOND, 9 * SECOND);
-      nemesis.strike(new TimingStorm.OnlyReads(stands), random.nextLong(15 * SECOND, 25 * SECOND));
+      long blockNanos = random.logUniform(7 * SECOND, 9 * SECOND);
+      nemesis.inject(
+          new TimingStorm.OnlyReads(blockNanos), random.nextLong(15 * SECOND, 25 * SECOND));
     }
-    mix.plague(oneIn(8), draw(3, 15), this::lateReadBack, 4, 8);
+    generator.injectRepeatedly(oneIn(8), randomNanos(3, 15), this::lateReadBack, 4, 8);
     // The fault is long because the log first has to use up its preallocated space.
-    mix.once(oneIn(6), draw(1, 8), () -> new TimingStorm.HeldForRoom(mix.anyNode()), 10, 30);
-    mix.plague(oneIn(8), draw(3, 15), this::lateVoteRequest, 4, 8);
-    mix.plague(oneIn(8), draw(3, 15), this::apartDeadlines, 6, 10);
-    mix.plague(oneIn(8), draw(3, 15), this::repairFails, 4, 8);
-    mix.once(oneIn(10), 8 * SECOND, () -> new TimingStorm.OverwriteInForce(4 * SECOND), 4, 5);
+    generator.injectOnce(
+        oneIn(6),
+        randomNanos(1, 8),
+        () -> new TimingStorm.HeldForRoom(generator.pickTarget()),
+        10,
+        30);
+    generator.injectRepeatedly(oneIn(8), randomNanos(3, 15), this::lateVoteRequest, 4, 8);
+    generator.injectRepeatedly(oneIn(8), randomNanos(3, 15), this::apartDeadlines, 6, 10);
+    generator.injectRepeatedly(oneIn(8), randomNanos(3, 15), this::repairFails, 4, 8);
+    generator.injectOnce(
+        oneIn(10), 8 * SECOND, () -> new TimingStorm.OverwriteInForce(4 * SECOND), 4, 5);
   }
 
   private boolean oneIn(int seeds) {
     return random.nextInt(seeds) == 0;
   }
 
-  private long draw(int lowSeconds, int highSeconds) {
+  private long randomNanos(int lowSeconds, int highSeconds) {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 

@@ -16,10 +16,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
  */
 sealed interface TimingStorm extends Fault {
   /** The interval at which a scenario polls for a condition. */
-  long LOOK_NANOS = 20_000_000;
+  long POLL_NANOS = 20_000_000;
 
   /** Enough time to elect a leader in the absence of other faults. */
-  long SOON_NANOS = 3_000_000_000L;
+  long ELECTION_WAIT_NANOS = 3_000_000_000L;
 
   @Override
   default FaultArea area() {
@@ -38,23 +38,23 @@ sealed interface TimingStorm extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int leader = cluster.leaderSlot();
-      SimulatedEnvironment world = leader < 0 ? null : cluster.node(leader).environment();
-      if (world == null || cluster.size() < 3) {
+      SimulatedEnvironment environment = leader < 0 ? null : cluster.node(leader).environment();
+      if (environment == null || cluster.size() < 3) {
         return () -> {};
       }
-      int behind = (leader + 1 + follower % (cluster.size() - 1)) % cluster.size();
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
-      storm.cut(behind, true);
-      storm.later(
+      int lagging = (leader + 1 + follower % (cluster.size() - 1)) % cluster.size();
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, leader);
+      injector.setLinkBlocked(lagging, true);
+      injector.schedule(
           behindNanos,
           () -> {
-            storm.cut(behind, false);
-            world.stage(Stage.BACKGROUND).eachStands(readNanos);
-            breakInReads(cluster, storm, world, new int[] {leader, behind});
+            injector.setLinkBlocked(lagging, false);
+            environment.stage(Stage.BACKGROUND).eachStands(readNanos);
+            disconnectDuringReads(cluster, injector, environment, new int[] {leader, lagging});
           });
       return () -> {
-        storm.end();
-        world.stage(Stage.BACKGROUND).release();
+        injector.end();
+        environment.stage(Stage.BACKGROUND).release();
       };
     }
 
@@ -62,13 +62,17 @@ sealed interface TimingStorm extends Fault {
      * Resets the connection whenever a background task is pending. Repeats because the task may not
      * be a log read.
      */
-    private void breakInReads(
-        Cluster cluster, ScenarioFaultInjector storm, SimulatedEnvironment world, int[] between) {
-      storm.look(
-          () -> world.stage(Stage.BACKGROUND).waiting() > 0,
+    private void disconnectDuringReads(
+        Cluster cluster,
+        ScenarioFaultInjector injector,
+        SimulatedEnvironment environment,
+        int[] between) {
+      injector.runWhen(
+          () -> environment.stage(Stage.BACKGROUND).waiting() > 0,
           () -> {
             cluster.network().breakBetween(between[0], between[1]);
-            storm.later(readNanos, () -> breakInReads(cluster, storm, world, between));
+            injector.schedule(
+                readNanos, () -> disconnectDuringReads(cluster, injector, environment, between));
           });
     }
   }
@@ -81,15 +85,15 @@ sealed interface TimingStorm extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       SimulatedNode machine = cluster.node(cluster.slot(node));
-      SimulatedEnvironment world = machine.environment();
-      if (world == null) {
+      SimulatedEnvironment environment = machine.environment();
+      if (environment == null) {
         return () -> {};
       }
-      world.stage(Stage.BACKGROUND).eachStands(Long.MAX_VALUE / 4);
+      environment.stage(Stage.BACKGROUND).eachStands(Long.MAX_VALUE / 4);
       machine.disk().full(true);
       return () -> {
         machine.disk().full(false);
-        world.stage(Stage.BACKGROUND).release();
+        environment.stage(Stage.BACKGROUND).release();
         cluster.restart(machine.slot());
       };
     }
@@ -108,22 +112,22 @@ sealed interface TimingStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, leader);
       SimulatedNetwork network = cluster.network();
-      SimulatedNetwork.Observer asked =
+      SimulatedNetwork.Observer voteObserver =
           (from, to, message) -> {
             if (message instanceof Message.RequestVote && from != leader && to != leader) {
               network.delay(from, to, true);
               network.delay(leader, to, false);
-              storm.later(lateNanos, () -> network.delay(from, to, false));
+              injector.schedule(lateNanos, () -> network.delay(from, to, false));
             }
           };
-      storm.delayAll(true);
-      network.observe(asked);
+      injector.delayAll(true);
+      network.observe(voteObserver);
       return () -> {
-        network.unobserve(asked);
-        storm.delayAll(false);
-        storm.end();
+        network.unobserve(voteObserver);
+        injector.delayAll(false);
+        injector.end();
       };
     }
   }
@@ -138,33 +142,33 @@ sealed interface TimingStorm extends Fault {
       if (cluster.size() < 3 || cluster.leaderSlot() >= 0) {
         return () -> {};
       }
-      First first = new First(cluster);
+      FirstLeaderIsolator first = new FirstLeaderIsolator(cluster);
       cluster.network().observe(first);
       return first::end;
     }
 
-    private static final class First implements SimulatedNetwork.Observer {
+    private static final class FirstLeaderIsolator implements SimulatedNetwork.Observer {
       private final Cluster cluster;
-      private @org.jspecify.annotations.Nullable ScenarioFaultInjector storm;
+      private @org.jspecify.annotations.Nullable ScenarioFaultInjector injector;
 
-      First(Cluster cluster) {
+      FirstLeaderIsolator(Cluster cluster) {
         this.cluster = cluster;
       }
 
       @Override
       public void sent(int from, int to, Message message) {
-        if (storm == null && cluster.leaderSlot() == from) {
+        if (injector == null && cluster.leaderSlot() == from) {
           ScenarioFaultInjector begun = new ScenarioFaultInjector(cluster, from);
-          storm = begun;
-          begun.later(0, () -> begun.cutFromAll(true));
-          begun.look(() -> cluster.leaderSlot() != from, () -> begun.cutFromAll(false));
+          injector = begun;
+          begun.schedule(0, () -> begun.setIsolated(true));
+          begun.runWhen(() -> cluster.leaderSlot() != from, () -> begun.setIsolated(false));
         }
       }
 
       void end() {
         cluster.network().unobserve(this);
-        if (storm != null) {
-          storm.end();
+        if (injector != null) {
+          injector.end();
         }
       }
     }
@@ -184,19 +188,19 @@ sealed interface TimingStorm extends Fault {
       if (leader < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, leader);
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, leader);
       cluster.crash(leader);
-      storm.look(
+      injector.runWhen(
           () -> cluster.leaderSlot() != leader,
           () -> {
             for (int slot = 0; slot < cluster.size(); slot++) {
               if (slot != cluster.leaderSlot()) {
-                cluster.stall(slot, nanos);
+                cluster.stallDisk(slot, nanos);
               }
             }
           });
       return () -> {
-        storm.end();
+        injector.end();
         cluster.restart(leader);
       };
     }
@@ -211,27 +215,27 @@ sealed interface TimingStorm extends Fault {
   record OnlyReads(long nanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, 0);
-      cluster.history().questions().onlyQueries(true);
-      storm.later(SOON_NANOS, () -> stand(cluster, storm));
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, 0);
+      cluster.history().requestGenerator().onlyQueries(true);
+      injector.schedule(ELECTION_WAIT_NANOS, () -> blockStateMachine(cluster, injector));
       return () -> {
-        storm.end();
-        cluster.history().questions().onlyQueries(false);
+        injector.end();
+        cluster.history().requestGenerator().onlyQueries(false);
       };
     }
 
-    private void stand(Cluster cluster, ScenarioFaultInjector storm) {
+    private void blockStateMachine(Cluster cluster, ScenarioFaultInjector injector) {
       int leader = cluster.leaderSlot();
-      SimulatedEnvironment world = leader < 0 ? null : cluster.node(leader).environment();
-      if (world != null) {
-        world.stage(Stage.APPLY).nextStands(nanos);
+      SimulatedEnvironment environment = leader < 0 ? null : cluster.node(leader).environment();
+      if (environment != null) {
+        environment.stage(Stage.APPLY).nextStands(nanos);
       }
-      storm.later(
-          nanos + SOON_NANOS,
+      injector.schedule(
+          nanos + ELECTION_WAIT_NANOS,
           () -> {
-            boolean led = world != null && cluster.leaderSlot() == leader;
+            boolean led = environment != null && cluster.leaderSlot() == leader;
             cluster.simulation().marks().hitIf(led, FaultMark.READS_OUTLAST_THEIR_DEADLINE);
-            stand(cluster, storm);
+            blockStateMachine(cluster, injector);
           });
     }
   }
@@ -249,34 +253,34 @@ sealed interface TimingStorm extends Fault {
       if (old < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
-      Repair repair = new Repair(storm, old);
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, old);
+      RepairBlocker repair = new RepairBlocker(injector, old);
       cluster.network().observe(repair);
-      storm.cutFromAll(true);
-      storm.look(
+      injector.setIsolated(true);
+      injector.runWhen(
           () -> cluster.leaderSlot() != old,
-          () -> storm.later(aloneNanos, () -> storm.cutFromAll(false)));
+          () -> injector.schedule(aloneNanos, () -> injector.setIsolated(false)));
       return () -> {
         cluster.network().unobserve(repair);
-        storm.fail(false, false);
-        storm.end();
+        injector.failSends(false, false);
+        injector.end();
       };
     }
 
     /** Fails one AppendEntries send after each rejection by the old leader. */
-    private record Repair(ScenarioFaultInjector storm, int old)
+    private record RepairBlocker(ScenarioFaultInjector injector, int old)
         implements SimulatedNetwork.Observer {
       @Override
       public void sent(int from, int to, Message message) {
         if (from == old && message instanceof Message.AppendReply reply && !reply.matched()) {
-          storm.fail(false, true);
+          injector.failSends(false, true);
         }
       }
 
       @Override
       public void refused(int from, int to, Message message) {
         if (to == old && message instanceof Message.AppendEntries) {
-          storm.fail(false, false);
+          injector.failSends(false, false);
         }
       }
     }
@@ -300,18 +304,18 @@ sealed interface TimingStorm extends Fault {
       if (old < 0 || cluster.size() < 3) {
         return () -> {};
       }
-      ScenarioFaultInjector storm = new ScenarioFaultInjector(cluster, old);
-      cluster.stall(old, stallNanos);
-      storm.fail(true, false);
-      storm.later(WRITES_NANOS, () -> storm.keepWritersAway(true));
-      storm.look(
+      ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, old);
+      cluster.stallDisk(old, stallNanos);
+      injector.failSends(true, false);
+      injector.schedule(WRITES_NANOS, () -> injector.blockWrites(true));
+      injector.runWhen(
           () -> cluster.leaderSlot() != old,
           () ->
-              storm.later(
+              injector.schedule(
                   COMMIT_NANOS, () -> cluster.network().breakBetween(old, cluster.leaderSlot())));
       return () -> {
-        storm.fail(false, false);
-        storm.end();
+        injector.failSends(false, false);
+        injector.end();
       };
     }
   }

@@ -18,22 +18,22 @@ import java.util.function.Function;
 
 /** The steps of {@link MemberFault.LastOfTwo}. */
 final class TwoVoterRemovalScenario {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
 
   /** Enough time for the leader to fsync its last entry. */
-  private static final long FORCED_NANOS = 200_000_000L;
+  private static final long FSYNC_WAIT_NANOS = 200_000_000L;
 
   private final Cluster cluster;
   private final int leader;
   private final List<NodeId> others;
-  private final ScenarioFaultInjector storm;
-  private final Consumer<MembershipAt> watcher = this::appended;
+  private final ScenarioFaultInjector injector;
+  private final Consumer<MembershipAt> watcher = this::onMembershipAppended;
 
   private TwoVoterRemovalScenario(Cluster cluster, int leader, List<NodeId> others) {
     this.cluster = cluster;
     this.leader = leader;
     this.others = others;
-    this.storm = new ScenarioFaultInjector(cluster, leader);
+    this.injector = new ScenarioFaultInjector(cluster, leader);
   }
 
   /** Starts the scenario and returns the action that aborts it. */
@@ -50,51 +50,55 @@ final class TwoVoterRemovalScenario {
             .toList();
     TwoVoterRemovalScenario steps = new TwoVoterRemovalScenario(cluster, leader, others);
     if (!others.isEmpty()) {
-      steps.ask(steps.all(MemberChange.Demote::new), steps::leaderGoes);
+      steps.requestChange(
+          steps.changesForExtraVoters(MemberChange.Demote::new), steps::demoteLeader);
     }
     return steps::end;
   }
 
   /** Builds a change for every follower except the one that remains a voter. */
-  private List<MemberChange> all(Function<NodeId, MemberChange> change) {
+  private List<MemberChange> changesForExtraVoters(Function<NodeId, MemberChange> change) {
     return others.stream().skip(1).map(change).toList();
   }
 
-  private void ask(List<MemberChange> changes, Runnable next) {
-    OperatorRequest errand = cluster.operators().ask(changes, PATIENCE);
-    if (errand != null) {
-      errand.then(outcome -> storm.later(0, outcome instanceof Done ? next : this::end));
+  private void requestChange(List<MemberChange> changes, Runnable next) {
+    OperatorRequest request = cluster.operators().submit(changes, CHANGE_TIMEOUT);
+    if (request != null) {
+      request.then(outcome -> injector.schedule(0, outcome instanceof Done ? next : this::end));
     } else if (changes.isEmpty()) {
       next.run();
     }
   }
 
-  private void leaderGoes() {
+  private void demoteLeader() {
     cluster.protocol().members().watch(watcher);
-    List<MemberChange> back = new ArrayList<>(all(MemberChange.Promote::new));
-    back.add(new MemberChange.Promote(cluster.id(leader)));
-    ask(List.of(new MemberChange.Demote(cluster.id(leader))), () -> ask(back, this::end));
+    List<MemberChange> promotions =
+        new ArrayList<>(changesForExtraVoters(MemberChange.Promote::new));
+    promotions.add(new MemberChange.Promote(cluster.id(leader)));
+    requestChange(
+        List.of(new MemberChange.Demote(cluster.id(leader))),
+        () -> requestChange(promotions, this::end));
   }
 
-  private void appended(MembershipAt entry) {
+  private void onMembershipAppended(MembershipAt entry) {
     if (!entry.membership().isJoint()) {
       cluster.protocol().members().unwatch(watcher);
-      storm.later(0, () -> storm.cutFromAll(true));
-      storm.later(FORCED_NANOS, this::startAnew);
+      injector.schedule(0, () -> injector.setIsolated(true));
+      injector.schedule(FSYNC_WAIT_NANOS, this::restartLeader);
     }
   }
 
-  private void startAnew() {
+  private void restartLeader() {
     cluster.crash(leader);
     for (int other = 0; other < cluster.size(); other++) {
       cluster.network().breakBetween(leader, other);
     }
-    storm.cutFromAll(false);
+    injector.setIsolated(false);
     cluster.restart(leader);
   }
 
   private void end() {
     cluster.protocol().members().unwatch(watcher);
-    storm.end();
+    injector.end();
   }
 }

@@ -9,27 +9,27 @@ final class UserCodeFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  private final FaultGenerator mix;
+  private final FaultGenerator generator;
   private final Prng random;
 
-  UserCodeFaultGenerator(FaultGenerator mix, Prng random) {
-    this.mix = mix;
+  UserCodeFaultGenerator(FaultGenerator generator, Prng random) {
+    this.generator = generator;
     this.random = random;
   }
 
   void begin() {
-    mix.plague(oneIn(3), draw(3, 30), this::throwing, 0.5, 5);
-    mix.plague(oneIn(6), draw(3, 30), this::interrupting, 0.5, 5);
-    mix.plague(oneIn(6), draw(3, 30), this::rejecting, 0.5, 5);
-    mix.plague(oneIn(5), draw(5, 60), this::blocking, 1, 2);
-    mix.plague(oneIn(6), draw(5, 60), this::slowApply, 1, 20);
+    generator.injectRepeatedly(oneIn(3), randomNanos(3, 30), this::throwing, 0.5, 5);
+    generator.injectRepeatedly(oneIn(6), randomNanos(3, 30), this::interrupting, 0.5, 5);
+    generator.injectRepeatedly(oneIn(6), randomNanos(3, 30), this::rejecting, 0.5, 5);
+    generator.injectRepeatedly(oneIn(5), randomNanos(5, 60), this::blocking, 1, 2);
+    generator.injectRepeatedly(oneIn(6), randomNanos(5, 60), this::slowApply, 1, 20);
   }
 
   private boolean oneIn(int seeds) {
     return random.nextInt(seeds) == 0;
   }
 
-  private long draw(int lowSeconds, int highSeconds) {
+  private long randomNanos(int lowSeconds, int highSeconds) {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
@@ -45,40 +45,42 @@ final class UserCodeFaultGenerator {
     return all[random.nextInt(all.length)];
   }
 
-  private Seam seam() {
+  private Seam randomExtensionPoint() {
     return oneOf(Seam.values());
   }
 
   private Fault throwing() {
     Thrown what = oneOf(Thrown.values());
-    Seam seam = seam();
+    Seam seam = randomExtensionPoint();
     if (seam == Seam.ENCODE_REPLY) {
       // A reply codec that throws on only one replica is nondeterministic, and would make the
       // session tables diverge. Running out of memory is the only legitimate local failure.
       what = Thrown.OUT_OF_MEMORY;
     }
-    return new ForeignFault.ForeignThrows(mix.anyNode(), seam, what, times());
+    return new ForeignFault.ForeignThrows(generator.pickTarget(), seam, what, times());
   }
 
   private Fault interrupting() {
-    return new ForeignFault.ForeignInterrupts(mix.anyNode(), seam(), times());
+    return new ForeignFault.ForeignInterrupts(
+        generator.pickTarget(), randomExtensionPoint(), times());
   }
 
   private Fault rejecting() {
-    return new ForeignFault.ExecutorRejects(mix.anyNode(), times());
+    return new ForeignFault.ExecutorRejects(generator.pickTarget(), times());
   }
 
   private Fault blocking() {
     boolean inCallback = random.nextInt(3) == 0;
-    boolean pastAll = random.nextInt(4) == 0; // The longest client timeout is 10 s.
+    boolean exceedsAllTimeouts = random.nextInt(4) == 0; // The longest client timeout is 10 s.
     long nanos =
-        pastAll
+        exceedsAllTimeouts
             ? random.nextLong(10 * SECOND, 16 * SECOND)
             : random.logUniform(100 * MILLI, 15 * SECOND);
-    return new ForeignFault.ForeignBlocks(mix.anyNode(), inCallback, nanos);
+    return new ForeignFault.ForeignBlocks(generator.pickTarget(), inCallback, nanos);
   }
 
   private Fault slowApply() {
-    return new ForeignFault.SlowApply(mix.anyNode(), random.logUniform(20 * MILLI, 10 * SECOND));
+    return new ForeignFault.SlowApply(
+        generator.pickTarget(), random.logUniform(20 * MILLI, 10 * SECOND));
   }
 }

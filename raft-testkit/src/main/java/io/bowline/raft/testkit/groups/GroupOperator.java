@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
 final class GroupOperator {
   private static final long SECOND = 1_000_000_000L;
 
-  private final MultiGroupCluster world;
+  private final MultiGroupCluster cluster;
   private final Prng random;
   private boolean isBusy;
 
-  GroupOperator(MultiGroupCluster world) {
-    this.world = world;
-    this.random = world.simulation.random("operator");
+  GroupOperator(MultiGroupCluster cluster) {
+    this.cluster = cluster;
+    this.random = cluster.simulation.random("operator");
   }
 
   boolean isBusy() {
@@ -45,11 +45,11 @@ final class GroupOperator {
     if (group != null) {
       isBusy = true;
       stall(
-          any(group.slots),
+          pickRandom(group.slots),
           admin -> admin.create(group.id, group.initial()),
           () -> {
-            group.isGoing = true;
-            destroy(group, List.copyOf(group.slots), () -> make(group));
+            group.isBeingRecreated = true;
+            destroy(group, List.copyOf(group.slots), () -> recreate(group));
           });
     }
   }
@@ -57,26 +57,26 @@ final class GroupOperator {
   /** Moves a replica of a random group to a host that has none. */
   void moveOne() {
     ReferenceGroup group = choose();
-    if (group != null && world.hosts.size() > group.slots.size()) {
+    if (group != null && cluster.hosts.size() > group.slots.size()) {
       List<SimulatedHost> free =
-          world.hosts.stream().filter(on -> !group.slots.contains(on.slot)).toList();
-      int from = any(group.slots);
-      int to = any(free).slot;
+          cluster.hosts.stream().filter(on -> !group.slots.contains(on.slot)).toList();
+      int from = pickRandom(group.slots);
+      int to = pickRandom(free).slot;
       isBusy = true;
-      FoundingId founding = Objects.requireNonNull(group.founding);
+      FoundingId bootstrapId = Objects.requireNonNull(group.bootstrapId);
       stall(
           to,
-          admin -> admin.destroy(group.id, founding, List.of(Names.id(to))),
+          admin -> admin.destroy(group.id, bootstrapId, List.of(Names.id(to))),
           () -> join(group, from, to));
     }
   }
 
   private void join(ReferenceGroup group, int from, int to) {
     group.slots.add(to);
-    insist(
+    retryUntilDone(
         admin -> admin.join(group.id, Names.id(to)),
         () -> {
-          world.stalled.release();
+          cluster.stalled.release();
           replace(group, from, to);
         });
   }
@@ -94,33 +94,36 @@ final class GroupOperator {
       return;
     }
     // Every other host sends it, because a request is forgotten when its sender crashes.
-    for (SimulatedHost sender : world.hosts) {
-      RaftNode<?, ?> node = sender.node(MultiGroupCluster.EVERYWHERE);
+    for (SimulatedHost sender : cluster.hosts) {
+      RaftNode<?, ?> node = sender.node(MultiGroupCluster.ALL_HOSTS_GROUP);
       if (node != null && sender.slot != target) {
         GroupAdmin admin = node.admin().within(Duration.ofSeconds(30)).groups();
-        var unused = world.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
+        var unused =
+            cluster.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
       }
     }
     // Hosts order two requests only if they start more than a nonce's lifetime apart.
-    world.after(3 * SECOND, "the operator abandons a request", then);
+    cluster.after(3 * SECOND, "the operator abandons a request", then);
   }
 
   private void countRefusal(GroupsOutcome<NodeId> outcome) {
     boolean refused =
         outcome.problems().values().stream().anyMatch(text -> text.startsWith("stale request"));
-    world.simulation.marks().hitIf(refused, MultiGroupCoverage.STALE_REQUEST_REFUSED);
+    cluster.simulation.marks().hitIf(refused, MultiGroupCoverage.STALE_REQUEST_REFUSED);
   }
 
   private @Nullable ReferenceGroup choose() {
-    ReferenceGroup group = any(List.copyOf(world.groups.values()));
-    boolean areFounded =
-        group.founding != null
-            && world.group(MultiGroupCluster.EVERYWHERE).founding != null
-            && world.hosts.stream().allMatch(host -> host.hasBootstrapped);
-    return areFounded && !isBusy && !group.id.equals(MultiGroupCluster.EVERYWHERE) ? group : null;
+    ReferenceGroup group = pickRandom(List.copyOf(cluster.groups.values()));
+    boolean bootstrapped =
+        group.bootstrapId != null
+            && cluster.group(MultiGroupCluster.ALL_HOSTS_GROUP).bootstrapId != null
+            && cluster.hosts.stream().allMatch(host -> host.hasBootstrapped);
+    return bootstrapped && !isBusy && !group.id.equals(MultiGroupCluster.ALL_HOSTS_GROUP)
+        ? group
+        : null;
   }
 
-  private <T> T any(List<T> of) {
+  private <T> T pickRandom(List<T> of) {
     return of.get(random.nextInt(of.size()));
   }
 
@@ -130,12 +133,12 @@ final class GroupOperator {
    */
   private void replace(ReferenceGroup group, int from, int to) {
     long[] read = {0};
-    world.simulation.marks().hitIf(group.rests, MultiGroupCoverage.CHANGE_OF_A_GROUP_AT_REST);
+    cluster.simulation.marks().hitIf(group.quiesced, MultiGroupCoverage.CHANGE_OF_A_GROUP_AT_REST);
     this.<MembershipOutcome>repeat(
         () -> {
           requirePresent(group, to);
-          List<Integer> leaders = world.leaders(group);
-          RaftAdmin admin = leaders.isEmpty() ? null : admin(any(leaders), group.id);
+          List<Integer> leaders = cluster.leaders(group);
+          RaftAdmin admin = leaders.isEmpty() ? null : admin(pickRandom(leaders), group.id);
           return admin == null
               ? null
               : admin.at(read[0]).replace(Names.id(from), Names.id(to), Names.address(to));
@@ -152,7 +155,7 @@ final class GroupOperator {
   private void moved(ReferenceGroup group, Integer from) {
     group.slots.remove(from);
     isBusy = false;
-    world.simulation.marks().hit(MultiGroupCoverage.MEMBER_MOVED_TO_ANOTHER_HOST);
+    cluster.simulation.marks().hit(MultiGroupCoverage.MEMBER_MOVED_TO_ANOTHER_HOST);
   }
 
   /**
@@ -160,17 +163,17 @@ final class GroupOperator {
    * them.
    */
   private void destroy(ReferenceGroup group, List<Integer> slots, Runnable then) {
-    FoundingId founding = Objects.requireNonNull(group.founding);
-    insist(
-        admin -> admin.destroy(group.id, founding, slots.stream().map(Names::id).toList()),
+    FoundingId bootstrapId = Objects.requireNonNull(group.bootstrapId);
+    retryUntilDone(
+        admin -> admin.destroy(group.id, bootstrapId, slots.stream().map(Names::id).toList()),
         () -> {
-          world.stalled.release();
-          SimulatedHost host = world.hosts.get(any(slots));
+          cluster.stalled.release();
+          SimulatedHost host = cluster.hosts.get(pickRandom(slots));
           if (random.nextBoolean() && host.running() != null) {
             host.crash();
-            world.after(0, "starts", host::start);
+            cluster.after(0, "starts", host::start);
           }
-          world.after(
+          cluster.after(
               5 * SECOND,
               "check replicas destroyed",
               () -> {
@@ -181,52 +184,53 @@ final class GroupOperator {
   }
 
   private void requirePresent(ReferenceGroup group, int slot) {
-    SimulatedHost.Running running = world.hosts.get(slot).running();
+    SimulatedHost.Running running = cluster.hosts.get(slot).running();
     if (running != null
         && running.directory != null
         && !running.directory.groups().contains(group.id)) {
-      throw world.simulation.failure(
+      throw cluster.simulation.failure(
           "REPLICA_STAYS", Names.id(slot) + " has lost its new replica of " + group.id);
     }
   }
 
   private void requireGone(ReferenceGroup group, int slot) {
-    SimulatedHost.Running running = world.hosts.get(slot).running();
+    SimulatedHost.Running running = cluster.hosts.get(slot).running();
     if (running != null
         && running.directory != null
         && running.directory.groups().contains(group.id)) {
-      throw world.simulation.failure(
+      throw cluster.simulation.failure(
           "DESTROYED_STAYS", Names.id(slot) + " revived its destroyed replica of " + group.id);
     }
   }
 
-  private void make(ReferenceGroup before) {
-    ReferenceGroup next = new ReferenceGroup(world.simulation, before.id, before.slots);
-    next.isGoing = true;
-    world.groups.put(next.id, next);
-    insist(
+  private void recreate(ReferenceGroup before) {
+    ReferenceGroup next = new ReferenceGroup(cluster.simulation, before.id, before.slots);
+    next.isBeingRecreated = true;
+    cluster.groups.put(next.id, next);
+    retryUntilDone(
         admin -> admin.create(next.id, next.initial()),
         () -> {
-          next.isGoing = false;
+          next.isBeingRecreated = false;
           isBusy = false;
-          world.simulation.marks().hit(MultiGroupCoverage.GROUP_MADE_ANEW);
+          cluster.simulation.marks().hit(MultiGroupCoverage.GROUP_MADE_ANEW);
         });
   }
 
   /** Retries a request through random hosts until all its targets have completed it. */
-  private void insist(
-      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> wish, Runnable then) {
+  private void retryUntilDone(
+      Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> request, Runnable then) {
     this.<GroupsOutcome<NodeId>>repeat(
         () -> {
-          RaftAdmin admin = admin(any(world.hosts).slot, MultiGroupCluster.EVERYWHERE);
-          return admin == null ? null : wish.apply(admin.groups());
+          RaftAdmin admin =
+              admin(pickRandom(cluster.hosts).slot, MultiGroupCluster.ALL_HOSTS_GROUP);
+          return admin == null ? null : request.apply(admin.groups());
         },
         GroupsOutcome::isDone,
         then);
   }
 
   private @Nullable RaftAdmin admin(int slot, GroupId group) {
-    RaftNode<?, ?> node = world.hosts.get(slot).node(group);
+    RaftNode<?, ?> node = cluster.hosts.get(slot).node(group);
     return node == null ? null : node.admin().within(Duration.ofSeconds(1));
   }
 
@@ -236,7 +240,7 @@ final class GroupOperator {
   private <T> void repeat(
       Supplier<@Nullable CompletableFuture<T>> attempt, Predicate<T> isDone, Runnable then) {
     CompletableFuture<T> outcome = attempt.get();
-    world.after(
+    cluster.after(
         3 * SECOND,
         "operator checks outcome",
         () -> {

@@ -14,23 +14,23 @@ import org.jspecify.annotations.Nullable;
 final class LeaderBalanceChecks {
   private static final long SECOND = 1_000_000_000L;
 
-  private record Decided(HostMessage.Move move, long at) {}
+  private record Decision(HostMessage.StartTransfer move, long at) {}
 
-  private final MultiGroupCluster world;
+  private final MultiGroupCluster cluster;
 
   /** The decisions of each host since its last start, by slot. */
-  private final Map<Integer, List<Decided>> decided = new TreeMap<>();
+  private final Map<Integer, List<Decision>> decided = new TreeMap<>();
 
-  private final Set<HostMessage.Move> ended = new LinkedHashSet<>();
+  private final Set<HostMessage.StartTransfer> ended = new LinkedHashSet<>();
   private int count;
 
   /**
    * The time since which no host has been partitioned, so that all agree on which host balances.
    */
-  long wholeSince = Long.MAX_VALUE;
+  long connectedSince = Long.MAX_VALUE;
 
-  LeaderBalanceChecks(MultiGroupCluster world) {
-    this.world = world;
+  LeaderBalanceChecks(MultiGroupCluster cluster) {
+    this.cluster = cluster;
   }
 
   /** Returns the number of leadership moves decided so far. */
@@ -42,13 +42,16 @@ final class LeaderBalanceChecks {
     decided.remove(slot);
   }
 
-  void said(int slot, HostMessage word) {
-    if (word instanceof HostMessage.Moved moved) {
+  void onHostMessageSent(int slot, HostMessage message) {
+    if (message instanceof HostMessage.TransferFinished moved) {
       ended.add(moved.move());
-      world.simulation.marks().hitIf(moved.nextTerm() > 0, MultiGroupCoverage.LEADERSHIP_BALANCED);
-    } else if (word instanceof HostMessage.Move move) {
-      List<Decided> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
-      Decided now = new Decided(move, world.simulation.now());
+      cluster
+          .simulation
+          .marks()
+          .hitIf(moved.nextTerm() > 0, MultiGroupCoverage.LEADERSHIP_BALANCED);
+    } else if (message instanceof HostMessage.StartTransfer move) {
+      List<Decision> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
+      Decision now = new Decision(move, cluster.simulation.now());
       if (!own.contains(now)) { // A decision is broadcast; count it once.
         check(slot, now, own);
         own.add(now);
@@ -58,9 +61,9 @@ final class LeaderBalanceChecks {
     }
   }
 
-  private void check(int slot, Decided now, List<Decided> before) {
+  private void check(int slot, Decision now, List<Decision> before) {
     String what = Names.id(slot) + " decides " + now.move();
-    for (Decided earlier : before) {
+    for (Decision earlier : before) {
       long ago = now.at() - earlier.at();
       require(
           ended.contains(earlier.move()) || ago > 9 * SECOND,
@@ -73,20 +76,21 @@ final class LeaderBalanceChecks {
     }
     // The balancer treats a host as alive for 6 s and its view may be 2 s old. Allow extra time
     // for delayed messages.
-    boolean isWhole = now.at() - 10 * SECOND > wholeSince;
+    boolean isConnected = now.at() - 10 * SECOND > connectedSince;
     require(
-        !isWhole || world.hosts.get(Names.slot(now.move().to())).downNanos() < 9 * SECOND,
+        !isConnected || cluster.hosts.get(Names.slot(now.move().to())).downNanos() < 9 * SECOND,
         "MOVE_TO_THE_LIVING",
         what);
     require(
-        !isWhole || world.hosts.subList(0, slot).stream().allMatch(lower -> lower.downNanos() > 0),
+        !isConnected
+            || cluster.hosts.subList(0, slot).stream().allMatch(lower -> lower.downNanos() > 0),
         "LOWEST_DECIDES",
         what);
   }
 
   private void require(boolean holds, String check, String what) {
     if (!holds) {
-      throw world.simulation.failure(check, what);
+      throw cluster.simulation.failure(check, what);
     }
   }
 
@@ -94,14 +98,14 @@ final class LeaderBalanceChecks {
    * Returns a group whose leader's host leads at least two more groups than the host of another
    * running member, or null if there is none.
    */
-  @Nullable ReferenceGroup uneven() {
-    int[] led = new int[world.hosts.size()];
-    world.groups.values().forEach(group -> world.leaders(group).forEach(slot -> led[slot]++));
-    for (ReferenceGroup group : world.groups.values()) {
-      for (int leader : world.leaders(group)) {
+  @Nullable ReferenceGroup findUnbalancedGroup() {
+    int[] led = new int[cluster.hosts.size()];
+    cluster.groups.values().forEach(group -> cluster.leaders(group).forEach(slot -> led[slot]++));
+    for (ReferenceGroup group : cluster.groups.values()) {
+      for (int leader : cluster.leaders(group)) {
         if (group.slots.stream()
             .anyMatch(
-                slot -> world.hosts.get(slot).downNanos() == 0 && led[leader] - led[slot] >= 2)) {
+                slot -> cluster.hosts.get(slot).downNanos() == 0 && led[leader] - led[slot] >= 2)) {
           return group;
         }
       }

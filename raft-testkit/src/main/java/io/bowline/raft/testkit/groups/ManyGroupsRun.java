@@ -26,19 +26,19 @@ public final class ManyGroupsRun {
   private static final long SECOND = 1_000_000_000L;
 
   /** How long quiesced groups must stay silent. */
-  private static final long QUIET = 5 * SECOND;
+  private static final long QUIESCE_NANOS = 5 * SECOND;
 
   /** Time allowed for a failover, including split votes. */
-  private static final long FAIL_OVER = 12 * SECOND;
+  private static final long FAILOVER_NANOS = 12 * SECOND;
 
   /** Time allowed for balancing, including two one-minute cooldowns. */
-  private static final long BALANCED = 200 * SECOND;
+  private static final long BALANCE_NANOS = 200 * SECOND;
 
   private final Simulation simulation;
-  private final MultiGroupCluster world;
-  private final BurstWorkload callers;
+  private final MultiGroupCluster cluster;
+  private final BurstWorkload workload;
   private final GroupOperator operator;
-  private final MultiGroupFaultInjector troubles;
+  private final MultiGroupFaultInjector faults;
 
   /**
    * Prepares the run for a seed.
@@ -47,17 +47,17 @@ public final class ManyGroupsRun {
    */
   public ManyGroupsRun(long seed, @Nullable Appendable text) {
     this.simulation = new Simulation(seed, text);
-    this.world = new MultiGroupCluster(simulation);
-    this.callers = new BurstWorkload(world);
-    this.operator = new GroupOperator(world);
-    this.troubles = new MultiGroupFaultInjector(world, operator);
+    this.cluster = new MultiGroupCluster(simulation);
+    this.workload = new BurstWorkload(cluster);
+    this.operator = new GroupOperator(cluster);
+    this.faults = new MultiGroupFaultInjector(cluster, operator);
   }
 
   /**
    * Returns whether a campaign also runs this simulation for the seed, which is true for one seed
    * in 32.
    */
-  public static boolean isDrawnBy(long seed) {
+  public static boolean isSelectedFor(long seed) {
     return (Prng.mix(seed) & 31) == 0;
   }
 
@@ -69,31 +69,31 @@ public final class ManyGroupsRun {
    * @throws SimulationFailure if a check fails
    */
   public long run(Marks marks) {
-    world.hosts.forEach(SimulatedHost::start);
-    callers.begin();
-    troubles.begin();
+    cluster.hosts.forEach(SimulatedHost::start);
+    workload.begin();
+    faults.begin();
     simulation.runUntil(SECOND / 2);
     simulation
         .marks()
-        .hitIf(elections() >= world.groups.size(), MultiGroupCoverage.LEADERS_BEFORE_A_TIMEOUT);
+        .hitIf(elections() >= cluster.groups.size(), MultiGroupCoverage.LEADERS_BEFORE_A_TIMEOUT);
     simulation.runUntil(SECOND * simulation.random("length").nextInt(10, 40));
-    troubles.heal();
+    faults.heal();
     simulation.run(Duration.ofSeconds(8)); // Let pauses end and crashed hosts restart.
-    world.moves.wholeSince = simulation.now();
+    cluster.balanceChecks.connectedSince = simulation.now();
     await(
         "GROUPS_SERVE",
         60 * SECOND,
         () -> operator.isBusy() ? "an operator request is still pending" : null);
-    callers.stop();
-    serveAll();
-    simulation.runUntil(Math.max(simulation.now(), troubles.copiesUntil));
+    workload.stop();
+    requireAllGroupsServe();
+    simulation.runUntil(Math.max(simulation.now(), faults.duplicatesUntil));
     settle();
-    failAtRest(simulation.random("last trouble"));
+    injectWhileQuiesced(simulation.random("last trouble"));
     simulation.marks().hit(MultiGroupCoverage.MANY_GROUPS_RAN);
     simulation
         .marks()
         .hitIf(
-            world.hosts.stream().anyMatch(SimulatedHost::hasFreedASegment),
+            cluster.hosts.stream().anyMatch(SimulatedHost::hasFreedASegment),
             MultiGroupCoverage.SHARED_SEGMENT_FREED);
     Set<String> seen = simulation.marks().seen().keySet();
     Stream.of(MultiGroupCoverage.values())
@@ -102,30 +102,30 @@ public final class ManyGroupsRun {
   }
 
   /** Checks that each group commits another write and that all replicas catch up. */
-  private void serveAll() {
-    for (ReferenceGroup group : world.groups.values()) {
+  private void requireAllGroupsServe() {
+    for (ReferenceGroup group : cluster.groups.values()) {
       long before = group.applied();
       await(
           "GROUPS_SERVE",
-          FAIL_OVER,
+          FAILOVER_NANOS,
           () -> {
-            if (group.told() > before) {
+            if (group.acknowledged() > before) {
               return null;
             }
-            world
+            cluster
                 .leaders(group)
-                .forEach(slot -> simulation.run(() -> callers.call(group, slot, false)));
+                .forEach(slot -> simulation.run(() -> workload.call(group, slot, false)));
             return group.id + " has not committed a write";
           });
     }
-    await("GROUPS_CATCH_UP", 2 * FAIL_OVER, () -> any(this::lagging));
+    await("GROUPS_CATCH_UP", 2 * FAILOVER_NANOS, () -> firstProblem(this::lagging));
   }
 
   private @Nullable String lagging(ReferenceGroup group) {
     for (int slot : group.slots) {
-      SimulatedHost.Running running = world.hosts.get(slot).running();
+      SimulatedHost.Running running = cluster.hosts.get(slot).running();
       HashingStateMachine replica = running == null ? null : running.replicas.get(group.id);
-      if (!world.hosts.get(slot).staysDown
+      if (!cluster.hosts.get(slot).staysDown
           && (replica == null || replica.count() < group.applied())) {
         return Names.id(slot)
             + " has not applied all "
@@ -144,28 +144,29 @@ public final class ManyGroupsRun {
   private void settle() {
     await(
         "BALANCER_ENDS",
-        BALANCED,
+        BALANCE_NANOS,
         () -> {
-          ReferenceGroup uneven = world.moves.uneven();
+          ReferenceGroup uneven = cluster.balanceChecks.findUnbalancedGroup();
           return uneven == null
-              ? any(
+              ? firstProblem(
                   group ->
-                      world.leaders(group).size() == 1
+                      cluster.leaders(group).size() == 1
                           ? null
                           : group.id + " does not have exactly one leader")
               : uneven.id + " is still unbalanced";
         });
     await(
         "GROUPS_REST",
-        4 * QUIET,
+        4 * QUIESCE_NANOS,
         () ->
-            simulation.now() - world.spokeAt > 3 * SECOND
+            simulation.now() - cluster.lastMessageAt > 3 * SECOND
                 ? null
                 : "a group is still sending messages");
-    long spoke = world.spokeAt;
-    simulation.runUntil(simulation.now() + QUIET);
-    require(world.spokeAt == spoke, "GROUPS_REST", "a quiesced group woke without cause");
-    for (SimulatedHost host : world.hosts) {
+    long lastSent = cluster.lastMessageAt;
+    simulation.runUntil(simulation.now() + QUIESCE_NANOS);
+    require(
+        cluster.lastMessageAt == lastSent, "GROUPS_REST", "a quiesced group woke without cause");
+    for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
       if (running != null && running.directory != null) {
         HostDirectory directory = running.directory;
@@ -180,17 +181,17 @@ public final class ManyGroupsRun {
                 + " live bytes");
       }
     }
-    await("REST_NEEDS_NO_TIMER", 12 * QUIET, this::timers);
+    await("REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
   }
 
   /**
    * Describes a host with too many timers, or returns null. An idle host needs one per peer and one
    * for the balancer; call and snapshot timers must expire.
    */
-  private @Nullable String timers() {
-    for (SimulatedHost host : world.hosts) {
+  private @Nullable String excessTimers() {
+    for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
-      if (running != null && running.environment.timers() > world.hosts.size()) {
+      if (running != null && running.environment.timers() > cluster.hosts.size()) {
         return Names.id(host.slot) + " has " + running.environment.timers() + " timers";
       }
     }
@@ -200,14 +201,15 @@ public final class ManyGroupsRun {
   /**
    * Injects a fault while all groups are quiesced, so that only coalesced heartbeats can detect it.
    */
-  private void failAtRest(Prng random) {
-    SimulatedHost host = world.hosts.get(random.nextInt(world.hosts.size()));
+  private void injectWhileQuiesced(Prng random) {
+    SimulatedHost host = cluster.hosts.get(random.nextInt(cluster.hosts.size()));
     ReferenceGroup group =
-        List.copyOf(world.groups.values()).get(random.nextInt(world.groups.size()));
-    int leader = world.leaders(group).get(0);
+        List.copyOf(cluster.groups.values()).get(random.nextInt(cluster.groups.size()));
+    int leader = cluster.leaders(group).get(0);
     switch (random.nextInt(4)) {
-      case 0 -> end(group, List.of(leader), 1);
-      case 1 -> end(group, group.slots.stream().filter(slot -> slot != leader).toList(), 0);
+      case 0 -> closeReplicas(group, List.of(leader), 1);
+      case 1 ->
+          closeReplicas(group, group.slots.stream().filter(slot -> slot != leader).toList(), 0);
       case 2 -> cutOff(host);
       default -> kill(host);
     }
@@ -217,49 +219,51 @@ public final class ManyGroupsRun {
    * Closes replicas abruptly on running hosts and waits until the group has the expected number of
    * leaders.
    */
-  private void end(ReferenceGroup group, List<Integer> slots, int leaders) {
+  private void closeReplicas(ReferenceGroup group, List<Integer> slots, int leaders) {
     slots.forEach(
         slot ->
             simulation.run(
                 () ->
-                    Objects.requireNonNull(world.hosts.get(slot).node(group.id))
+                    Objects.requireNonNull(cluster.hosts.get(slot).node(group.id))
                         .close(Duration.ZERO)));
     await(
         "REST_ENDS",
-        FAIL_OVER,
+        FAILOVER_NANOS,
         () ->
-            world.leaders(group).size() == leaders
+            cluster.leaders(group).size() == leaders
                 ? null
-                : group.id + " is led by slots " + world.leaders(group));
-    slots.forEach(slot -> simulation.run(world.hosts.get(slot)::openGroups));
-    serveAll();
+                : group.id + " is led by slots " + cluster.leaders(group));
+    slots.forEach(slot -> simulation.run(cluster.hosts.get(slot)::openGroups));
+    requireAllGroupsServe();
   }
 
   /** Isolates a host by holding its messages while its connections stay open. */
   private void cutOff(SimulatedHost host) {
-    world.moves.wholeSince = Long.MAX_VALUE;
-    world.network.failsAgain(NetworkSettings.calm());
-    for (SimulatedHost other : world.hosts) {
+    cluster.balanceChecks.connectedSince = Long.MAX_VALUE;
+    cluster.network.resumeFaults(NetworkSettings.faultFree());
+    for (SimulatedHost other : cluster.hosts) {
       if (other.slot != host.slot) {
-        world.network.delay(host.slot, other.slot, true);
-        world.network.delay(other.slot, host.slot, true);
+        cluster.network.delay(host.slot, other.slot, true);
+        cluster.network.delay(other.slot, host.slot, true);
       }
     }
     await(
         "REST_ENDS",
         3 * SECOND / 2,
         () ->
-            any(
+            firstProblem(
                 group ->
-                    world.leaders(group).contains(host.slot)
+                    cluster.leaders(group).contains(host.slot)
                         ? group.id + " still has a leader on the isolated host"
                         : null));
     await(
         "REST_ENDS",
-        FAIL_OVER,
-        () -> any(group -> world.leaders(group).isEmpty() ? group.id + " has no leader" : null));
-    world.network.heal();
-    serveAll();
+        FAILOVER_NANOS,
+        () ->
+            firstProblem(
+                group -> cluster.leaders(group).isEmpty() ? group.id + " has no leader" : null));
+    cluster.network.heal();
+    requireAllGroupsServe();
   }
 
   private void kill(SimulatedHost host) {
@@ -267,38 +271,40 @@ public final class ManyGroupsRun {
     host.powerCut(0);
     await(
         "REST_ENDS",
-        FAIL_OVER,
-        () -> any(group -> world.leaders(group).isEmpty() ? group.id + " has no leader" : null));
-    serveAll();
+        FAILOVER_NANOS,
+        () ->
+            firstProblem(
+                group -> cluster.leaders(group).isEmpty() ? group.id + " has no leader" : null));
+    requireAllGroupsServe();
     settle();
     simulation.marks().hit(MultiGroupCoverage.REST_WITHOUT_A_MEMBER);
-    world.moves.wholeSince = Long.MAX_VALUE;
+    cluster.balanceChecks.connectedSince = Long.MAX_VALUE;
     host.staysDown = false;
-    startBesideLeaders(host);
-    await("GROUPS_CATCH_UP", FAIL_OVER, () -> any(this::lagging));
+    requireStartKeepsLeaders(host);
+    await("GROUPS_CATCH_UP", FAILOVER_NANOS, () -> firstProblem(this::lagging));
   }
 
   /**
    * Checks that a restarting host deposes no leader, although it campaigns early for some groups.
    * Only the balancer may move leaders (protocol 39).
    */
-  private void startBesideLeaders(SimulatedHost host) {
+  private void requireStartKeepsLeaders(SimulatedHost host) {
     long elections = elections();
-    int moves = world.moves.count();
+    int moves = cluster.balanceChecks.count();
     host.start();
     simulation.runUntil(simulation.now() + 2 * SECOND);
     require(
-        elections() - elections <= world.moves.count() - moves,
+        elections() - elections <= cluster.balanceChecks.count() - moves,
         "START_KEEPS_LEADERS",
         "starting " + Names.id(host.slot) + " deposed a healthy leader");
   }
 
   private long elections() {
-    return world.groups.values().stream().mapToLong(ReferenceGroup::elections).sum();
+    return cluster.groups.values().stream().mapToLong(ReferenceGroup::elections).sum();
   }
 
-  private @Nullable String any(Function<ReferenceGroup, @Nullable String> problem) {
-    return world.groups.values().stream()
+  private @Nullable String firstProblem(Function<ReferenceGroup, @Nullable String> problem) {
+    return cluster.groups.values().stream()
         .map(problem)
         .filter(Objects::nonNull)
         .findFirst()

@@ -19,17 +19,17 @@ import java.util.stream.IntStream;
  * host.
  */
 final class MultiGroupCluster {
-  static final GroupId EVERYWHERE = GroupId.of("g0");
+  static final GroupId ALL_HOSTS_GROUP = GroupId.of("g0");
 
   final Simulation simulation;
   final SimulatedNetwork network;
   final List<SimulatedHost> hosts = new ArrayList<>();
   final Map<GroupId, ReferenceGroup> groups = new TreeMap<>();
-  final LeaderBalanceChecks moves = new LeaderBalanceChecks(this);
+  final LeaderBalanceChecks balanceChecks = new LeaderBalanceChecks(this);
   final StalledRequests stalled = new StalledRequests();
 
   /** When a group last sent a message. */
-  long spokeAt;
+  long lastMessageAt;
 
   MultiGroupCluster(Simulation simulation) {
     this.simulation = simulation;

@@ -13,49 +13,49 @@ import java.util.function.Consumer;
 final class MultiGroupFaultInjector {
   private static final long SECOND = 1_000_000_000L;
 
-  private final MultiGroupCluster world;
+  private final MultiGroupCluster cluster;
   private final GroupOperator operator;
   private final Prng random;
   private boolean stopped;
 
   /** Until this time, duplicates of old messages may arrive and wake a quiesced group. */
-  long copiesUntil;
+  long duplicatesUntil;
 
-  MultiGroupFaultInjector(MultiGroupCluster world, GroupOperator operator) {
+  MultiGroupFaultInjector(MultiGroupCluster cluster, GroupOperator operator) {
     this.operator = operator;
-    this.world = world;
-    this.random = world.simulation.random("troubles");
+    this.cluster = cluster;
+    this.random = cluster.simulation.random("troubles");
   }
 
   void begin() {
-    world.after(
+    cluster.after(
         random.exponential(3 * SECOND / 2),
         "inject fault",
         () -> {
           if (!stopped) {
-            strike(
-                world.hosts.get(random.nextInt(world.hosts.size())),
+            inject(
+                cluster.hosts.get(random.nextInt(cluster.hosts.size())),
                 random.logUniform(SECOND / 20, 6 * SECOND));
             begin();
           }
         });
   }
 
-  private void strike(SimulatedHost host, long nanos) {
+  private void inject(SimulatedHost host, long nanos) {
     switch (random.nextInt(15)) {
-      case 0, 1 -> die(host, nanos);
-      case 2 -> world.hosts.forEach(each -> die(each, random.nextLong(SECOND)));
-      case 3, 4 -> arm(host, nanos);
-      case 5 -> host.disk.failForces(1);
+      case 0, 1 -> crashAndRestart(host, nanos);
+      case 2 -> cluster.hosts.forEach(each -> crashAndRestart(each, random.nextLong(SECOND)));
+      case 3, 4 -> armCrash(host, nanos);
+      case 5 -> host.disk.failFsyncs(1);
       case 6 -> {
         host.disk.full(true);
-        world.after(nanos, "free disk space", () -> host.disk.full(false));
+        cluster.after(nanos, "free disk space", () -> host.disk.full(false));
       }
-      case 7 -> world.hosts.forEach(other -> cut(host, other, nanos));
-      case 8 -> cut(host, world.hosts.get(random.nextInt(world.hosts.size())), nanos);
+      case 7 -> cluster.hosts.forEach(other -> cut(host, other, nanos));
+      case 8 -> cut(host, cluster.hosts.get(random.nextInt(cluster.hosts.size())), nanos);
       case 9 -> pause(host, nanos);
       case 10 -> closeOne(host, nanos);
-      case 11 -> mishaps();
+      case 11 -> drawMessageFaultRates();
       case 12 -> operator.destroyOne();
       default -> operator.moveOne();
     }
@@ -65,30 +65,31 @@ final class MultiGroupFaultInjector {
    * Crashes a host or cuts its power. A second failure may follow the restart, to lose data that
    * recovery read but did not sync.
    */
-  private void die(SimulatedHost host, long nanos) {
+  private void crashAndRestart(SimulatedHost host, long nanos) {
     if (random.nextBoolean()) {
       host.powerCut(random.nextBoolean() ? 0 : random.nextDouble());
-      world.after(nanos, "starts", host::start);
+      cluster.after(nanos, "starts", host::start);
     } else {
       host.crash();
-      world.after(nanos, "starts", host::start);
+      cluster.after(nanos, "starts", host::start);
       if (random.nextBoolean()) {
-        world.after(nanos + random.nextLong(SECOND), "crash again", () -> dieUnlessStopped(host));
+        cluster.after(
+            nanos + random.nextLong(SECOND), "crash again", () -> crashUnlessStopped(host));
       }
     }
   }
 
-  private void dieUnlessStopped(SimulatedHost host) {
+  private void crashUnlessStopped(SimulatedHost host) {
     if (!stopped) {
-      die(host, SECOND / 10);
+      crashAndRestart(host, SECOND / 10);
     }
   }
 
   /** Schedules a crash during a disk operation. */
-  private void arm(SimulatedHost host, long nanos) {
+  private void armCrash(SimulatedHost host, long nanos) {
     SimulatedHost.Running running = host.running();
     if (running != null) {
-      running.disk.arm((int) random.logUniform(1, 40), () -> die(host, nanos));
+      running.disk.arm((int) random.logUniform(1, 40), () -> crashAndRestart(host, nanos));
     }
   }
 
@@ -96,21 +97,21 @@ final class MultiGroupFaultInjector {
     boolean bothWays = random.nextInt(4) > 0;
     if (one.slot != other.slot) {
       Consumer<Boolean> block =
-          more -> {
-            world.network.block(one.slot, other.slot, more);
+          blocked -> {
+            cluster.network.block(one.slot, other.slot, blocked);
             if (bothWays) {
-              world.network.block(other.slot, one.slot, more);
+              cluster.network.block(other.slot, one.slot, blocked);
             }
           };
       block.accept(true);
-      world.after(nanos, "end partition", () -> block.accept(false));
+      cluster.after(nanos, "end partition", () -> block.accept(false));
     }
   }
 
   private void pause(SimulatedHost host, long nanos) {
     SimulatedHost.Running running = host.running();
     if (running != null) {
-      running.life.pauseUntil(world.simulation.now() + nanos);
+      running.life.pauseUntil(cluster.simulation.now() + nanos);
     }
   }
 
@@ -121,14 +122,14 @@ final class MultiGroupFaultInjector {
           nodes
               .get(random.nextInt(nodes.size()))
               .closeAsync()
-              .thenRun(() -> world.after(nanos, "reopen group", host::openGroups));
+              .thenRun(() -> cluster.after(nanos, "reopen group", host::openGroups));
     }
   }
 
-  private void mishaps() {
-    NetworkFaultRates rates = world.network.rates();
+  private void drawMessageFaultRates() {
+    NetworkFaultRates rates = cluster.network.rates();
     double rate = random.nextBoolean() ? 0 : random.nextDouble() / 10;
-    copiesUntil = Long.MAX_VALUE;
+    duplicatesUntil = Long.MAX_VALUE;
     rates.loss = rate;
     rates.duplicates = rate;
     rates.stale = rate;
@@ -138,11 +139,11 @@ final class MultiGroupFaultInjector {
   /** Stops injecting faults. Those still active end within a few seconds. */
   void heal() {
     stopped = true;
-    copiesUntil = Math.min(copiesUntil, world.simulation.now() + 60 * SECOND);
-    world.network.heal();
-    world.network.settings(NetworkSettings.calm());
-    for (SimulatedHost host : world.hosts) {
-      host.disk.failForces(0);
+    duplicatesUntil = Math.min(duplicatesUntil, cluster.simulation.now() + 60 * SECOND);
+    cluster.network.heal();
+    cluster.network.settings(NetworkSettings.faultFree());
+    for (SimulatedHost host : cluster.hosts) {
+      host.disk.failFsyncs(0);
       host.disk.full(false);
       SimulatedHost.Running running = host.running();
       if (running != null) {

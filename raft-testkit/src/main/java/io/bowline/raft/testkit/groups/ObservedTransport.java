@@ -16,20 +16,21 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Wraps a host's transport to report its Raft messages and host messages to the checks. */
-record ObservedTransport(MultiGroupCluster world, int slot, Transport real) implements Transport {
+record ObservedTransport(MultiGroupCluster cluster, int slot, Transport delegate)
+    implements Transport {
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
-    world.spokeAt = world.simulation.now();
-    world.group(group).rests =
+    cluster.lastMessageAt = cluster.simulation.now();
+    cluster.group(group).quiesced =
         message instanceof Message.Rest || message instanceof Message.RestReply;
-    return real.send(group, to, message);
+    return delegate.send(group, to, message);
   }
 
   @Override
-  public boolean sendHostMessage(NodeId to, Payload word) {
-    HostMessage decoded = Objects.requireNonNull(HostMessageCodec.decode(word));
-    world.moves.said(slot, decoded);
-    return !world.stalled.drops(decoded) && real.sendHostMessage(to, word);
+  public boolean sendHostMessage(NodeId to, Payload payload) {
+    HostMessage decoded = Objects.requireNonNull(HostMessageCodec.decode(payload));
+    cluster.balanceChecks.onHostMessageSent(slot, decoded);
+    return !cluster.stalled.drops(decoded) && delegate.sendHostMessage(to, payload);
   }
 
   @Override
@@ -39,37 +40,37 @@ record ObservedTransport(MultiGroupCluster world, int slot, Transport real) impl
 
   @Override
   public void start(LocalNode local, TransportHandler handler) throws IOException {
-    world.moves.started(slot);
-    real.start(local, handler);
+    cluster.balanceChecks.started(slot);
+    delegate.start(local, handler);
   }
 
   @Override
   public void openGroup(GroupId group) {
-    real.openGroup(group);
+    delegate.openGroup(group);
   }
 
   @Override
   public void closeGroup(GroupId group) {
-    real.closeGroup(group);
+    delegate.closeGroup(group);
   }
 
   @Override
   public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
-    real.peers(group, addresses);
+    delegate.peers(group, addresses);
   }
 
   @Override
   public void reset(GroupId group, Peer peer, String reason) {
-    real.reset(group, peer, reason);
+    delegate.reset(group, peer, reason);
   }
 
   @Override
   public String address() {
-    return real.address();
+    return delegate.address();
   }
 
   @Override
   public void close() {
-    real.close();
+    delegate.close();
   }
 }

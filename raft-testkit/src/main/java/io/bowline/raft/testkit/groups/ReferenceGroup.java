@@ -28,16 +28,16 @@ final class ReferenceGroup {
 
   private final Map<Long, Integer> leaders = new TreeMap<>();
   private final Simulation simulation;
-  private long told;
+  private long acknowledged;
 
   /** True from the start of the group's destruction until it has been recreated. */
-  boolean isGoing;
+  boolean isBeingRecreated;
 
   /** The bootstrap ID, or null until a call has succeeded. */
-  @Nullable FoundingId founding;
+  @Nullable FoundingId bootstrapId;
 
   /** Whether the group's latest message was a quiesce request or reply. */
-  boolean rests;
+  boolean quiesced;
 
   ReferenceGroup(Simulation simulation, GroupId id, List<Integer> slots) {
     this.simulation = simulation;
@@ -61,8 +61,8 @@ final class ReferenceGroup {
     return leaders.size();
   }
 
-  long told() {
-    return told;
+  long acknowledged() {
+    return acknowledged;
   }
 
   /** Checks State Machine Safety across all replicas and restarts (Raft paper, Figure 3). */
@@ -76,7 +76,7 @@ final class ReferenceGroup {
     }
   }
 
-  void leads(int slot, long term) {
+  void recordLeader(int slot, long term) {
     if (leaders.putIfAbsent(term, slot) != null) {
       throw simulation.failure(
           "GROUP_ONE_LEADER",
@@ -85,16 +85,16 @@ final class ReferenceGroup {
   }
 
   /**
-   * Checks that a reply is at least {@code least}, the minimum implied by calls that completed
+   * Checks that a reply is at least {@code minCount}, the minimum implied by calls that completed
    * before this one began.
    */
-  void answered(long least, Outcome.Committed<Long> outcome) {
-    if (outcome.reply() < least) {
+  void checkReply(long minCount, Outcome.Committed<Long> outcome) {
+    if (outcome.reply() < minCount) {
       throw simulation.failure(
           "GROUP_LINEARIZABLE",
-          id + " returned " + outcome.reply() + ", expected at least " + least);
+          id + " returned " + outcome.reply() + ", expected at least " + minCount);
     }
-    founding = outcome.founding();
-    told = Math.max(told, outcome.reply());
+    bootstrapId = outcome.founding();
+    acknowledged = Math.max(acknowledged, outcome.reply());
   }
 }

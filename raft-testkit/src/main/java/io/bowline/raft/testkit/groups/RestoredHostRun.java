@@ -59,7 +59,7 @@ public final class RestoredHostRun {
   public RestoredHostRun(long seed) {
     simulation = new Simulation(seed, null);
     random = simulation.random("restored host");
-    network = new SimulatedNetwork(simulation, NetworkSettings.calm(), 3);
+    network = new SimulatedNetwork(simulation, NetworkSettings.faultFree(), 3);
     machines = List.of(new Machine(0), new Machine(1), new Machine(2));
   }
 
@@ -78,7 +78,7 @@ public final class RestoredHostRun {
     await("GROUPS_SERVE", "no leader", () -> machines.stream().allMatch(Machine::knowsLeader));
 
     restored.crash();
-    SimulatedDisk copy = restored.disk.asSeen(random.split("copy"));
+    SimulatedDisk copy = restored.disk.cachedCopy(random.split("copy"));
     third.crash();
     restored.restart();
     commitWrite(); // Needs both hosts, so the witness has now recorded the later boot.
@@ -215,7 +215,8 @@ public final class RestoredHostRun {
       this.slot = slot;
       var timing =
           new DiskTiming(random.split("timing " + slot), random.logUniform(100_000, 5_000_000));
-      disk = new SimulatedDisk(random.split("disk " + slot), timing.forces(simulation, slot));
+      disk =
+          new SimulatedDisk(random.split("disk " + slot), timing.fsyncScheduler(simulation, slot));
       network.listen(Names.address(slot), slot);
     }
 
@@ -234,7 +235,7 @@ public final class RestoredHostRun {
               .cluster(Names.CLUSTER)
               .node(Names.id(slot))
               .transport(network.transport(life, Names.address(slot)));
-      EnvironmentInjector.enter(
+      EnvironmentInjector.inject(
           builder,
           new SimulatedEnvironment(
               simulation, life, new SimulatedClock(0, 0), files, ownRandom, 0, 0));

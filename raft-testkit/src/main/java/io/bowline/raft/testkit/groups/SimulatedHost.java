@@ -59,12 +59,12 @@ final class SimulatedHost {
 
   final int slot;
   final SimulatedDisk disk;
-  private final MultiGroupCluster world;
+  private final MultiGroupCluster cluster;
   private final Simulation simulation;
   private final Prng random;
   private final SimulatedClock clock;
   private @Nullable Running running;
-  private int lives;
+  private int startCount;
   private long diedAt;
 
   /** Once true, later starts resume their groups and never bootstrap. */
@@ -73,14 +73,14 @@ final class SimulatedHost {
   /** Whether restarts are disabled. */
   boolean staysDown;
 
-  SimulatedHost(MultiGroupCluster world, int slot) {
-    this.world = world;
-    this.simulation = world.simulation;
+  SimulatedHost(MultiGroupCluster cluster, int slot) {
+    this.cluster = cluster;
+    this.simulation = cluster.simulation;
     this.slot = slot;
     this.random = simulation.random("host " + slot);
     DiskTiming timing =
         new DiskTiming(random.split("timing"), random.logUniform(100_000, 10_000_000));
-    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
+    this.disk = new SimulatedDisk(random.split("disk"), timing.fsyncScheduler(simulation, slot));
     this.clock = new SimulatedClock(random.nextLong(1L << 50), random.nextLong(-200, 201));
   }
 
@@ -105,12 +105,12 @@ final class SimulatedHost {
 
   void start() {
     if (running == null && !staysDown) {
-      Life life = new Life(slot, ++lives);
+      Life life = new Life(slot, ++startCount);
       ProcessDisk files = disk.mount();
       long delay = random.nextBoolean() ? 0 : 200_000;
       SimulatedEnvironment environment =
           new SimulatedEnvironment(
-              simulation, life, clock, files, random.split("life " + lives), delay, 0);
+              simulation, life, clock, files, random.split("life " + startCount), delay, 0);
       Running fresh = new Running(life, files, environment, disk.failures());
       running = fresh;
       simulation.run(() -> open(fresh));
@@ -124,10 +124,10 @@ final class SimulatedHost {
             .node(Names.id(slot))
             .transport(
                 new ObservedTransport(
-                    world, slot, world.network.transport(fresh.life, Names.address(slot))))
+                    cluster, slot, cluster.network.transport(fresh.life, Names.address(slot))))
             .cacheBytes(random.nextBoolean() ? 0 : 1 << 20)
             .balanceLeaders();
-    EnvironmentInjector.enter(builder, fresh.environment);
+    EnvironmentInjector.inject(builder, fresh.environment);
     try {
       RaftHost host = builder.open();
       fresh.host = host;
@@ -138,7 +138,7 @@ final class SimulatedHost {
               (on, id) -> describe(fresh, on, id));
       openGroups();
     } catch (RaftException e) {
-      refused(fresh, String.valueOf(e.getMessage()));
+      onFailure(fresh, String.valueOf(e.getMessage()));
     }
   }
 
@@ -149,7 +149,7 @@ final class SimulatedHost {
       return;
     }
     Map<GroupId, Membership> initial = new TreeMap<>();
-    world.groups.values().stream()
+    cluster.groups.values().stream()
         .filter(group -> group.slots.contains(slot))
         .forEach(group -> initial.put(group.id, group.initial()));
     var unused =
@@ -166,8 +166,8 @@ final class SimulatedHost {
         .forEach(
             (id, problem) -> {
               boolean isRace = problem.contains("open on this host") || problem.contains("in use");
-              if (!world.group(id).isGoing && !isRace) {
-                refused(life, problem);
+              if (!cluster.group(id).isBeingRecreated && !isRace) {
+                onFailure(life, problem);
               }
             });
   }
@@ -176,7 +176,7 @@ final class SimulatedHost {
    * Handles a halt or failed start. After an injected disk error the host is restarted; any other
    * cause fails the run.
    */
-  private void refused(Running life, String problem) {
+  private void onFailure(Running life, String problem) {
     if (life.life.isDead()) {
       return;
     } else if (disk.failures() == life.failuresBefore) {
@@ -195,7 +195,7 @@ final class SimulatedHost {
   }
 
   private GroupBuilder<?, ?> describe(Running life, RaftHost on, GroupId id) {
-    ReferenceGroup group = world.group(id);
+    ReferenceGroup group = cluster.group(id);
     HashingStateMachine replica = new HashingStateMachine(group, slot);
     if (!on.groups().containsKey(id)) {
       life.replicas.put(id, replica);
@@ -210,7 +210,7 @@ final class SimulatedHost {
             new RaftListener() {
               @Override
               public void leadershipGained(long term) {
-                group.leads(slot, term);
+                group.recordLeader(slot, term);
               }
 
               @Override
@@ -220,7 +220,7 @@ final class SimulatedHost {
                     && reason.contains("a write to the log failed")) {
                   requireAllHalt(life);
                 }
-                refused(life, reason);
+                onFailure(life, reason);
               }
             });
   }
@@ -268,7 +268,7 @@ final class SimulatedHost {
       diedAt = simulation.now();
       ends.life.end();
       ends.disk.die();
-      world.network.crashed(ends.life);
+      cluster.network.crashed(ends.life);
     }
   }
 

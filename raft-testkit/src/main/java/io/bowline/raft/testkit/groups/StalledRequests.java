@@ -35,8 +35,8 @@ final class StalledRequests {
       return false;
     }
     if (capturing) {
-      requestIds.add(request.errand());
+      requestIds.add(request.requestId());
     }
-    return requestIds.contains(request.errand());
+    return requestIds.contains(request.requestId());
   }
 }

@@ -48,15 +48,15 @@ public final class FaultArbitraries {
     this.clients = clients;
   }
 
-  static Arbitrary<Long> millis(long least, long most) {
+  static Arbitrary<Long> millis(long min, long max) {
     return Arbitraries.longs()
-        .between(least, most)
+        .between(min, max)
         .withDistribution(RandomDistribution.uniform())
         .withoutEdgeCases();
   }
 
-  private static Arbitrary<Long> nanos(long leastMillis, long mostMillis) {
-    return millis(leastMillis, mostMillis).map(some -> some * NANOS_PER_MILLI);
+  private static Arbitrary<Long> nanos(long minMillis, long maxMillis) {
+    return millis(minMillis, maxMillis).map(value -> value * NANOS_PER_MILLI);
   }
 
   private Arbitrary<NodeId> node() {
@@ -64,12 +64,12 @@ public final class FaultArbitraries {
         IntStream.rangeClosed(1, nodes).mapToObj(number -> NodeId.of("n" + number)).toList());
   }
 
-  private Arbitrary<SortedSet<NodeId>> side() {
+  private Arbitrary<SortedSet<NodeId>> nodeSubset() {
     return node().set().ofMinSize(1).ofMaxSize(Math.max(1, nodes - 1)).map(TreeSet::new);
   }
 
-  private static Arbitrary<Double> percent(int most) {
-    return Arbitraries.integers().between(1, most).map(some -> some / 100.0);
+  private static Arbitrary<Double> percent(int max) {
+    return Arbitraries.integers().between(1, max).map(value -> value / 100.0);
   }
 
   /** Generates the probability that an unsynced sector survives a power cut. */
@@ -78,11 +78,11 @@ public final class FaultArbitraries {
   }
 
   /** Generates the number of disk mutations until a process crashes. */
-  private static Arbitrary<Integer> changes() {
+  private static Arbitrary<Integer> mutationCount() {
     return Arbitraries.integers().between(1, 20);
   }
 
-  private static Arbitrary<Long> order() {
+  private static Arbitrary<Long> shuffleSeed() {
     return Arbitraries.longs().between(0, Integer.MAX_VALUE).dontShrink();
   }
 
@@ -98,8 +98,8 @@ public final class FaultArbitraries {
    * both directions.
    */
   public Arbitrary<Fault> partitions() {
-    return Combinators.combine(side(), Arbitraries.of(0, 1, 2))
-        .as((side, way) -> new NetworkFault.Partition(side, way != 2, way != 1));
+    return Combinators.combine(nodeSubset(), Arbitraries.of(0, 1, 2))
+        .as((side, direction) -> new NetworkFault.Partition(side, direction != 2, direction != 1));
   }
 
   /**
@@ -107,7 +107,7 @@ public final class FaultArbitraries {
    * node.
    */
   public Arbitrary<Fault> bridges() {
-    return Combinators.combine(node(), side()).as(NetworkFault.Bridge::new);
+    return Combinators.combine(node(), nodeSubset()).as(NetworkFault.Bridge::new);
   }
 
   /**
@@ -115,7 +115,8 @@ public final class FaultArbitraries {
    * different order.
    */
   public Arbitrary<Fault> flappings() {
-    return Combinators.combine(side(), nanos(50, 1_000), order()).as(NetworkFault.Swizzle::new);
+    return Combinators.combine(nodeSubset(), nanos(50, 1_000), shuffleSeed())
+        .as(NetworkFault.Swizzle::new);
   }
 
   /** Generates faults that multiply the latency from one node to another by 5 to 50. */
@@ -176,14 +177,14 @@ public final class FaultArbitraries {
 
   /** Generates faults in which each send resets its connection with a probability of 0.1% to 2%. */
   public Arbitrary<Fault> resets() {
-    return Arbitraries.integers().between(1, 20).map(some -> new NetworkFault.Resets(some / 1e3));
+    return Arbitraries.integers().between(1, 20).map(value -> new NetworkFault.Resets(value / 1e3));
   }
 
   /** Generates faults that flip bits in each message with a probability of 0.1% to 2%. */
   public Arbitrary<Fault> corruption() {
     return Arbitraries.integers()
         .between(1, 20)
-        .map(some -> new NetworkFault.Corruption(some / 1e3));
+        .map(value -> new NetworkFault.Corruption(value / 1e3));
   }
 
   // ---- Process and machine faults
@@ -199,7 +200,7 @@ public final class FaultArbitraries {
    */
   public Arbitrary<Fault> crashesInCalls() {
     Arbitrary<Double> kept = Arbitraries.of(Double.NaN, 0.0, 0.5, 1.0);
-    return Combinators.combine(node(), changes(), kept).as(NodeFault.CrashInCall::new);
+    return Combinators.combine(node(), mutationCount(), kept).as(NodeFault.CrashInCall::new);
   }
 
   /** Generates power cuts of one machine, which may lose some or all of its unsynced data. */
@@ -209,7 +210,8 @@ public final class FaultArbitraries {
 
   /** Generates power cuts that are followed by a second power cut during recovery. */
   public Arbitrary<Fault> doublePowerCuts() {
-    return Combinators.combine(node(), changes(), survival()).as(NodeFault.DoublePowerCut::new);
+    return Combinators.combine(node(), mutationCount(), survival())
+        .as(NodeFault.DoublePowerCut::new);
   }
 
   /** Generates simultaneous power cuts of all machines. */
@@ -260,7 +262,7 @@ public final class FaultArbitraries {
   public Arbitrary<Fault> clockRates() {
     return Combinators.combine(
             node(), Arbitraries.longs().between(1, 50), Arbitraries.of(1_000L, -1_000L))
-        .as((id, permille, way) -> new ClockFault.ClockRate(id, permille * way));
+        .as((id, permille, direction) -> new ClockFault.ClockRate(id, permille * direction));
   }
 
   /** Generates faults that suspend a machine, including its clock, for 1 to 15 seconds. */

@@ -23,8 +23,8 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
   private final Duration within;
   private final Duration shortest;
   private final Duration longest;
-  private final int fewest;
-  private final int most;
+  private final int minFaults;
+  private final int maxFaults;
 
   FaultScheduleArbitrary(Arbitrary<Fault> fault) {
     this(fault, Duration.ofSeconds(10), Duration.ofMillis(100), Duration.ofSeconds(5), 0, 6);
@@ -35,8 +35,8 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
       Duration within,
       Duration shortest,
       Duration longest,
-      int fewest,
-      int most) {
+      int minFaults,
+      int maxFaults) {
     if (shortest.isNegative() || longest.compareTo(shortest) < 0 || within.isNegative()) {
       throw new IllegalArgumentException(
           "durations must be non-negative with minimum <= maximum, got faults lasting "
@@ -46,19 +46,19 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
               + " and starting within "
               + within);
     }
-    if (fewest < 0 || most < fewest) {
+    if (minFaults < 0 || maxFaults < minFaults) {
       throw new IllegalArgumentException(
           "the fault count must be non-negative with minimum <= maximum, got "
-              + fewest
+              + minFaults
               + " to "
-              + most);
+              + maxFaults);
     }
     this.fault = fault;
     this.within = within;
     this.shortest = shortest;
     this.longest = longest;
-    this.fewest = fewest;
-    this.most = most;
+    this.minFaults = minFaults;
+    this.maxFaults = maxFaults;
   }
 
   /**
@@ -67,7 +67,7 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
    * @throws IllegalArgumentException if the time is negative
    */
   public FaultScheduleArbitrary within(Duration time) {
-    return new FaultScheduleArbitrary(fault, time, shortest, longest, fewest, most);
+    return new FaultScheduleArbitrary(fault, time, shortest, longest, minFaults, maxFaults);
   }
 
   /**
@@ -76,20 +76,20 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
    *
    * @throws IllegalArgumentException if the minimum is negative or exceeds the maximum
    */
-  public FaultScheduleArbitrary lasting(Duration least, Duration longestTime) {
-    return new FaultScheduleArbitrary(fault, within, least, longestTime, fewest, most);
+  public FaultScheduleArbitrary lasting(Duration min, Duration max) {
+    return new FaultScheduleArbitrary(fault, within, min, max, minFaults, maxFaults);
   }
 
   /** Returns a copy that generates at least {@code count} faults, raising the maximum if needed. */
   public FaultScheduleArbitrary atLeast(int count) {
     return new FaultScheduleArbitrary(
-        fault, within, shortest, longest, count, Math.max(count, most));
+        fault, within, shortest, longest, count, Math.max(count, maxFaults));
   }
 
   /** Returns a copy that generates at most {@code count} faults, lowering the minimum if needed. */
   public FaultScheduleArbitrary atMost(int count) {
     return new FaultScheduleArbitrary(
-        fault, within, shortest, longest, Math.min(fewest, count), count);
+        fault, within, shortest, longest, Math.min(minFaults, count), count);
   }
 
   @Override
@@ -102,10 +102,14 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
             .as(
                 (at, one, length) ->
                     new Strike(at * NANOS_PER_MILLI, one, length * NANOS_PER_MILLI));
-    return strike.list().ofMinSize(fewest).ofMaxSize(most).map(FaultScheduleArbitrary::inOrder);
+    return strike
+        .list()
+        .ofMinSize(minFaults)
+        .ofMaxSize(maxFaults)
+        .map(FaultScheduleArbitrary::sortedByStartTime);
   }
 
-  private static FaultSchedule inOrder(List<Strike> strikes) {
+  private static FaultSchedule sortedByStartTime(List<Strike> strikes) {
     return new FaultSchedule(
         strikes.stream().sorted(Comparator.comparingLong(Strike::atNanos)).toList());
   }

@@ -18,10 +18,10 @@ import net.jqwik.api.lifecycle.TryLifecycleContext;
 /** The jqwik lifecycle hook that implements {@link Pictured}. Only jqwik instantiates it. */
 public final class PictureHook implements AroundPropertyHook, AroundTryHook {
   /** Whether the property's first failure occurred again when its run was replayed. */
-  private enum First {
+  private enum FirstFailure {
     NONE_YET,
-    REPEATS,
-    DOES_NOT
+    REPRODUCIBLE,
+    NOT_REPRODUCIBLE
   }
 
   /** Creates the hook; called by jqwik. */
@@ -30,17 +30,17 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
   @Override
   public TryExecutionResult aroundTry(
       TryLifecycleContext context, TryExecutor attempt, List<Object> parameters) {
-    Store<First> first =
-        Store.getOrCreate(PictureHook.class, Lifespan.PROPERTY, () -> First.NONE_YET);
-    if (first.get() == First.DOES_NOT) {
+    Store<FirstFailure> first =
+        Store.getOrCreate(PictureHook.class, Lifespan.PROPERTY, () -> FirstFailure.NONE_YET);
+    if (first.get() == FirstFailure.NOT_REPRODUCIBLE) {
       // Pass every shrunk sample, so that jqwik reports the original.
       return TryExecutionResult.satisfied();
     }
     TryExecutionResult result = attempt.execute(parameters);
-    if (first.get() == First.NONE_YET
-        && result.throwable().orElse(null) instanceof RaftProperty.Failed failed) {
-      boolean repeats = Repetition.holds(failed.found, failed.application);
-      first.update(none -> repeats ? First.REPEATS : First.DOES_NOT);
+    if (first.get() == FirstFailure.NONE_YET
+        && result.throwable().orElse(null) instanceof RaftProperty.ReplayableFailure failed) {
+      boolean repeats = Repetition.holds(failed.campaignFailure, failed.application);
+      first.update(none -> repeats ? FirstFailure.REPRODUCIBLE : FirstFailure.NOT_REPRODUCIBLE);
       if (!repeats) {
         return TryExecutionResult.falsified(
             new AssertionError(
@@ -54,18 +54,21 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
   public PropertyExecutionResult aroundProperty(
       PropertyLifecycleContext context, PropertyExecutor property) {
     PropertyExecutionResult result = property.execute();
-    if (result.throwable().orElse(null) instanceof RaftProperty.Failed failed) {
+    if (result.throwable().orElse(null) instanceof RaftProperty.ReplayableFailure failed) {
       String name =
           context.containerClass().getSimpleName() + "." + context.targetMethod().getName();
       return result.mapToFailed(
-          new AssertionError(failed.getMessage() + "\npicture  " + draw(name, failed), failed));
+          new AssertionError(
+              failed.getMessage() + "\npicture  " + writeDiagram(name, failed), failed));
     }
     return result;
   }
 
-  private static String draw(String name, RaftProperty.Failed failed) {
+  private static String writeDiagram(String name, RaftProperty.ReplayableFailure failed) {
     try {
-      return Drawing.of(name, failed.found.plan(), failed.application).toAbsolutePath().toString();
+      return Drawing.of(name, failed.campaignFailure.plan(), failed.application)
+          .toAbsolutePath()
+          .toString();
     } catch (IOException e) {
       return "not written: " + e;
     }

@@ -10,7 +10,7 @@ import net.jqwik.api.arbitraries.ListArbitrary;
 
 /** Creates jqwik arbitraries for property-based tests of a simulated cluster. */
 public final class RaftArbitraries {
-  private static final int MOST_COMMANDS = 60;
+  private static final int MAX_COMMANDS = 60;
 
   private RaftArbitraries() {}
 
@@ -44,7 +44,7 @@ public final class RaftArbitraries {
    * default and shrinks towards fewer and simpler commands.
    */
   public static <C> ListArbitrary<C> commands(Arbitrary<C> command) {
-    return command.list().ofMinSize(1).ofMaxSize(MOST_COMMANDS);
+    return command.list().ofMinSize(1).ofMaxSize(MAX_COMMANDS);
   }
 
   /**

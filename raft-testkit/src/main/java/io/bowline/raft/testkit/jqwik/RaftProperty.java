@@ -14,16 +14,17 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
  */
 public final class RaftProperty {
   /** A failure that carries the plan and application needed to replay it. */
-  static final class Failed extends AssertionError {
+  static final class ReplayableFailure extends AssertionError {
     private static final long serialVersionUID = 1L;
 
-    final transient CampaignFailure found;
+    final transient CampaignFailure campaignFailure;
     final transient Application<?, ?> application;
 
-    Failed(RunPlan plan, Application<?, ?> application, SimulationFailure seen) {
-      super(seen.getMessage(), seen);
-      this.found =
-          new CampaignFailure(plan, seen.check(), seen.step(), String.valueOf(seen.getMessage()));
+    ReplayableFailure(RunPlan plan, Application<?, ?> application, SimulationFailure violation) {
+      super(violation.getMessage(), violation);
+      this.campaignFailure =
+          new CampaignFailure(
+              plan, violation.check(), violation.step(), String.valueOf(violation.getMessage()));
       this.application = application;
     }
   }
@@ -38,9 +39,9 @@ public final class RaftProperty {
    */
   public static RunReport run(RunPlan plan, Application<?, ?> application) {
     RunReport report = new SimulatedRun(plan, RunObserver.NONE, application).run();
-    SimulationFailure seen = report.failure();
-    if (seen != null) {
-      throw new Failed(plan, application, seen);
+    SimulationFailure violation = report.failure();
+    if (violation != null) {
+      throw new ReplayableFailure(plan, application, violation);
     }
     return report;
   }

@@ -22,13 +22,13 @@ final class FailureReport {
 
   private final Class<?> type;
   private final Method test;
-  private final int mostReplays;
+  private final int maxReplays;
 
   /** Marks an error whose message is already a full report, so that it is not wrapped twice. */
-  static final class Told extends AssertionError {
+  static final class ReportedFailure extends AssertionError {
     private static final long serialVersionUID = 1L;
 
-    Told(String message, Throwable cause) {
+    ReportedFailure(String message, Throwable cause) {
       super(message, cause);
     }
   }
@@ -39,10 +39,10 @@ final class FailureReport {
    * @param type the running test class, which may be a subclass of the class that declares the
    *     method
    */
-  FailureReport(Class<?> type, Method test, int mostReplays) {
+  FailureReport(Class<?> type, Method test, int maxReplays) {
     this.type = type;
     this.test = test;
-    this.mostReplays = mostReplays;
+    this.maxReplays = maxReplays;
   }
 
   /**
@@ -50,42 +50,43 @@ final class FailureReport {
    * diagram.
    */
   AssertionError of(
-      RunPlan plan, Application<?, ?> application, String check, long step, Throwable seen) {
-    String what =
-        check.equals(UNCAUGHT) ? UNCAUGHT + ": " + seen : String.valueOf(seen.getMessage());
+      RunPlan plan, Application<?, ?> application, String check, long step, Throwable error) {
+    String summary =
+        check.equals(UNCAUGHT) ? UNCAUGHT + ": " + error : String.valueOf(error.getMessage());
     if (check.equals(SimulationFailure.HISTORY_UNDECIDED)) {
-      return new Told(what + "\n" + replay(plan.seed()), seen); // There is no violation to shrink.
+      return new ReportedFailure(
+          summary + "\n" + replayLine(plan.seed()), error); // There is no violation to shrink.
     }
-    CampaignFailure found = new CampaignFailure(plan, check, step, what);
+    CampaignFailure found = new CampaignFailure(plan, check, step, summary);
     if (!Repetition.holds(found, application)) {
-      return new Told(Repetition.DOES_NOT_REPEAT + "\nthis time " + what, seen);
+      return new ReportedFailure(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary, error);
     }
-    StringBuilder text = new StringBuilder(what).append('\n').append(replay(plan.seed()));
+    StringBuilder text = new StringBuilder(summary).append('\n').append(replayLine(plan.seed()));
     RunPlan shown = plan;
-    if (mostReplays > 0) {
+    if (maxReplays > 0) {
       Shrinker.Shrunk shrunk =
-          new Shrinker(found, application, mostReplays, progress -> {}).shrink();
+          new Shrinker(found, application, maxReplays, progress -> {}).shrink();
       shown = shrunk.failure().plan();
-      text.append(shrunk.reproduced() ? smaller(shrunk) : "");
+      text.append(shrunk.reproduced() ? describeShrunkPlan(shrunk) : "");
     }
-    text.append("\npicture  ").append(draw(shown, application));
-    return new Told(text.toString(), seen);
+    text.append("\npicture  ").append(writeDiagram(shown, application));
+    return new ReportedFailure(text.toString(), error);
   }
 
   /** Adds the seed and replay command to an assertion failure from the test method itself. */
-  AssertionError ofMethod(long seed, Throwable thrown) {
-    String what = String.format(Locale.ROOT, "with seed 0x%X: %s", seed, thrown.getMessage());
-    return new Told(what + "\n" + replay(seed), thrown);
+  AssertionError ofTestAssertion(long seed, Throwable thrown) {
+    String summary = String.format(Locale.ROOT, "with seed 0x%X: %s", seed, thrown.getMessage());
+    return new ReportedFailure(summary + "\n" + replayLine(seed), thrown);
   }
 
   /** Returns the report line with the command that reruns only this test and seed. */
-  String replay(long seed) {
+  String replayLine(long seed) {
     return "replay   "
-        + RerunCommand.here().running(type, test)
+        + RerunCommand.forWorkingDirectory().commandFor(type, test)
         + String.format(Locale.ROOT, " -D%s=0x%X", SimTestExtension.SEED, seed);
   }
 
-  private static String smaller(Shrinker.Shrunk shrunk) {
+  private static String describeShrunkPlan(Shrinker.Shrunk shrunk) {
     RunPlan plan = shrunk.failure().plan();
     FaultSchedule schedule = plan.schedule();
     int left = schedule == null ? 0 : schedule.strikes().size();
@@ -129,10 +130,10 @@ final class FailureReport {
     return text.append("\"\"\")").toString();
   }
 
-  private String draw(RunPlan plan, Application<?, ?> application) {
+  private String writeDiagram(RunPlan plan, Application<?, ?> application) {
     try {
       Path file = Drawing.of(type.getSimpleName() + "." + test.getName(), plan, application);
-      return RerunCommand.here().shown(file).toString();
+      return RerunCommand.forWorkingDirectory().relativeToRoot(file).toString();
     } catch (IOException e) {
       return "not written: " + e;
     }

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param module the directory of the module in which the test runs
  */
 record RerunCommand(@Nullable Path root, Path module) {
-  static RerunCommand here() {
-    return around(Path.of("").toAbsolutePath());
+  static RerunCommand forWorkingDirectory() {
+    return forModule(Path.of("").toAbsolutePath());
   }
 
-  static RerunCommand around(Path module) {
+  static RerunCommand forModule(Path module) {
     Path root = null;
     for (Path up = module; up != null && Files.exists(up.resolve("pom.xml")); up = up.getParent()) {
       root = up;
@@ -25,27 +25,30 @@ record RerunCommand(@Nullable Path root, Path module) {
   }
 
   /** Returns a command such as {@code mvn -q test -Dtest=BankSimTest#keepsBalance}. */
-  String running(Class<?> type, Method test) {
+  String commandFor(Class<?> type, Method test) {
     String name = type.getName().substring(type.getPackageName().length()).replaceFirst("^\\.", "");
-    String which = name + "#" + test.getName();
+    String selector = name + "#" + test.getName();
     if (root == null) {
-      return which + " with";
+      return selector + " with";
     }
     // -am also builds upstream modules, which must not fail for lacking this test.
-    String where =
+    String moduleOptions =
         root.equals(module)
             ? ""
             : "-pl "
                 + root.relativize(module).toString().replace('\\', '/')
                 + " -am -Dsurefire.failIfNoSpecifiedTests=false ";
-    return "mvn -q " + where + "test -Dtest=" + (which.contains("$") ? "'" + which + "'" : which);
+    return "mvn -q "
+        + moduleOptions
+        + "test -Dtest="
+        + (selector.contains("$") ? "'" + selector + "'" : selector);
   }
 
   /**
    * Converts a module-relative path to a path relative to the project root, where the user runs the
    * command.
    */
-  Path shown(Path file) {
+  Path relativeToRoot(Path file) {
     return root == null || file.isAbsolute() ? file : root.relativize(module).resolve(file);
   }
 }

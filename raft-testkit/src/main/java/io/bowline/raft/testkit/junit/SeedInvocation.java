@@ -57,9 +57,9 @@ final class SeedInvocation
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
-    boolean told = thrown instanceof FailureReport.Told;
-    throw !told && thrown instanceof AssertionError
-        ? failure.ofMethod(plan.seed(), thrown)
+    boolean alreadyReported = thrown instanceof FailureReport.ReportedFailure;
+    throw !alreadyReported && thrown instanceof AssertionError
+        ? failure.ofTestAssertion(plan.seed(), thrown)
         : thrown;
   }
 

@@ -47,20 +47,20 @@ public final class SimCluster {
   }
 
   /** Like {@link #run(Application)}, but with a custom plan derived from {@link #plan()}. */
-  public RunReport run(RunPlan changed, Application<?, ?> application) {
+  public RunReport run(RunPlan customPlan, Application<?, ?> application) {
     used = true;
     RunReport report;
     try {
-      report = new SimulatedRun(changed, RunObserver.NONE, application).run();
+      report = new SimulatedRun(customPlan, RunObserver.NONE, application).run();
     } catch (RuntimeException | AssertionError thrown) {
-      throw failure.of(changed, application, FailureReport.UNCAUGHT, 0, thrown);
+      throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown);
     }
     stateCalls.add(report.stateCalls());
-    SimulationFailure seen = report.failure();
+    SimulationFailure violation = report.failure();
     // Record the randomly chosen sizes in the plan. It still describes the same run.
-    if (seen != null) {
-      RunPlan drawn = changed.withNodes(report.nodes()).withClients(report.clients());
-      throw failure.of(drawn, application, seen.check(), seen.step(), seen);
+    if (violation != null) {
+      RunPlan drawn = customPlan.withNodes(report.nodes()).withClients(report.clients());
+      throw failure.of(drawn, application, violation.check(), violation.step(), violation);
     }
     return report;
   }

@@ -5,14 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /** See {@link Models#counter}. */
 final class CounterModel implements Model<Long, Call, String> {
-  private final boolean grows;
+  private final boolean monotonic;
 
   CounterModel() {
     this(false);
   }
 
-  private CounterModel(boolean grows) {
-    this.grows = grows;
+  private CounterModel(boolean monotonic) {
+    this.monotonic = monotonic;
   }
 
   @Override
@@ -41,7 +41,7 @@ final class CounterModel implements Model<Long, Call, String> {
 
   @Override
   public boolean mayStillAnswer(Long state, Call call, String output) {
-    return !grows || state + amount(call) <= Long.parseLong(output);
+    return !monotonic || state + amount(call) <= Long.parseLong(output);
   }
 
   @Override

@@ -30,16 +30,16 @@ final class CounterexampleMinimizer<S, I, O> {
   }
 
   Verdict<I, O> verdict(Object key, long searched) {
-    dropTheEnd();
+    trimToShortestPrefix();
     for (int size = Math.max(1, kept.size() / 2); size >= 1; size /= 2) {
       minimal = true; // only the last pass, over single replies, decides minimality
-      dropInRuns(size);
+      dropChunks(size);
     }
     return new Verdict.Violated<>(searched + steps, key, List.copyOf(kept), others(), minimal);
   }
 
   /** Finds the shortest contradictory prefix of the replies by binary search. */
-  private void dropTheEnd() {
+  private void trimToShortestPrefix() {
     int enough = kept.size();
     int tooFew = 0;
     while (enough - tooFew > 1) {
@@ -57,7 +57,7 @@ final class CounterexampleMinimizer<S, I, O> {
    * Tries to discard replies in chunks of the given size. One pass suffices because discarding a
    * reply never creates a contradiction.
    */
-  private void dropInRuns(int size) {
+  private void dropChunks(int size) {
     for (int from = 0; from < kept.size(); ) {
       int to = Math.min(from + size, kept.size());
       List<Operation<I, O>> rest = new ArrayList<>(kept);
@@ -76,7 +76,7 @@ final class CounterexampleMinimizer<S, I, O> {
     }
     long left = Math.max(1, budget.steps() - steps);
     LinearizationSearch<S, I, O> search =
-        new LinearizationSearch<>(model, forgettingAllBut(some), new Budget(left, budget.bytes()));
+        new LinearizationSearch<>(model, keepOnlyRepliesOf(some), new Budget(left, budget.bytes()));
     LinearizationSearch.Result result = search.run();
     steps += search.steps();
     if (result == LinearizationSearch.Result.GAVE_UP) {
@@ -85,10 +85,10 @@ final class CounterexampleMinimizer<S, I, O> {
     return result == LinearizationSearch.Result.NONE;
   }
 
-  private List<Operation<I, O>> forgettingAllBut(List<Operation<I, O>> some) {
+  private List<Operation<I, O>> keepOnlyRepliesOf(List<Operation<I, O>> some) {
     List<Operation<I, O>> all = new ArrayList<>(some);
     for (Operation<I, O> operation : operations) {
-      if (!containsThis(some, operation)) {
+      if (!containsInstance(some, operation)) {
         all.add(operation.forgotten());
       }
     }
@@ -96,7 +96,7 @@ final class CounterexampleMinimizer<S, I, O> {
   }
 
   /** Compares by identity, because a history may contain equal operations. */
-  private static <T> boolean containsThis(List<T> some, T one) {
+  private static <T> boolean containsInstance(List<T> some, T one) {
     for (T each : some) {
       if (each == one) {
         return true;
@@ -108,7 +108,7 @@ final class CounterexampleMinimizer<S, I, O> {
   private List<Operation<I, O>> others() {
     long end = kept.get(kept.size() - 1).returned();
     return operations.stream()
-        .filter(op -> !containsThis(kept, op))
+        .filter(op -> !containsInstance(kept, op))
         .filter(op -> op.invoked() <= end && !model.isRead(op.input()))
         .map(Operation::forgotten)
         .toList();

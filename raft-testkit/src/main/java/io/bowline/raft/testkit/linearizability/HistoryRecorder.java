@@ -14,10 +14,10 @@ import java.util.List;
 public final class HistoryRecorder<I, O> {
   /** A handle for recording the outcome of a pending operation. */
   public final class Asked {
-    private final int place;
+    private final int index;
 
-    private Asked(int place) {
-      this.place = place;
+    private Asked(int index) {
+      this.index = index;
     }
 
     /**
@@ -26,19 +26,19 @@ public final class HistoryRecorder<I, O> {
      * @throws IllegalStateException if a reply was already recorded
      */
     public void returned(O output) {
-      answer(place, output);
+      answer(index, output);
     }
 
     /**
      * Omits the operation from the history. Call this only if it is certain never to take effect.
      */
     public void hadNoEffect() {
-      leaveOut(place);
+      leaveOut(index);
     }
   }
 
   private final List<Operation<I, O>> operations = new ArrayList<>();
-  private final List<Boolean> counts = new ArrayList<>();
+  private final List<Boolean> included = new ArrayList<>();
   private long position;
 
   /** Creates an empty recorder. */
@@ -52,29 +52,29 @@ public final class HistoryRecorder<I, O> {
    */
   public synchronized Asked invoked(int client, I input) {
     operations.add(Operation.unknown(client, input, ++position));
-    counts.add(true);
+    included.add(true);
     return new Asked(operations.size() - 1);
   }
 
-  private synchronized void answer(int place, O output) {
-    Operation<I, O> asked = operations.get(place);
+  private synchronized void answer(int index, O output) {
+    Operation<I, O> asked = operations.get(index);
     Operation<I, O> done =
         Operation.completed(asked.client(), asked.input(), output, asked.invoked(), ++position);
     if (asked.isKnown()) {
       throw new IllegalStateException("answered twice: " + asked + " and " + done);
     }
-    operations.set(place, done);
+    operations.set(index, done);
   }
 
-  private synchronized void leaveOut(int place) {
-    counts.set(place, false);
+  private synchronized void leaveOut(int index) {
+    included.set(index, false);
   }
 
   /** Returns a copy of the history so far. Operations without a reply have an unknown outcome. */
   public synchronized List<Operation<I, O>> history() {
     List<Operation<I, O>> history = new ArrayList<>();
     for (int i = 0; i < operations.size(); i++) {
-      if (counts.get(i)) {
+      if (included.get(i)) {
         history.add(operations.get(i));
       }
     }

@@ -81,13 +81,13 @@ public final class LinearizabilityChecker<S, I, O> {
   public long require(List<Operation<I, O>> history, HistoryText<I, O> text, Path file) {
     Verdict<I, O> verdict = check(history);
     if (!(verdict instanceof Verdict.Linearizable)) {
-      String kept = keep(text.format(history), file);
+      String kept = save(text.format(history), file);
       throw new AssertionError(verdict + System.lineSeparator() + "history  " + kept);
     }
     return verdict.steps();
   }
 
-  private static String keep(String text, Path file) {
+  private static String save(String text, Path file) {
     try {
       Path folder = file.toAbsolutePath().getParent();
       if (folder != null) {

@@ -34,7 +34,7 @@ final class LinearizationSearch<S, I, O> {
   private static final class Node<I, O> {
     final @Nullable Operation<I, O> operation;
     final int index;
-    @Nullable Node<I, O> twin; // the previous equal request with an unknown outcome
+    @Nullable Node<I, O> previousEqual; // the previous equal request with an unknown outcome
     Node<I, O> before = this;
     Node<I, O> after = this;
     Node<I, O> returnsBefore = this;
@@ -45,14 +45,14 @@ final class LinearizationSearch<S, I, O> {
       this.index = index;
     }
 
-    void lift() {
+    void unlink() {
       before.after = after;
       after.before = before;
       returnsBefore.returnsAfter = returnsAfter;
       returnsAfter.returnsBefore = returnsBefore;
     }
 
-    void unlift() {
+    void relink() {
       before.after = this;
       after.before = this;
       returnsBefore.returnsAfter = this;
@@ -66,14 +66,14 @@ final class LinearizationSearch<S, I, O> {
   private final Model<S, I, O> model;
   private final Budget budget;
   private final Predicate<S> reachable;
-  private final Node<I, O> ring = new Node<>(null, -1); // list head, in the order to try
+  private final Node<I, O> candidates = new Node<>(null, -1); // list head, in the order to try
   // precedes unknown operations without hints
-  private final Node<I, O> open = new Node<>(null, -1);
+  private final Node<I, O> unknownSection = new Node<>(null, -1);
   private final Node<I, O> returns = new Node<>(null, -1); // list head, in order of return
   private final int completed;
   private final int unknown;
   private long steps;
-  private boolean cut;
+  private boolean hitUnknownLimit;
 
   LinearizationSearch(Model<S, I, O> model, List<Operation<I, O>> operations, Budget budget) {
     this.model = model;
@@ -98,10 +98,10 @@ final class LinearizationSearch<S, I, O> {
     Map<I, Node<I, O>> twins = new HashMap<>();
     for (Operation<I, O> op : openEnded) {
       Node<I, O> node = new Node<>(op, nodes.size() - completed);
-      node.twin = twins.put(op.input(), node);
+      node.previousEqual = twins.put(op.input(), node);
       nodes.add(node);
     }
-    linkTrials(nodes);
+    linkCandidates(nodes);
   }
 
   private static <I, O> O output(Operation<I, O> op) {
@@ -128,18 +128,18 @@ final class LinearizationSearch<S, I, O> {
    * Links hinted operations in hint order, then completed and finally unknown operations in
    * invocation order.
    */
-  private void linkTrials(List<Node<I, O>> nodes) {
+  private void linkCandidates(List<Node<I, O>> nodes) {
     List<Node<I, O>> order = new ArrayList<>(nodes);
-    order.add(completed, open);
+    order.add(completed, unknownSection);
     order.sort(Comparator.comparingLong(LinearizationSearch::rank)); // relies on a stable sort
-    Node<I, O> last = ring;
+    Node<I, O> last = candidates;
     for (Node<I, O> node : order) {
       node.before = last;
       last.after = node;
       last = node;
     }
-    last.after = ring;
-    ring.before = last;
+    last.after = candidates;
+    candidates.before = last;
   }
 
   private static long rank(Node<?, ?> node) {
@@ -164,36 +164,36 @@ final class LinearizationSearch<S, I, O> {
 
   Result run() {
     for (int inRow = 1; ; inRow *= 4) {
-      cut = false;
+      hitUnknownLimit = false;
       Result result = run(Math.min(inRow, unknown));
-      if (result != Result.NONE || !cut) {
+      if (result != Result.NONE || !hitUnknownLimit) {
         return result;
       }
     }
   }
 
   /** Runs one pass, with a limit on consecutive operations of unknown outcome. */
-  private Result run(int mostInRow) {
+  private Result run(int maxInRow) {
     VisitedStateCache<S> tried = new VisitedStateCache<>(completed, unknown);
     Deque<Choice<S, I, O>> path = new ArrayDeque<>();
     S state = model.initial();
     int inRow = 0;
-    Node<I, O> next = ring.after;
+    Node<I, O> next = candidates.after;
     Result result = Result.FOUND;
     while (returns.returnsAfter != returns) {
       if (steps > budget.steps() || tried.bytes() > budget.bytes()) {
         result = Result.GAVE_UP;
         break;
       }
-      S after = next.operation == null ? null : take(next, state, inRow, mostInRow, tried);
+      S after = next.operation == null ? null : tryApply(next, state, inRow, maxInRow, tried);
       if (after != null) {
         path.push(new Choice<>(next, state, inRow));
-        next.lift();
+        next.unlink();
         state = after;
-        inRow = rowBehind(operation(next), inRow);
-        next = ring.after;
-      } else if (next != ring) {
-        next = afterFailed(next);
+        inRow = unknownRunAfter(operation(next), inRow);
+        next = candidates.after;
+      } else if (next != candidates) {
+        next = nextCandidate(next);
       } else if (path.isEmpty()) {
         return Result.NONE;
       } else {
@@ -205,7 +205,7 @@ final class LinearizationSearch<S, I, O> {
       }
     }
     while (!path.isEmpty()) {
-      path.pop().node().unlift(); // restore the lists for the next pass
+      path.pop().node().relink(); // restore the lists for the next pass
     }
     return result;
   }
@@ -214,12 +214,12 @@ final class LinearizationSearch<S, I, O> {
    * Returns the next candidate. If this one was invoked too late, so was the rest of its list
    * section, which is skipped.
    */
-  private Node<I, O> afterFailed(Node<I, O> node) {
+  private Node<I, O> nextCandidate(Node<I, O> node) {
     Operation<I, O> op = node.operation;
     if (op == null || op.hint() != 0 || op.invoked() <= firstReturn()) {
       return node.after;
     }
-    return op.isKnown() ? open : ring;
+    return op.isKnown() ? unknownSection : candidates;
   }
 
   private long firstReturn() {
@@ -230,14 +230,14 @@ final class LinearizationSearch<S, I, O> {
    * Returns the state after the operation, or null if it cannot come next or leads to a visited
    * search state.
    */
-  private @Nullable S take(
-      Node<I, O> node, S state, int inRow, int mostInRow, VisitedStateCache<S> tried) {
+  private @Nullable S tryApply(
+      Node<I, O> node, S state, int inRow, int maxInRow, VisitedStateCache<S> tried) {
     Operation<I, O> operation = operation(node);
     if (operation.invoked() > firstReturn()) {
       return null;
     }
     boolean known = operation.isKnown();
-    if (!known && !mayBeSpent(node, inRow, mostInRow, tried)) {
+    if (!known && !mayUseUnknown(node, inRow, maxInRow, tried)) {
       return null;
     }
     steps++;
@@ -246,7 +246,7 @@ final class LinearizationSearch<S, I, O> {
       return null;
     }
     flip(node, tried);
-    if (allCanStillBeAnswered(node, after) && tried.isNew(after)) {
+    if (allCanStillBeAnswered(node, after) && tried.addIfNew(after)) {
       return after;
     }
     flip(node, tried);
@@ -259,7 +259,7 @@ final class LinearizationSearch<S, I, O> {
    */
   private boolean allCanStillBeAnswered(Node<I, O> taken, S after) {
     long until = firstReturn();
-    for (Node<I, O> node = ring.after; node.operation != null; node = node.after) {
+    for (Node<I, O> node = candidates.after; node.operation != null; node = node.after) {
       Operation<I, O> waiting = node.operation;
       O output = waiting.output();
       if (output == null || waiting.hint() != 0 || waiting.invoked() > until) {
@@ -272,14 +272,14 @@ final class LinearizationSearch<S, I, O> {
     return true;
   }
 
-  private boolean mayBeSpent(
-      Node<I, O> node, int inRow, int mostInRow, VisitedStateCache<S> tried) {
-    Node<I, O> twin = node.twin;
-    if (twin != null && !tried.isSpent(twin.index)) {
+  private boolean mayUseUnknown(
+      Node<I, O> node, int inRow, int maxInRow, VisitedStateCache<S> tried) {
+    Node<I, O> previousEqual = node.previousEqual;
+    if (previousEqual != null && !tried.isUnknownUsed(previousEqual.index)) {
       return false;
     }
-    if (inRow >= mostInRow && operation(node).hint() == 0) {
-      cut = true;
+    if (inRow >= maxInRow && operation(node).hint() == 0) {
+      hitUnknownLimit = true;
       return false;
     }
     return true;
@@ -289,7 +289,7 @@ final class LinearizationSearch<S, I, O> {
    * Updates the count of consecutive unknown operations. Hinted operations are not guesses and do
    * not count.
    */
-  private static int rowBehind(Operation<?, ?> op, int inRow) {
+  private static int unknownRunAfter(Operation<?, ?> op, int inRow) {
     if (op.isKnown()) {
       return 0;
     }
@@ -297,7 +297,7 @@ final class LinearizationSearch<S, I, O> {
   }
 
   private void undo(Node<I, O> node, VisitedStateCache<S> tried) {
-    node.unlift();
+    node.relink();
     flip(node, tried);
   }
 
@@ -305,7 +305,7 @@ final class LinearizationSearch<S, I, O> {
     if (operation(node).isKnown()) {
       tried.flipDone(node.index);
     } else {
-      tried.flipSpent(node.index);
+      tried.flipUnknown(node.index);
     }
   }
 }

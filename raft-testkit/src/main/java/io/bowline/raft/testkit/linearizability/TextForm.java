@@ -56,14 +56,14 @@ public interface TextForm<T> {
       public String format(Call call) {
         List<String> words = new ArrayList<>(List.of(call.key(), call.name()));
         words.addAll(call.arguments());
-        return String.join(" ", words.stream().map(TextForm::word).toList());
+        return String.join(" ", words.stream().map(TextForm::escapeToken).toList());
       }
 
       @Override
       public Call parse(String text) {
         List<String> words = new ArrayList<>();
         for (String word : text.split(" +", -1)) {
-          words.add(unword(word));
+          words.add(unescapeToken(word));
         }
         if (words.size() < 2) {
           throw new IllegalArgumentException("a call needs a key and a name: " + text);
@@ -73,11 +73,11 @@ public interface TextForm<T> {
     };
   }
 
-  private static String word(String text) {
+  private static String escapeToken(String text) {
     return text.isEmpty() ? "\\e" : text.replace("\\", "\\\\").replace(" ", "\\s");
   }
 
-  private static String unword(String word) {
+  private static String unescapeToken(String word) {
     if (word.equals("\\e")) {
       return "";
     }

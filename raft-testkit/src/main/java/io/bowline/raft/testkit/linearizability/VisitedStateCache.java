@@ -17,17 +17,17 @@ final class VisitedStateCache<S> {
   /**
    * The model state and the bit set of linearized operations, without its leading all-ones words.
    */
-  private record Place<S>(int skipped, List<Long> words, S state) {}
+  private record CacheKey<S>(int skipped, List<Long> words, S state) {}
 
-  private final Map<Place<S>, List<long[]>> spentAt = new HashMap<>();
+  private final Map<CacheKey<S>, List<long[]>> visited = new HashMap<>();
   private final long[] done;
-  private final long[] spent;
-  private int full; // number of leading all-ones words in done
+  private final long[] usedUnknown;
+  private int fullWords; // number of leading all-ones words in done
   private long bytes;
 
   VisitedStateCache(int completed, int unknown) {
     this.done = new long[(completed + 63) / 64];
-    this.spent = new long[(unknown + 63) / 64];
+    this.usedUnknown = new long[(unknown + 63) / 64];
   }
 
   long bytes() {
@@ -36,40 +36,41 @@ final class VisitedStateCache<S> {
 
   void flipDone(int index) {
     done[index >> 6] ^= 1L << index;
-    full = Math.min(full, index >> 6);
-    while (full < done.length && done[full] == -1) {
-      full++;
+    fullWords = Math.min(fullWords, index >> 6);
+    while (fullWords < done.length && done[fullWords] == -1) {
+      fullWords++;
     }
   }
 
-  void flipSpent(int index) {
-    spent[index >> 6] ^= 1L << index;
+  void flipUnknown(int index) {
+    usedUnknown[index >> 6] ^= 1L << index;
   }
 
-  boolean isSpent(int index) {
-    return (spent[index >> 6] >> index & 1) != 0;
+  boolean isUnknownUsed(int index) {
+    return (usedUnknown[index >> 6] >> index & 1) != 0;
   }
 
   /** Records the current search state. Returns false if an earlier visit already covers it. */
-  boolean isNew(S state) {
+  boolean addIfNew(S state) {
     int end = done.length;
-    while (end > full && done[end - 1] == 0) {
+    while (end > fullWords && done[end - 1] == 0) {
       end--;
     }
-    List<Long> words = new ArrayList<>(end - full);
-    for (int i = full; i < end; i++) {
+    List<Long> words = new ArrayList<>(end - fullWords);
+    for (int i = fullWords; i < end; i++) {
       words.add(done[i]);
     }
     List<long[]> tried =
-        spentAt.computeIfAbsent(new Place<>(full, words, state), place -> new ArrayList<>(1));
+        visited.computeIfAbsent(
+            new CacheKey<>(fullWords, words, state), place -> new ArrayList<>(1));
     for (long[] before : tried) {
-      if (isSubset(before, spent)) {
+      if (isSubset(before, usedUnknown)) {
         return false;
       }
     }
-    bytes += ENTRY_BYTES + 24L * words.size() + 8L * spent.length;
-    tried.removeIf(before -> isSubset(spent, before));
-    tried.add(Arrays.copyOf(spent, spent.length));
+    bytes += ENTRY_BYTES + 24L * words.size() + 8L * usedUnknown.length;
+    tried.removeIf(before -> isSubset(usedUnknown, before));
+    tried.add(Arrays.copyOf(usedUnknown, usedUnknown.length));
     return true;
   }
 

@@ -24,12 +24,12 @@ final class AddressBook {
     merged.clear();
   }
 
-  boolean wants(GroupId group, NodeId peer) {
+  boolean hasPeer(GroupId group, NodeId peer) {
     return groups.getOrDefault(group, Map.of()).containsKey(peer);
   }
 
   /** Returns all known addresses of a peer. */
-  List<String> of(NodeId peer) {
+  List<String> addressesOf(NodeId peer) {
     return merged.computeIfAbsent(peer, this::merge);
   }
 
@@ -41,9 +41,11 @@ final class AddressBook {
   }
 
   /** Returns the first address of each peer in the group. */
-  Map<NodeId, String> first(GroupId group) {
+  Map<NodeId, String> firstAddresses(GroupId group) {
     Map<NodeId, String> first = new TreeMap<>();
-    groups.getOrDefault(group, Map.of()).forEach((peer, places) -> first.put(peer, places.get(0)));
+    groups
+        .getOrDefault(group, Map.of())
+        .forEach((peer, candidates) -> first.put(peer, candidates.get(0)));
     return first;
   }
 }

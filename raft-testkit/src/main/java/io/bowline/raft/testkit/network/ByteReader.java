@@ -15,7 +15,7 @@ final class ByteReader {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   private final byte[] bytes;
-  private int at;
+  private int position;
 
   ByteReader(byte[] bytes) {
     this.bytes = bytes;
@@ -27,17 +27,17 @@ final class ByteReader {
 
   /** Skips {@code length} bytes and returns the offset of the first. */
   int skip(int length) {
-    if (length < 0 || length > bytes.length - at) {
+    if (length < 0 || length > bytes.length - position) {
       throw new IllegalArgumentException(
-          "cannot read " + length + " bytes at offset " + at + " of " + bytes.length);
+          "cannot read " + length + " bytes at offset " + position + " of " + bytes.length);
     }
-    int from = at;
-    at += length;
+    int from = position;
+    position += length;
     return from;
   }
 
   boolean atEnd() {
-    return at == bytes.length;
+    return position == bytes.length;
   }
 
   int readByte() {

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExpiredSessionChecks {
   /** The highest sequence number used in a session, and whether the client knows it has expired. */
-  private static final class Known {
-    private long numbered;
+  private static final class SessionState {
+    private long maxSequence;
     private boolean expired;
   }
 
   private final Simulation simulation;
   private final int client;
-  private final Map<Long, Known> sessions = new HashMap<>();
+  private final Map<Long, SessionState> sessions = new HashMap<>();
 
   /** The session of each outstanding command, by connection and request ID. */
-  private final Map<Object, Map<Long, Known>> asked = new HashMap<>();
+  private final Map<Object, Map<Long, SessionState>> outstanding = new HashMap<>();
 
   public ExpiredSessionChecks(Simulation simulation, int client) {
     this.simulation = simulation;
@@ -34,28 +34,29 @@ public final class ExpiredSessionChecks {
   }
 
   /** Checks requests that the client is about to send. */
-  public void asks(Object connection, List<ClientRequest> requests) {
+  public void onRequests(Object connection, List<ClientRequest> requests) {
     for (ClientRequest request : requests) {
       if (request instanceof ClientRequest.Command command) {
         SessionHeader header = command.session();
-        Known session = sessions.computeIfAbsent(header.session(), any -> new Known());
-        if (session.expired && header.sequence() > session.numbered) {
+        SessionState session =
+            sessions.computeIfAbsent(header.session(), any -> new SessionState());
+        if (session.expired && header.sequence() > session.maxSequence) {
           throw simulation.failure(
               "SESSION_IS_LEFT",
               ("client " + client + " started command " + header.sequence())
                   + (" in session " + header.session() + " after learning that it had expired"));
         }
-        session.numbered = Math.max(session.numbered, header.sequence());
-        asked.computeIfAbsent(connection, any -> new HashMap<>()).put(command.id(), session);
+        session.maxSequence = Math.max(session.maxSequence, header.sequence());
+        outstanding.computeIfAbsent(connection, any -> new HashMap<>()).put(command.id(), session);
       }
     }
   }
 
   /** Records replies that the client has received. */
-  public void hears(Object connection, List<ClientReply> replies) {
-    Map<Long, Known> open = asked.getOrDefault(connection, Map.of());
+  public void onReplies(Object connection, List<ClientReply> replies) {
+    Map<Long, SessionState> open = outstanding.getOrDefault(connection, Map.of());
     for (ClientReply reply : replies) {
-      @Nullable Known session = open.isEmpty() ? null : open.remove(reply.id());
+      @Nullable SessionState session = open.isEmpty() ? null : open.remove(reply.id());
       if (session != null
           && reply instanceof ClientReply.Refused refused
           && refused.refusal() instanceof Refusal.SessionExpired) {
@@ -66,6 +67,6 @@ public final class ExpiredSessionChecks {
 
   /** Forgets the outstanding commands of a closed connection. */
   public void closed(Object connection) {
-    asked.remove(connection);
+    outstanding.remove(connection);
   }
 }

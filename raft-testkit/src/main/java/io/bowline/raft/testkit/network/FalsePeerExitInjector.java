@@ -7,12 +7,12 @@ public final class FalsePeerExitInjector {
   private FalsePeerExitInjector() {}
 
   /** Injects the report on a machine, unless its process is down or paused. */
-  public static void tell(SimulatedNetwork network, int slot, NodeId peer) {
+  public static void inject(SimulatedNetwork network, int slot, NodeId peer) {
     SimulatedTransport transport = network.endpoint(slot);
     if (transport != null
         && !transport.local().node().equals(peer)
         && transport.life().pausedUntil() <= network.simulation().now()) {
-      transport.gone(peer, transport.nextDial());
+      transport.reportPeerExit(peer, transport.nextDial());
     }
   }
 }

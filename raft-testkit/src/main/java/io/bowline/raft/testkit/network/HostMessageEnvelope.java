@@ -5,30 +5,32 @@ import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.testkit.simulation.Event;
 
 /** A host message in transit. */
-final class HostMessageEnvelope extends OneWayPipe.Parcel {
+final class HostMessageEnvelope extends OneWayPipe.Packet {
   private final SimulatedConnection connection;
 
-  HostMessageEnvelope(SimulatedConnection connection, Payload word) {
-    super(Event.Kind.DELIVERY, connection.acceptor().life(), bytesOf(word));
+  HostMessageEnvelope(SimulatedConnection connection, Payload payload) {
+    super(Event.Kind.DELIVERY, connection.acceptor().life(), bytesOf(payload));
     this.connection = connection;
   }
 
-  private static byte[] bytesOf(Payload word) {
-    byte[] bytes = new byte[word.length()];
-    word.view().get(bytes);
+  private static byte[] bytesOf(Payload payload) {
+    byte[] bytes = new byte[payload.length()];
+    payload.view().get(bytes);
     return bytes;
   }
 
   @Override
   void arrive() {
     if (!connection.isBroken()) {
-      connection.acceptor().told(connection.dialer().local().node(), Payload.of(bytes()));
+      connection
+          .acceptor()
+          .deliverHostMessage(connection.dialer().local().node(), Payload.of(bytes()));
     }
   }
 
   @Override
   String type() {
-    return "HostWord";
+    return "HostMessage";
   }
 
   @Override

@@ -17,54 +17,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InvalidNumberInjector {
   /** A pending replacement in one machine's messages. */
-  private static final class Said {
-    private final int number;
+  private static final class Replacement {
+    private final int fieldIndex;
     private final long value;
     private int skips;
 
-    Said(int skips, int number, long value) {
+    Replacement(int skips, int fieldIndex, long value) {
       this.skips = skips;
-      this.number = number;
+      this.fieldIndex = fieldIndex;
       this.value = value;
     }
   }
 
-  private final @Nullable Said[] bySlot;
+  private final @Nullable Replacement[] bySlot;
 
   public InvalidNumberInjector(int machines) {
-    bySlot = new Said[machines];
+    bySlot = new Replacement[machines];
   }
 
   /**
-   * Lets {@code skips} messages from a machine pass, then sets numeric field {@code number} of the
-   * next one to {@code value}.
+   * Lets {@code skips} messages from a machine pass, then sets numeric field {@code fieldIndex} of
+   * the next one to {@code value}.
    */
-  public void says(int slot, int skips, int number, long value) {
-    bySlot[slot] = new Said(skips, number, value);
+  public void schedule(int slot, int skips, int fieldIndex, long value) {
+    bySlot[slot] = new Replacement(skips, fieldIndex, value);
   }
 
   /** Cancels all pending replacements. */
-  void truth() {
+  void clear() {
     Arrays.fill(bySlot, null);
   }
 
   /** Returns the altered message, or null if the original should be delivered. */
-  public @Nullable Message instead(Life sender, GroupId group, Message message) {
-    Said said = bySlot[sender.slot()];
-    if (said == null || sender.isDead() || !group.equals(Names.GROUP)) {
+  public @Nullable Message maybeAlter(Life sender, GroupId group, Message message) {
+    Replacement pending = bySlot[sender.slot()];
+    if (pending == null || sender.isDead() || !group.equals(Names.GROUP)) {
       return null;
     }
-    if (said.skips > 0) {
-      said.skips--;
+    if (pending.skips > 0) {
+      pending.skips--;
       return null;
     }
-    int numbers = countIn(message);
+    int numbers = countNumericFields(message);
     if (numbers == 0) {
       return null;
     }
     bySlot[sender.slot()] = null;
     try {
-      return (Message) with(message, said.number % numbers, said.value);
+      return (Message) withField(message, pending.fieldIndex % numbers, pending.value);
     } catch (IllegalArgumentException refused) { // The record's constructor rejects the value.
       return null;
     }
@@ -74,11 +74,11 @@ public final class InvalidNumberInjector {
    * Counts the numeric fields of a record and its nested records. Log entries are excluded because
    * checksums protect them.
    */
-  public static int countIn(Object value) {
+  public static int countNumericFields(Object value) {
     int count = 0;
     for (RecordComponent component : value.getClass().getRecordComponents()) {
       count += isNumber(component.getType()) ? 1 : 0;
-      count += component.getType().isRecord() ? countIn(read(component, value)) : 0;
+      count += component.getType().isRecord() ? countNumericFields(read(component, value)) : 0;
       count += component.getType() == List.class ? countInFirst(read(component, value)) : 0;
     }
     return count;
@@ -86,7 +86,7 @@ public final class InvalidNumberInjector {
 
   private static int countInFirst(Object list) {
     List<?> many = (List<?>) list;
-    return !many.isEmpty() && many.get(0) instanceof Record first ? countIn(first) : 0;
+    return !many.isEmpty() && many.get(0) instanceof Record first ? countNumericFields(first) : 0;
   }
 
   private static boolean isNumber(Class<?> type) {
@@ -94,7 +94,7 @@ public final class InvalidNumberInjector {
   }
 
   /** Returns a copy of the record with the numeric field at position {@code at} replaced. */
-  public static Object with(Object value, int at, long absurd) {
+  public static Object withField(Object value, int at, long invalid) {
     RecordComponent[] components = value.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] arguments = new Object[components.length];
@@ -104,7 +104,7 @@ public final class InvalidNumberInjector {
       Object own = read(components[i], value);
       int numbers = numbersIn(types[i], own);
       boolean here = left >= 0 && left < numbers;
-      arguments[i] = here ? replaced(types[i], own, left, absurd) : own;
+      arguments[i] = here ? replaced(types[i], own, left, invalid) : own;
       left -= numbers;
     }
     try {
@@ -121,24 +121,24 @@ public final class InvalidNumberInjector {
       return 1;
     }
     if (type.isRecord()) {
-      return countIn(value);
+      return countNumericFields(value);
     }
     return type == List.class ? countInFirst(value) : 0;
   }
 
-  private static Object replaced(Class<?> type, Object own, int at, long absurd) {
+  private static Object replaced(Class<?> type, Object own, int at, long invalid) {
     if (type == long.class) {
-      return absurd;
+      return invalid;
     }
     if (type == int.class) {
-      return (int) Math.min(absurd, Integer.MAX_VALUE);
+      return (int) Math.min(invalid, Integer.MAX_VALUE);
     }
     if (own instanceof List<?> many) {
       List<Object> changed = new ArrayList<>(many);
-      changed.set(0, with(many.get(0), at, absurd));
+      changed.set(0, withField(many.get(0), at, invalid));
       return List.copyOf(changed);
     }
-    return with(own, at, absurd);
+    return withField(own, at, invalid);
   }
 
   private static Object read(RecordComponent component, Object value) {

@@ -19,24 +19,22 @@ import org.jspecify.annotations.Nullable;
 public final class MessageObservers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
 
-  private @Nullable IntFunction<@Nullable Peer> directories;
+  private @Nullable IntFunction<@Nullable Peer> replicas;
 
   /**
    * Sets the lookup of each machine's current replica. Messages sent to other incarnations are not
    * observed.
    */
-  public void directoriesAre(IntFunction<@Nullable Peer> known) {
-    directories = known;
+  public void setReplicaLookup(IntFunction<@Nullable Peer> known) {
+    replicas = known;
   }
 
   /**
    * Returns whether the machine no longer holds this replica. During a replacement, a leader sends
    * to two incarnations of one node ID.
    */
-  boolean isGone(GroupId group, int slot, Peer directory) {
-    return directories != null
-        && group.equals(Names.GROUP)
-        && !directory.equals(directories.apply(slot));
+  boolean isGone(GroupId group, int slot, Peer replica) {
+    return replicas != null && group.equals(Names.GROUP) && !replica.equals(replicas.apply(slot));
   }
 
   void add(SimulatedNetwork.Observer observer) {
@@ -62,14 +60,14 @@ public final class MessageObservers {
   }
 
   /** Reports the original message, and whether a fault altered it before delivery. */
-  void received(GroupId group, Life sender, int to, Message meant, boolean misheard) {
+  void received(GroupId group, Life sender, int to, Message original, boolean altered) {
     if (!group.equals(Names.GROUP)) {
       return;
     }
     for (SimulatedNetwork.Observer observer : all) {
-      observer.received(sender.slot(), to, sender.isDead(), meant);
-      if (misheard) {
-        observer.misheard(sender.slot(), to);
+      observer.received(sender.slot(), to, sender.isDead(), original);
+      if (altered) {
+        observer.altered(sender.slot(), to);
       }
     }
   }

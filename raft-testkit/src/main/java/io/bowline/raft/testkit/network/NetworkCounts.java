@@ -24,7 +24,7 @@ public final class NetworkCounts {
     return late;
   }
 
-  public void countMarks(Marks marks) {
+  public void recordCoverage(Marks marks) {
     marks.hitIf(breaks > 0, NetworkCoverage.CONNECTION_BROKE);
     marks.hitIf(refusals > 0, NetworkCoverage.HELLO_REFUSED);
     marks.hitIf(corrupted > 0, NetworkCoverage.FRAME_CORRUPT);

@@ -16,7 +16,7 @@ public record NetworkSettings(
   private static final long MILLI = 1_000_000;
 
   /** Returns an ordered network with a mean one-way delay of 0.5 ms. */
-  public static NetworkSettings calm() {
+  public static NetworkSettings faultFree() {
     return new NetworkSettings(true, MILLI / 4, MILLI / 4, 16 << 20);
   }
 

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class OneWayPipe {
   /** An encoded message in transit. Subclasses define how it is delivered. */
-  abstract static class Parcel {
+  abstract static class Packet {
     private final Event.Kind kind;
     private final Life receiver;
     private final byte[] bytes;
     private long id;
 
-    Parcel(Event.Kind kind, Life receiver, byte[] bytes) {
+    Packet(Event.Kind kind, Life receiver, byte[] bytes) {
       this.kind = kind;
       this.receiver = receiver;
       this.bytes = bytes;
@@ -45,7 +45,7 @@ final class OneWayPipe {
   private final SimulatedNetwork network;
   private final int from;
   private final int to;
-  private final ArrayDeque<Parcel> inOrder = new ArrayDeque<>();
+  private final ArrayDeque<Packet> inOrder = new ArrayDeque<>();
   private long lastArrival;
   private long waitingBytes;
 
@@ -56,100 +56,100 @@ final class OneWayPipe {
   }
 
   /** Returns whether the queue has capacity for a message. An empty queue accepts any size. */
-  boolean takes(int bytes) {
-    boolean room = waitingBytes == 0 || waitingBytes + bytes <= network.settings().queueBytes();
-    network.counts().full += room ? 0 : 1;
-    return room;
+  boolean hasCapacity(int bytes) {
+    boolean fits = waitingBytes == 0 || waitingBytes + bytes <= network.settings().queueBytes();
+    network.counts().full += fits ? 0 : 1;
+    return fits;
   }
 
-  void send(Parcel parcel) {
+  void send(Packet packet) {
     if (network.settings().inOrder()) {
-      sendInOrder(parcel);
+      sendInOrder(packet);
       return;
     }
-    parcel.id = tell(parcel);
-    if (network.mishaps().chance(network.rates().loss)) {
-      lost(parcel, "loss");
+    packet.id = reportSent(packet);
+    if (network.faultRandom().chance(network.rates().loss)) {
+      lost(packet, "loss");
     } else {
-      waitingBytes += parcel.bytes.length;
+      waitingBytes += packet.bytes.length;
       Simulation simulation = network.simulation();
       long arrival = simulation.now() + network.delay(from, to);
-      simulation.at(arrival, new Arrival(parcel, parcel, true));
+      simulation.at(arrival, new Arrival(packet, packet, true));
     }
   }
 
   /** Reports a send to the run's observer and returns the ID assigned to the message. */
-  private long tell(Parcel parcel) {
+  private long reportSent(Packet packet) {
     Simulation simulation = network.simulation();
-    long id = network.nextMessage();
+    long id = network.nextMessageId();
     if (simulation.isObserved()) {
       simulation
           .observer()
-          .message(id, simulation.now(), from, to, parcel.type(), parcel.describe());
+          .message(id, simulation.now(), from, to, packet.type(), packet.describe());
     }
     return id;
   }
 
-  private void lost(Parcel parcel, String why) {
+  private void lost(Packet packet, String why) {
     network.counts().lost++;
-    network.simulation().observer().lost(parcel.id, network.simulation().now(), why);
+    network.simulation().observer().lost(packet.id, network.simulation().now(), why);
   }
 
-  void sendInOrder(Parcel parcel) {
-    parcel.id = tell(parcel);
-    waitingBytes += parcel.bytes.length;
-    inOrder.add(parcel);
-    expectNext(parcel);
+  void sendInOrder(Packet packet) {
+    packet.id = reportSent(packet);
+    waitingBytes += packet.bytes.length;
+    inOrder.add(packet);
+    scheduleOrderedArrival(packet);
   }
 
-  private void expectNext(Parcel parcel) {
+  private void scheduleOrderedArrival(Packet packet) {
     Simulation simulation = network.simulation();
     lastArrival = Math.max(lastArrival + 1, simulation.now() + network.delay(from, to));
-    simulation.at(lastArrival, new Arrival(parcel, null, true));
+    simulation.at(lastArrival, new Arrival(packet, null, true));
   }
 
   /** Schedules a duplicate, usually within 200 ms but sometimes up to 30 s later. */
-  void sendAgain(Parcel parcel) {
+  void duplicate(Packet packet) {
     network.counts().duplicated++;
-    Prng random = network.mishaps();
-    arriveAgain(parcel, (long) (random.nextDouble() * (random.nextInt(10) == 0 ? 30e9 : 0.2e9)));
+    Prng random = network.faultRandom();
+    arriveAgain(packet, (long) (random.nextDouble() * (random.nextInt(10) == 0 ? 30e9 : 0.2e9)));
   }
 
   /** Schedules a replay up to 60 s later, by which time the sender may have restarted. */
-  void sendStale(Parcel parcel) {
+  void sendStale(Packet packet) {
     network.counts().stale++;
-    arriveAgain(parcel, (long) (network.mishaps().nextDouble() * 60e9));
+    arriveAgain(packet, (long) (network.faultRandom().nextDouble() * 60e9));
   }
 
-  private void arriveAgain(Parcel parcel, long late) {
+  private void arriveAgain(Packet packet, long late) {
     Simulation simulation = network.simulation();
     long arrival = simulation.now() + late;
-    simulation.at(arrival, new Arrival(parcel, parcel, false));
+    simulation.at(arrival, new Arrival(packet, packet, false));
   }
 
   /** Reschedules all queued messages, in order, after the path has recovered. */
   void resume() {
     lastArrival = network.simulation().now();
-    inOrder.forEach(this::expectNext);
+    inOrder.forEach(this::scheduleOrderedArrival);
   }
 
   /** Discards the queued messages because the connection broke. */
   void drop() {
-    for (Parcel parcel : inOrder) {
-      network.simulation().observer().lost(parcel.id, network.simulation().now(), "broken");
+    for (Packet packet : inOrder) {
+      network.simulation().observer().lost(packet.id, network.simulation().now(), "broken");
     }
     inOrder.clear();
   }
 
   /** The delivery of a specific unordered message, or of the head of the ordered queue. */
   final class Arrival extends Event {
-    private final @Nullable Parcel own;
+    private final @Nullable Packet unordered;
     private final boolean first;
     private final long sentAt = network.simulation().now();
 
-    Arrival(Parcel sample, @Nullable Parcel own, boolean first) {
+    Arrival(Packet sample, @Nullable Packet unordered, boolean first) {
       super(sample.kind, sample.receiver);
-      this.own = own;
+      this.unordered = unordered;
       this.first = first;
     }
 
@@ -161,56 +161,56 @@ final class OneWayPipe {
       return to;
     }
 
-    private @Nullable Parcel parcel() {
-      return own == null ? inOrder.peek() : own;
+    private @Nullable Packet packet() {
+      return unordered == null ? inOrder.peek() : unordered;
     }
 
     @Override
     public void happen() {
-      Parcel parcel = parcel();
+      Packet packet = packet();
       boolean blocked = network.isBlocked(from, to);
-      if (parcel == null) {
+      if (packet == null) {
         return; // Already delivered, or the connection broke.
       }
-      if (network.parks(this)) {
+      if (network.parkIfHeld(this)) {
         return;
       }
-      if (blocked && own == null) {
+      if (blocked && unordered == null) {
         return; // Stays queued until the partition ends.
       }
-      if (own == null) {
+      if (unordered == null) {
         inOrder.remove();
       }
       if (first) {
-        waitingBytes -= parcel.bytes.length;
+        waitingBytes -= packet.bytes.length;
       }
       if (blocked) {
-        lost(parcel, "cut");
-      } else if (network.isSilent(from, to)) {
+        lost(packet, "cut");
+      } else if (network.isHalfOpen(from, to)) {
         network.counts().silenced++;
-        lost(parcel, "half-open");
+        lost(packet, "half-open");
       } else {
         network.counts().delivered++;
         network.counts().late += network.simulation().now() - sentAt > LATE_NANOS ? 1 : 0;
-        network.simulation().observer().delivered(parcel.id, network.simulation().now());
-        parcel.arrive();
+        network.simulation().observer().delivered(packet.id, network.simulation().now());
+        packet.arrive();
       }
     }
 
     @Override
     public long fingerprint() {
-      Parcel parcel = parcel();
-      return parcel == null ? 0 : network.simulation().checksum(parcel.bytes);
+      Packet packet = packet();
+      return packet == null ? 0 : network.simulation().checksum(packet.bytes);
     }
 
     @Override
     public String describe() {
-      Parcel parcel = parcel();
+      Packet packet = packet();
       return (from + 1)
           + " to "
           + (to + 1)
           + ": "
-          + (parcel == null ? "nothing" : parcel.describe());
+          + (packet == null ? "nothing" : packet.describe());
     }
   }
 }

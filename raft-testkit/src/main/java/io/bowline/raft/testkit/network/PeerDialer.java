@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class PeerDialer {
   private static final long REDIAL_NANOS = SimulatedTransport.REDIAL_NANOS;
 
-  private final SimulatedTransport own;
+  private final SimulatedTransport transport;
   private final SimulatedNetwork network;
   private final AddressBook peers;
   private final NodeId peer;
   private @Nullable SimulatedConnection control;
   private @Nullable SimulatedConnection entries;
   private int attempts;
-  private boolean hasHungUp;
+  private boolean closed;
 
   /** The sequence number of the latest attempt to open the control connection. */
-  private long dialled;
+  private long lastDialNumber;
 
   /**
    * Whether the peer reset or refused the control connection and the host has not been notified
@@ -34,10 +34,10 @@ final class PeerDialer {
    */
   private boolean seemsGone;
 
-  PeerDialer(SimulatedTransport own, SimulatedNetwork network, NodeId peer) {
-    this.own = own;
+  PeerDialer(SimulatedTransport transport, SimulatedNetwork network, NodeId peer) {
+    this.transport = transport;
     this.network = network;
-    this.peers = own.book();
+    this.peers = transport.addressBook();
     this.peer = peer;
     dialAfter(0, false);
     dialAfter(0, true);
@@ -51,19 +51,22 @@ final class PeerDialer {
    * Returns the slot to dial, or null if unknown. Each failed attempt moves on to the next address.
    */
   private @Nullable Integer slotToDial() {
-    List<String> places = peers.of(peer);
-    return places.isEmpty() ? null : network.slotOf(places.get(attempts % places.size()));
+    List<String> addresses = peers.addressesOf(peer);
+    return addresses.isEmpty() ? null : network.slotOf(addresses.get(attempts % addresses.size()));
   }
 
   private void dialAfter(long backoff, boolean forEntries) {
-    Integer there = slotToDial();
-    long delay = there == null || there == own.slot() ? 0 : network.delay(own.slot(), there);
+    Integer targetSlot = slotToDial();
+    long delay =
+        targetSlot == null || targetSlot == transport.slot()
+            ? 0
+            : network.delay(transport.slot(), targetSlot);
     network
         .simulation()
         .at(
             // Cap the delay, because a slow path may recover in the meantime.
             network.simulation().now() + backoff + Math.min(delay, REDIAL_NANOS),
-            new Event(Event.Kind.CONNECTION, own.life()) {
+            new Event(Event.Kind.CONNECTION, transport.life()) {
               @Override
               public void happen() {
                 dial(forEntries);
@@ -77,30 +80,30 @@ final class PeerDialer {
   }
 
   private void dial(boolean forEntries) {
-    if (hasHungUp || own.isGone() || connection(forEntries) != null) {
+    if (closed || transport.isClosed() || connection(forEntries) != null) {
       return;
     }
     SimulatedTransport other = reachable();
     if (!forEntries) {
-      dialled = own.nextDial();
+      lastDialNumber = transport.nextDial();
       seemsGone = other == null && isRefused();
-      hint();
+      reportSuspectedExit();
     }
     if (other == null) {
       attempts++;
       redial(forEntries);
       return;
     }
-    SimulatedConnection made = new SimulatedConnection(network, own, other, forEntries);
+    SimulatedConnection made = new SimulatedConnection(network, transport, other, forEntries);
     if (forEntries) {
       entries = made;
     } else {
       control = made;
     }
-    network.made(made);
+    network.register(made);
     other.accept(made);
-    for (GroupId group : own.groups()) {
-      if (peers.wants(group, peer)) {
+    for (GroupId group : transport.groups()) {
+      if (peers.hasPeer(group, peer)) {
         made.open(group);
       }
     }
@@ -111,19 +114,19 @@ final class PeerDialer {
    * otherwise null.
    */
   private @Nullable SimulatedTransport reachable() {
-    Integer there = slotToDial();
-    if (there == null) {
+    Integer targetSlot = slotToDial();
+    if (targetSlot == null) {
       return null;
     }
-    SimulatedTransport other = network.endpoint(there);
+    SimulatedTransport other = network.endpoint(targetSlot);
     boolean reached =
-        there != null
+        targetSlot != null
             && other != null
-            && there != own.slot()
-            && !network.refuses(there)
-            && !network.isBlocked(own.slot(), there)
-            && !network.isBlocked(there, own.slot())
-            && other.local().cluster().equals(own.local().cluster())
+            && targetSlot != transport.slot()
+            && !network.refuses(targetSlot)
+            && !network.isBlocked(transport.slot(), targetSlot)
+            && !network.isBlocked(targetSlot, transport.slot())
+            && other.local().cluster().equals(transport.local().cluster())
             && other.local().node().equals(peer);
     return reached ? other : null;
   }
@@ -133,19 +136,19 @@ final class PeerDialer {
    * respond at all.
    */
   private boolean isRefused() {
-    Integer there = slotToDial();
-    return there != null
-        && !network.isBlocked(own.slot(), there)
-        && !network.isBlocked(there, own.slot())
-        && (network.endpoint(there) == null || network.refuses(there));
+    Integer targetSlot = slotToDial();
+    return targetSlot != null
+        && !network.isBlocked(transport.slot(), targetSlot)
+        && !network.isBlocked(targetSlot, transport.slot())
+        && (network.endpoint(targetSlot) == null || network.refuses(targetSlot));
   }
 
   /** Reports a suspected peer exit, unless a connection dialled by that peer is still open. */
-  private void hint() {
-    if (seemsGone && !hasHungUp && !own.isDialledBy(peer)) {
+  private void reportSuspectedExit() {
+    if (seemsGone && !closed && !transport.isDialledBy(peer)) {
       seemsGone = false;
       network.simulation().marks().hit(NetworkCoverage.PEER_SEEMS_GONE);
-      own.gone(peer, dialled);
+      transport.reportPeerExit(peer, lastDialNumber);
     }
   }
 
@@ -154,15 +157,15 @@ final class PeerDialer {
     dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
   }
 
-  boolean tell(Payload word) {
+  boolean sendHostMessage(Payload payload) {
     if (control != null) {
-      control.tell(word);
+      control.sendHostMessage(payload);
     }
     return control != null;
   }
 
   void open(GroupId group) {
-    if (!peers.wants(group, peer)) {
+    if (!peers.hasPeer(group, peer)) {
       return;
     }
     for (boolean forEntries : new boolean[] {false, true}) {
@@ -177,17 +180,17 @@ final class PeerDialer {
     for (boolean forEntries : new boolean[] {false, true}) {
       SimulatedConnection connection = connection(forEntries);
       if (connection != null) {
-        connection.forget(own, group);
+        connection.forget(transport, group);
       }
     }
   }
 
   /** Closes both connections because no group needs the peer any more. */
-  void hangUp() {
-    hasHungUp = true;
+  void close() {
+    closed = true;
     Stream.of(control, entries)
         .filter(Objects::nonNull)
-        .forEach(connection -> connection.closeBy(own));
+        .forEach(connection -> connection.closeBy(transport));
   }
 
   void lost(SimulatedConnection connection) {
@@ -199,6 +202,6 @@ final class PeerDialer {
       entries = null;
       redial(true);
     }
-    hint();
+    reportSuspectedExit();
   }
 }

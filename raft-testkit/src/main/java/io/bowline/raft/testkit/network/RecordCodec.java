@@ -11,21 +11,21 @@ final class RecordCodec<T> {
    * Shared across runs: the codecs are stateless, and method handles created per run would never be
    * JIT-compiled.
    */
-  private static final ClassValue<Form> FORMS =
+  private static final ClassValue<TypeCodec> CODECS =
       new ClassValue<>() {
         @Override
-        protected Form computeValue(Class<?> type) {
+        protected TypeCodec computeValue(Class<?> type) {
           return new ReflectiveCodecs().of(type);
         }
       };
 
   private final Class<T> type;
-  private final Form form;
+  private final TypeCodec codec;
   private final ByteWriter writer = new ByteWriter();
 
   private RecordCodec(Class<T> type) {
     this.type = type;
-    this.form = FORMS.get(type);
+    this.codec = CODECS.get(type);
   }
 
   /**
@@ -40,7 +40,7 @@ final class RecordCodec<T> {
   /** Encodes a value into a new array. */
   public byte[] encode(T value) {
     writer.reset();
-    form.write(writer, value);
+    codec.write(writer, value);
     return writer.toArray();
   }
 
@@ -51,7 +51,7 @@ final class RecordCodec<T> {
    */
   public T decode(byte[] bytes) {
     ByteReader reader = new ByteReader(bytes);
-    T value = type.cast(form.read(reader));
+    T value = type.cast(codec.read(reader));
     if (!reader.atEnd()) {
       throw new IllegalArgumentException("bytes are left over after decoding " + value);
     }
@@ -59,7 +59,7 @@ final class RecordCodec<T> {
   }
 
   /** Encodes and decodes values of one type. */
-  interface Form {
+  interface TypeCodec {
     void write(ByteWriter out, Object value);
 
     Object read(ByteReader in);

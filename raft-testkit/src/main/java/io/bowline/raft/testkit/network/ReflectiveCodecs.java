@@ -4,7 +4,7 @@ import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.TraceContext;
-import io.bowline.raft.testkit.network.RecordCodec.Form;
+import io.bowline.raft.testkit.network.RecordCodec.TypeCodec;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -20,89 +20,89 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds and caches the {@link Form} for each type by reflection. */
+/** Builds and caches the {@link TypeCodec} for each type by reflection. */
 final class ReflectiveCodecs {
   private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
 
-  private final Map<Type, Form> known = new HashMap<>();
+  private final Map<Type, TypeCodec> known = new HashMap<>();
 
   ReflectiveCodecs() {
-    known.put(long.class, new LongForm());
-    known.put(int.class, new IntForm());
-    known.put(boolean.class, new BooleanForm());
-    known.put(String.class, new StringForm());
-    known.put(Payload.class, new PayloadForm());
-    known.put(EntryBatch.class, new BatchForm());
+    known.put(long.class, new LongCodec());
+    known.put(int.class, new IntCodec());
+    known.put(boolean.class, new BooleanCodec());
+    known.put(String.class, new StringCodec());
+    known.put(Payload.class, new PayloadCodec());
+    known.put(EntryBatch.class, new BatchCodec());
   }
 
-  Form of(Type type) {
-    Form found = known.get(type);
+  TypeCodec of(Type type) {
+    TypeCodec found = known.get(type);
     if (found != null) {
       return found;
     }
-    Late late = new Late(); // Placeholder for recursive types.
-    known.put(type, late);
-    Form made = make(type);
-    late.form = made;
+    ForwardReference placeholder = new ForwardReference(); // Placeholder for recursive types.
+    known.put(type, placeholder);
+    TypeCodec made = make(type);
+    placeholder.codec = made;
     known.put(type, made);
     return made;
   }
 
-  private Form make(Type type) {
+  private TypeCodec make(Type type) {
     if (type instanceof Class<?> raw && raw.isRecord()) {
-      return recordForm(raw);
+      return recordCodec(raw);
     }
     if (type instanceof Class<?> raw && raw.isSealed()) {
-      return new SealedForm(raw);
+      return new SealedCodec(raw);
     }
     if (type instanceof Class<?> raw && raw.isEnum()) {
-      return new EnumForm(List.of(raw.getEnumConstants()));
+      return new EnumCodec(List.of(raw.getEnumConstants()));
     }
     if (type instanceof ParameterizedType generic && generic.getRawType() == List.class) {
-      return new ListForm(of(generic.getActualTypeArguments()[0]));
+      return new ListCodec(of(generic.getActualTypeArguments()[0]));
     }
     throw new IllegalArgumentException(
         type.getTypeName()
             + " has no codec for the simulated network: add one to ReflectiveCodecs");
   }
 
-  private Form recordForm(Class<?> raw) {
+  private TypeCodec recordCodec(Class<?> raw) {
     RecordComponent[] components = raw.getRecordComponents();
     Class<?>[] types =
         Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
     MethodHandle[] accessors = new MethodHandle[components.length];
-    Form[] forms = new Form[components.length];
+    TypeCodec[] codecs = new TypeCodec[components.length];
     try {
       for (int i = 0; i < components.length; i++) {
         MethodType asObjects = MethodType.methodType(Object.class, Object.class);
         accessors[i] = LOOKUP.unreflect(components[i].getAccessor()).asType(asObjects);
-        forms[i] = formOf(components[i]);
+        codecs[i] = codecOf(components[i]);
       }
       MethodHandle constructor =
           LOOKUP
               .unreflectConstructor(raw.getDeclaredConstructor(types))
               .asSpreader(Object[].class, types.length)
               .asType(MethodType.methodType(Object.class, Object[].class));
-      return new RecordForm(accessors, forms, constructor);
+      return new ComponentsCodec(accessors, codecs, constructor);
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
           "cannot access the record components of " + raw.getName(), e);
     }
   }
 
-  private Form formOf(RecordComponent component) {
+  private TypeCodec codecOf(RecordComponent component) {
     if (component.getType() == TraceContext.class) {
-      return new Dropped();
+      return new OmittedCodec();
     }
-    Form form = of(component.getGenericType());
-    return component.getType().isPrimitive() ? form : new NullableForm(form);
+    TypeCodec codec = of(component.getGenericType());
+    return component.getType().isPrimitive() ? codec : new NullableCodec(codec);
   }
 
   /**
    * Writes nothing and reads null. Used for trace contexts, because enabling tracing must not
    * change a run.
    */
-  private static final class Dropped implements Form {
+  private static final class OmittedCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, @Nullable Object value) {}
 
@@ -113,43 +113,43 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class Late implements Form {
-    private @Nullable Form form;
+  private static final class ForwardReference implements TypeCodec {
+    private @Nullable TypeCodec codec;
 
-    private Form form() {
-      if (form == null) {
+    private TypeCodec codec() {
+      if (codec == null) {
         throw new IllegalStateException("codec used before its construction finished");
       }
-      return form;
+      return codec;
     }
 
     @Override
     public void write(ByteWriter out, Object value) {
-      form().write(out, value);
+      codec().write(out, value);
     }
 
     @Override
     public Object read(ByteReader in) {
-      return form().read(in);
+      return codec().read(in);
     }
   }
 
-  private static final class RecordForm implements Form {
+  private static final class ComponentsCodec implements TypeCodec {
     private final MethodHandle[] accessors;
-    private final Form[] forms;
+    private final TypeCodec[] codecs;
     private final MethodHandle constructor;
 
-    RecordForm(MethodHandle[] accessors, Form[] forms, MethodHandle constructor) {
+    ComponentsCodec(MethodHandle[] accessors, TypeCodec[] codecs, MethodHandle constructor) {
       this.accessors = accessors;
-      this.forms = forms;
+      this.codecs = codecs;
       this.constructor = constructor;
     }
 
     @Override
     public void write(ByteWriter out, Object value) {
       try {
-        for (int i = 0; i < forms.length; i++) {
-          forms[i].write(out, (Object) accessors[i].invokeExact(value));
+        for (int i = 0; i < codecs.length; i++) {
+          codecs[i].write(out, (Object) accessors[i].invokeExact(value));
         }
       } catch (RuntimeException | Error e) {
         throw e;
@@ -160,9 +160,9 @@ final class ReflectiveCodecs {
 
     @Override
     public Object read(ByteReader in) {
-      Object[] values = new Object[forms.length];
-      for (int i = 0; i < forms.length; i++) {
-        values[i] = forms[i].read(in);
+      Object[] values = new Object[codecs.length];
+      for (int i = 0; i < codecs.length; i++) {
+        values[i] = codecs[i].read(in);
       }
       try {
         return (Object) constructor.invokeExact(values);
@@ -174,18 +174,18 @@ final class ReflectiveCodecs {
     }
   }
 
-  private final class SealedForm implements Form {
+  private final class SealedCodec implements TypeCodec {
     private final List<Class<?>> cases = new ArrayList<>();
-    private final List<Form> forms = new ArrayList<>();
+    private final List<TypeCodec> codecs = new ArrayList<>();
 
-    SealedForm(Class<?> sealed) {
+    SealedCodec(Class<?> sealed) {
       // Sort, because javac lists implicit subclasses in the order in which it happens to compile
       // them, and a seed must give the same run in every build.
       Class<?>[] subclasses = sealed.getPermittedSubclasses();
       Arrays.sort(subclasses, Comparator.comparing(Class::getName));
       for (Class<?> permitted : subclasses) {
         cases.add(permitted);
-        forms.add(of(permitted));
+        codecs.add(of(permitted));
       }
     }
 
@@ -194,7 +194,7 @@ final class ReflectiveCodecs {
       for (int i = 0; i < cases.size(); i++) {
         if (cases.get(i).isInstance(value)) {
           out.writeByte(i);
-          forms.get(i).write(out, value);
+          codecs.get(i).write(out, value);
           return;
         }
       }
@@ -204,41 +204,41 @@ final class ReflectiveCodecs {
     @Override
     public Object read(ByteReader in) {
       int i = in.readByte();
-      if (i < 0 || i >= forms.size()) {
+      if (i < 0 || i >= codecs.size()) {
         throw new IllegalArgumentException(
             "invalid subtype tag " + i + " for " + cases.size() + " subtypes");
       }
-      return forms.get(i).read(in);
+      return codecs.get(i).read(in);
     }
   }
 
   /** Encodes a possibly null component. The record's constructor decides whether null is valid. */
-  private static final class NullableForm implements Form {
-    private final Form form;
+  private static final class NullableCodec implements TypeCodec {
+    private final TypeCodec codec;
 
-    NullableForm(Form form) {
-      this.form = form;
+    NullableCodec(TypeCodec codec) {
+      this.codec = codec;
     }
 
     @Override
     public void write(ByteWriter out, @Nullable Object value) {
       out.writeByte(value == null ? 0 : 1);
       if (value != null) {
-        form.write(out, value);
+        codec.write(out, value);
       }
     }
 
     @Override
     @SuppressWarnings("NullAway") // The result is a nullable constructor argument.
     public Object read(ByteReader in) {
-      return in.readByte() == 0 ? null : form.read(in);
+      return in.readByte() == 0 ? null : codec.read(in);
     }
   }
 
-  private static final class ListForm implements Form {
-    private final Form element;
+  private static final class ListCodec implements TypeCodec {
+    private final TypeCodec element;
 
-    ListForm(Form element) {
+    ListCodec(TypeCodec element) {
       this.element = element;
     }
 
@@ -262,10 +262,10 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class EnumForm implements Form {
+  private static final class EnumCodec implements TypeCodec {
     private final List<?> constants;
 
-    EnumForm(List<?> constants) {
+    EnumCodec(List<?> constants) {
       this.constants = constants;
     }
 
@@ -280,7 +280,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class LongForm implements Form {
+  private static final class LongCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       out.writeLong((Long) value);
@@ -292,7 +292,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class IntForm implements Form {
+  private static final class IntCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       out.writeInt((Integer) value);
@@ -304,7 +304,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class BooleanForm implements Form {
+  private static final class BooleanCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       out.writeByte((Boolean) value ? 1 : 0);
@@ -316,7 +316,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class StringForm implements Form {
+  private static final class StringCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       byte[] utf8 = ((String) value).getBytes(StandardCharsets.UTF_8);
@@ -331,7 +331,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  private static final class PayloadForm implements Form {
+  private static final class PayloadCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       Payload payload = (Payload) value;
@@ -351,7 +351,7 @@ final class ReflectiveCodecs {
    * Copies entry frames unchanged and verifies their checksums on decoding, as a real transport
    * does.
    */
-  private static final class BatchForm implements Form {
+  private static final class BatchCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {
       EntryBatch batch = (EntryBatch) value;

@@ -14,7 +14,7 @@ import java.util.Map;
 public final class RetriedCommandTracker {
   /** Records whether any command of a batch had an unknown outcome. */
   private static final class Batch {
-    private boolean lost;
+    private boolean hasUnknownOutcome;
   }
 
   private final Marks marks;
@@ -24,16 +24,16 @@ public final class RetriedCommandTracker {
     this.marks = marks;
   }
 
-  public void asked(List<ClientRequest> requests) {
-    long least = Long.MAX_VALUE;
-    long most = 0;
+  public void onRequests(List<ClientRequest> requests) {
+    long minTimeout = Long.MAX_VALUE;
+    long maxTimeout = 0;
     for (ClientRequest request : requests) {
       if (request instanceof ClientRequest.Command) {
-        least = Math.min(least, request.timeoutNanos());
-        most = Math.max(most, request.timeoutNanos());
+        minTimeout = Math.min(minTimeout, request.timeoutNanos());
+        maxTimeout = Math.max(maxTimeout, request.timeoutNanos());
       }
     }
-    if (least < most) {
+    if (minTimeout < maxTimeout) {
       Batch batch = new Batch();
       for (ClientRequest request : requests) {
         if (request instanceof ClientRequest.Command) {
@@ -43,12 +43,12 @@ public final class RetriedCommandTracker {
     }
   }
 
-  public void answered(ClientReply reply) {
+  public void onReply(ClientReply reply) {
     Batch batch = batches.isEmpty() ? null : batches.remove(reply.id());
     if (batch != null && reply instanceof ClientReply.Unknown) {
-      batch.lost = true;
+      batch.hasUnknownOutcome = true;
     } else if (batch != null && reply instanceof ClientReply.Done) {
-      marks.hitIf(batch.lost, NetworkCoverage.CALLS_OF_APART_DEADLINES);
+      marks.hitIf(batch.hasUnknownOutcome, NetworkCoverage.CALLS_OF_APART_DEADLINES);
     }
   }
 }

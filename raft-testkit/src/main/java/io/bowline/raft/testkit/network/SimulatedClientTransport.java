@@ -73,15 +73,15 @@ final class SimulatedClientTransport implements ClientTransport {
       this.listener = listener;
     }
 
-    boolean isOf(Life life) {
+    boolean belongsTo(Life life) {
       return client == life || (node != null && node.life() == life);
     }
 
-    boolean isToTheDead() {
+    boolean isServerDead() {
       return node != null && node.life().isDead();
     }
 
-    private void later(long nanos, Runnable task) {
+    private void schedule(long nanos, Runnable task) {
       simulation.at(
           simulation.now() + nanos,
           new Event(Event.Kind.CONNECTION, client) {
@@ -100,13 +100,13 @@ final class SimulatedClientTransport implements ClientTransport {
     private void dial() {
       Integer slot = network.slotOf(address);
       if (slot == null) {
-        later(network.seconds(0.01), () -> end("unknown address " + address));
+        schedule(network.randomDelayUpToSeconds(0.01), () -> end("unknown address " + address));
         return;
       }
-      later(2 * network.delay(client.slot(), slot), () -> reach(slot));
+      schedule(2 * network.delay(client.slot(), slot), () -> completeDial(slot));
     }
 
-    private void reach(int slot) {
+    private void completeDial(int slot) {
       SimulatedTransport reached = network.endpoint(slot);
       boolean cut =
           network.isBlocked(client.slot(), slot) || network.isBlocked(slot, client.slot());
@@ -114,7 +114,7 @@ final class SimulatedClientTransport implements ClientTransport {
         return;
       }
       if (cut) { // A partition gives no response, so the attempt times out.
-        later(network.seconds(3), () -> end(address + " does not answer"));
+        schedule(network.randomDelayUpToSeconds(3), () -> end(address + " does not answer"));
       } else if (reached == null || network.refuses(slot)) {
         end(address + " refused the connection");
       } else {
@@ -122,7 +122,7 @@ final class SimulatedClientTransport implements ClientTransport {
         out = new OneWayPipe(network, client.slot(), slot);
         back = new OneWayPipe(network, slot, client.slot());
         open = true;
-        network.made(this);
+        network.register(this);
         listener.opened();
       }
     }
@@ -134,17 +134,17 @@ final class SimulatedClientTransport implements ClientTransport {
       if (!open || to == null || pipe == null || client.isDead()) {
         return false;
       }
-      sessions.asks(this, batch);
-      byte[] bytes = network.requests.encode(new SimulatedNetwork.Asked(batch));
-      if (!pipe.takes(bytes.length)) {
-        later(network.delay(client.slot(), to.slot()), this::tellRoom);
+      sessions.onRequests(this, batch);
+      byte[] bytes = network.requests.encode(new SimulatedNetwork.RequestBatch(batch));
+      if (!pipe.hasCapacity(bytes.length)) {
+        schedule(network.delay(client.slot(), to.slot()), this::notifyWritable);
         return false;
       }
       pipe.sendInOrder(
-          new OneWayPipe.Parcel(Event.Kind.CLIENT, to.life(), bytes) {
+          new OneWayPipe.Packet(Event.Kind.CLIENT, to.life(), bytes) {
             @Override
             void arrive() {
-              asked(to, network.requests.decode(bytes()).batch());
+              deliverRequests(to, network.requests.decode(bytes()).batch());
             }
 
             @Override
@@ -157,21 +157,21 @@ final class SimulatedClientTransport implements ClientTransport {
               return network.requests.decode(bytes()).toString();
             }
           });
-      if (network.mishaps().chance(network.rates().resets)) {
+      if (network.faultRandom().chance(network.rates().resets)) {
         breakAfter(network.delay(client.slot(), to.slot()));
       }
       return true;
     }
 
-    private void tellRoom() {
+    private void notifyWritable() {
       if (open) {
         listener.writable();
       }
     }
 
-    private void asked(SimulatedTransport to, List<ClientRequest> batch) {
+    private void deliverRequests(SimulatedTransport to, List<ClientRequest> batch) {
       TransportHandler handler = to.handler();
-      repeated.asked(batch);
+      repeated.onRequests(batch);
       simulation.run(() -> handler.requests(batch, this));
     }
 
@@ -191,17 +191,17 @@ final class SimulatedClientTransport implements ClientTransport {
         if (reply instanceof ClientReply.Refused refused) {
           LimitCoverage.refused(simulation.marks(), refused.refusal());
         }
-        repeated.answered(reply);
+        repeated.onReply(reply);
       }
       network.observers().answered(client.slot(), replies);
-      byte[] bytes = network.replies.encode(new SimulatedNetwork.Answered(replies));
+      byte[] bytes = network.replies.encode(new SimulatedNetwork.ReplyBatch(replies));
       pipe.sendInOrder(
-          new OneWayPipe.Parcel(Event.Kind.CLIENT, client, bytes) {
+          new OneWayPipe.Packet(Event.Kind.CLIENT, client, bytes) {
             @Override
             void arrive() {
               if (open) {
                 List<ClientReply> answers = network.replies.decode(bytes()).batch();
-                sessions.hears(Stream.this, answers);
+                sessions.onReplies(Stream.this, answers);
                 simulation.run(() -> listener.replies(answers));
               }
             }
@@ -230,9 +230,10 @@ final class SimulatedClientTransport implements ClientTransport {
         return;
       }
       if (network.isBlocked(from, to)) {
-        long patience = network.seconds(network.random().nextBoolean() ? 0.5 : 8);
+        long keepAliveNanos =
+            network.randomDelayUpToSeconds(network.random().nextBoolean() ? 0.5 : 8);
         simulation.world(
-            simulation.now() + patience,
+            simulation.now() + keepAliveNanos,
             client.slot(),
             "keep-alive",
             () -> {
@@ -246,14 +247,14 @@ final class SimulatedClientTransport implements ClientTransport {
     }
 
     void breakAfter(long nanos) {
-      later(nanos, () -> end("the connection to " + address + " broke"));
+      schedule(nanos, () -> end("the connection to " + address + " broke"));
     }
 
     private void end(String reason) {
       if (!closed) {
         closed = true;
         open = false;
-        network.broken(this);
+        network.unregister(this);
         sessions.closed(this);
         greetings.end();
         listener.closed(reason);
@@ -262,7 +263,7 @@ final class SimulatedClientTransport implements ClientTransport {
 
     @Override
     public void close() {
-      later(0, () -> end("closed"));
+      schedule(0, () -> end("closed"));
     }
   }
 }

@@ -31,7 +31,7 @@ final class SimulatedConnection {
   private final Map<GroupId, SimulatedLink> acceptorLinks = new LinkedHashMap<>();
 
   /** Handshake requests for groups that the acceptor has not opened yet. */
-  private final Map<GroupId, GroupWord> unheard = new LinkedHashMap<>();
+  private final Map<GroupId, GroupWord> pendingHellos = new LinkedHashMap<>();
 
   private boolean broken;
   private boolean dialerGaveUp;
@@ -81,7 +81,7 @@ final class SimulatedConnection {
         || (dialer.slot() == other && acceptor.slot() == one);
   }
 
-  boolean isOf(Life life) {
+  boolean belongsTo(Life life) {
     return dialer.life() == life || acceptor.life() == life;
   }
 
@@ -92,7 +92,7 @@ final class SimulatedConnection {
 
   /** Starts the dialer's handshake for a group. */
   void open(GroupId group) {
-    if (broken || dialer.isGone() || !dialer.serves(group)) {
+    if (broken || dialer.isClosed() || !dialer.serves(group)) {
       return;
     }
     SimulatedLink link = link(true, group);
@@ -101,29 +101,30 @@ final class SimulatedConnection {
   }
 
   /** Delivers any pending handshake request for a group that the acceptor has just opened. */
-  void served(GroupId group) {
-    GroupWord early = unheard.remove(group);
+  void onGroupOpened(GroupId group) {
+    GroupWord early = pendingHellos.remove(group);
     if (early != null && !broken) {
-      heard(false, early);
+      receiveHandshake(false, early);
     }
   }
 
-  void say(SimulatedLink from, GroupWord word) {
+  void sendHandshake(SimulatedLink from, GroupWord content) {
     boolean outwards = from.isDialled();
-    if (!broken && !from.there().life().isDead()) {
-      (outwards ? out : back).sendInOrder(new WordParcel(!outwards, network.words.encode(word)));
+    if (!broken && !from.remoteTransport().life().isDead()) {
+      (outwards ? out : back)
+          .sendInOrder(new HandshakePacket(!outwards, network.handshakes.encode(content)));
     }
   }
 
-  void tell(Payload word) {
-    out.sendInOrder(new HostMessageEnvelope(this, word));
+  void sendHostMessage(Payload content) {
+    out.sendInOrder(new HostMessageEnvelope(this, content));
   }
 
   /** A handshake message in transit. */
-  private final class WordParcel extends OneWayPipe.Parcel {
+  private final class HandshakePacket extends OneWayPipe.Packet {
     private final boolean toDialer;
 
-    WordParcel(boolean toDialer, byte[] bytes) {
+    HandshakePacket(boolean toDialer, byte[] bytes) {
       super(Event.Kind.CONNECTION, receiver(!toDialer).life(), bytes);
       this.toDialer = toDialer;
     }
@@ -131,47 +132,47 @@ final class SimulatedConnection {
     @Override
     void arrive() {
       if (!broken) {
-        heard(toDialer, network.words.decode(bytes()));
+        receiveHandshake(toDialer, network.handshakes.decode(bytes()));
       }
     }
 
     @Override
     String type() {
-      return network.words.decode(bytes()).getClass().getSimpleName();
+      return network.handshakes.decode(bytes()).getClass().getSimpleName();
     }
 
     @Override
     String describe() {
-      return network.words.decode(bytes()).toString();
+      return network.handshakes.decode(bytes()).toString();
     }
   }
 
-  private void heard(boolean byDialer, GroupWord word) {
+  private void receiveHandshake(boolean byDialer, GroupWord content) {
     SimulatedTransport receiver = byDialer ? dialer : acceptor;
-    if (!receiver.serves(word.group())) {
-      if (!byDialer && word instanceof GroupWord.Hello) {
-        unheard.put(word.group(), word);
+    if (!receiver.serves(content.group())) {
+      if (!byDialer && content instanceof GroupWord.Hello) {
+        pendingHellos.put(content.group(), content);
       }
       return;
     }
-    SimulatedLink link = link(byDialer, word.group());
+    SimulatedLink link = link(byDialer, content.group());
     link.opened();
-    receiver.said(link, word);
+    receiver.deliverHandshake(link, content);
   }
 
   /** Refuses a handshake and sends the reason to the other end. The dialer retries later. */
   void refuse(SimulatedLink from, String reason) {
     network.counts().refusals++;
-    tellWhy(from, reason);
+    sendRefusal(from, reason);
   }
 
-  private void tellWhy(SimulatedLink from, String reason) {
+  private void sendRefusal(SimulatedLink from, String reason) {
     boolean outwards = from.isDialled();
-    if (broken || from.there().life().isDead()) {
+    if (broken || from.remoteTransport().life().isDead()) {
       return;
     }
     byte[] bytes = reason.getBytes(StandardCharsets.UTF_8);
-    (outwards ? out : back).sendInOrder(new RefusalParcel(!outwards, from.group(), bytes));
+    (outwards ? out : back).sendInOrder(new RefusalPacket(!outwards, from.group(), bytes));
     if (outwards) {
       openLater(from.group());
     }
@@ -182,11 +183,11 @@ final class SimulatedConnection {
   }
 
   /** A handshake refusal in transit. */
-  private final class RefusalParcel extends OneWayPipe.Parcel {
+  private final class RefusalPacket extends OneWayPipe.Packet {
     private final boolean toDialer;
     private final GroupId group;
 
-    RefusalParcel(boolean toDialer, GroupId group, byte[] bytes) {
+    RefusalPacket(boolean toDialer, GroupId group, byte[] bytes) {
       super(Event.Kind.CONNECTION, receiver(!toDialer).life(), bytes);
       this.toDialer = toDialer;
       this.group = group;
@@ -196,11 +197,11 @@ final class SimulatedConnection {
     void arrive() {
       SimulatedTransport receiver = toDialer ? dialer : acceptor;
       if (broken || !receiver.serves(group)) {
-        unheard.remove(group); // The sender of the pending handshake may never return.
+        pendingHellos.remove(group); // The sender of the pending handshake may never return.
         return;
       }
       SimulatedLink link = link(toDialer, group);
-      link.part();
+      link.revokeAdmission();
       receiver.refused(link, new String(bytes(), StandardCharsets.UTF_8));
       if (toDialer) {
         openLater(group);
@@ -219,11 +220,11 @@ final class SimulatedConnection {
   }
 
   /** Closes one end's link for a group and notifies the other end. The dialer retries later. */
-  void forget(SimulatedTransport who, GroupId group) {
-    SimulatedLink link = (who == dialer ? dialerLinks : acceptorLinks).remove(group);
+  void forget(SimulatedTransport endpoint, GroupId group) {
+    SimulatedLink link = (endpoint == dialer ? dialerLinks : acceptorLinks).remove(group);
     if (link != null) {
       link.closed();
-      tellWhy(link, who.local().node() + " no longer serves " + group);
+      sendRefusal(link, endpoint.local().node() + " no longer serves " + group);
     }
   }
 
@@ -232,7 +233,7 @@ final class SimulatedConnection {
    * was accepted.
    */
   boolean send(SimulatedLink from, Message message) {
-    Incarnation own = from.own();
+    Incarnation own = from.localIncarnation();
     if (broken || own == null) {
       return false;
     }
@@ -240,39 +241,40 @@ final class SimulatedConnection {
     GroupId group = from.group();
     byte[] bytes = network.envelopes.encode(new SimulatedNetwork.Envelope(group, message));
     OneWayPipe pipe = outwards ? out : back;
-    if (!pipe.takes(bytes.length) || network.failsToSend(receiver(!outwards), receiver(outwards))) {
+    if (!pipe.hasCapacity(bytes.length)
+        || network.failsToSend(receiver(!outwards), receiver(outwards))) {
       return false;
     }
     SimulatedTransport origin = outwards ? dialer : acceptor;
     network.simulation().counts().sent(origin.slot(), !outwards, bytes.length);
     Peer sender = new Peer(origin.local().node(), own);
-    Prng mishaps = network.mishaps();
+    Prng faultRandom = network.faultRandom();
     NetworkFaultRates rates = network.rates();
-    boolean corrupt = mishaps.chance(rates.corruption);
+    boolean corrupt = faultRandom.chance(rates.corruption);
     if (corrupt) {
-      BitFlipInjector.flipBits(bytes, BitFlipInjector.entryBytes(message), mishaps);
+      BitFlipInjector.flipBits(bytes, BitFlipInjector.entryBytes(message), faultRandom);
     }
     String type = message.getClass().getSimpleName();
     boolean hasEntries = BitFlipInjector.entryBytes(message) > 0;
-    MessageParcel parcel =
-        new MessageParcel(this, outwards, sender, type, hasEntries, bytes, corrupt);
-    pipe.send(parcel);
+    MessagePacket packet =
+        new MessagePacket(this, outwards, sender, type, hasEntries, bytes, corrupt);
+    pipe.send(packet);
     if (!corrupt && !network.settings().inOrder()) {
-      if (mishaps.chance(rates.duplicates)) {
-        pipe.sendAgain(parcel);
+      if (faultRandom.chance(rates.duplicates)) {
+        pipe.duplicate(packet);
       }
-      if (mishaps.chance(rates.stale)) {
-        pipe.sendStale(parcel);
+      if (faultRandom.chance(rates.stale)) {
+        pipe.sendStale(packet);
       }
     }
-    if (mishaps.chance(rates.resets)) {
+    if (faultRandom.chance(rates.resets)) {
       breakAfter(network.delay(dialer.slot(), acceptor.slot()));
     }
     return true;
   }
 
   /** A Raft message in transit, with the replica that sent it. */
-  private static final class MessageParcel extends OneWayPipe.Parcel {
+  private static final class MessagePacket extends OneWayPipe.Packet {
     private final SimulatedConnection connection;
     private final boolean outwards;
     private final Peer sender;
@@ -280,7 +282,7 @@ final class SimulatedConnection {
     private final boolean hasEntries;
     private final boolean corrupt;
 
-    MessageParcel(
+    MessagePacket(
         SimulatedConnection connection,
         boolean outwards,
         Peer sender,
@@ -361,7 +363,8 @@ final class SimulatedConnection {
       return;
     }
     if (network.isBlocked(from, to)) {
-      breakIfBlockedAfter(network.seconds(network.random().nextBoolean() ? 0.5 : 8), from, to);
+      breakIfBlockedAfter(
+          network.randomDelayUpToSeconds(network.random().nextBoolean() ? 0.5 : 8), from, to);
     } else {
       pipe.resume();
     }
@@ -391,7 +394,7 @@ final class SimulatedConnection {
       broken = true;
       out.drop();
       back.drop();
-      network.broken(this);
+      network.unregister(this);
       for (SimulatedLink link : List.copyOf(dialerLinks.values())) {
         link.closed();
       }

@@ -13,7 +13,7 @@ final class SimulatedLink implements GroupLink {
   private final SimulatedConnection connection;
   private final GroupId group;
   private final boolean dialled;
-  private @Nullable Incarnation own;
+  private @Nullable Incarnation localIncarnation;
   private @Nullable Peer admitted;
   private boolean hasAdmitted;
   private boolean opened;
@@ -28,11 +28,11 @@ final class SimulatedLink implements GroupLink {
     return connection;
   }
 
-  private SimulatedTransport here() {
+  private SimulatedTransport localTransport() {
     return dialled ? connection.dialer() : connection.acceptor();
   }
 
-  SimulatedTransport there() {
+  SimulatedTransport remoteTransport() {
     return dialled ? connection.acceptor() : connection.dialer();
   }
 
@@ -43,7 +43,7 @@ final class SimulatedLink implements GroupLink {
 
   @Override
   public NodeId peer() {
-    return there().local().node();
+    return remoteTransport().local().node();
   }
 
   @Override
@@ -58,31 +58,31 @@ final class SimulatedLink implements GroupLink {
 
   @Override
   public String remote() {
-    return there().address();
+    return remoteTransport().address();
   }
 
   @Override
-  public void say(GroupWord word) {
-    if (word instanceof GroupWord.Hello hello) {
-      own = hello.self().incarnation();
-    } else if (word instanceof GroupWord.Answer answer) {
-      own = answer.self().incarnation();
+  public void say(GroupWord handshake) {
+    if (handshake instanceof GroupWord.Hello hello) {
+      localIncarnation = hello.self().incarnation();
+    } else if (handshake instanceof GroupWord.Answer answer) {
+      localIncarnation = answer.self().incarnation();
     }
-    connection.say(this, word);
+    connection.sendHandshake(this, handshake);
   }
 
   @Override
   public void admit(Peer peer) {
-    if (!connection.isBroken() && !here().isGone()) {
+    if (!connection.isBroken() && !localTransport().isClosed()) {
       admitted = peer;
       hasAdmitted = true;
-      here().admitted(this, peer);
+      localTransport().admitted(this, peer);
     }
   }
 
   @Override
   public void refuse(String reason) {
-    part();
+    revokeAdmission();
     connection.refuse(this, reason);
   }
 
@@ -100,8 +100,8 @@ final class SimulatedLink implements GroupLink {
   }
 
   /** Returns the local incarnation announced in the handshake, or null before then. */
-  @Nullable Incarnation own() {
-    return own;
+  @Nullable Incarnation localIncarnation() {
+    return localIncarnation;
   }
 
   void opened() {
@@ -109,20 +109,20 @@ final class SimulatedLink implements GroupLink {
   }
 
   /** Revokes the peer's admission, so that no more messages are sent on this link. */
-  void part() {
+  void revokeAdmission() {
     Peer peer = admitted;
     admitted = null;
     if (peer != null) {
-      here().parted(this, peer);
+      localTransport().removeRoute(this, peer);
     }
   }
 
   /** Closes the link and notifies the host once. */
   void closed() {
-    part();
+    revokeAdmission();
     if (opened) {
       opened = false;
-      here().closed(this);
+      localTransport().closed(this);
     }
   }
 }

@@ -58,10 +58,10 @@ public final class SimulatedNetwork {
   record Envelope(GroupId group, Message message) {}
 
   /** A batch of client requests. */
-  record Asked(List<ClientRequest> batch) {}
+  record RequestBatch(List<ClientRequest> batch) {}
 
   /** A batch of replies to a client. */
-  record Answered(List<ClientReply> batch) {}
+  record ReplyBatch(List<ClientReply> batch) {}
 
   /** Observes the main group's messages as running nodes send and receive them. */
   public interface Observer {
@@ -71,10 +71,10 @@ public final class SimulatedNetwork {
     default void refused(int from, int to, Message message) {}
 
     /** Called when a message is delivered to the receiving node. */
-    default void received(int from, int to, boolean fromTheDead, Message message) {}
+    default void received(int from, int to, boolean senderDead, Message message) {}
 
     /** Called when a fault altered the message just reported as received. */
-    default void misheard(int from, int to) {}
+    default void altered(int from, int to) {}
 
     /** Called when an overload refusal is sent to a client. */
     default void overloaded(int client, Refusal.Overloaded over) {}
@@ -90,22 +90,22 @@ public final class SimulatedNetwork {
   private final boolean[][] delaying;
   private final List<OneWayPipe.Arrival> parked = new ArrayList<>();
   private final NetworkFaultRates rates;
-  private final Prng mishaps;
+  private final Prng faultRandom;
   private final Map<String, Integer> slots = new LinkedHashMap<>();
   private final @Nullable SimulatedTransport[] endpoints;
   private final List<SimulatedConnection> connections = new ArrayList<>();
   private final List<SimulatedClientTransport.Stream> streams = new ArrayList<>();
   private final MessageObservers observers = new MessageObservers();
   private final NetworkCounts counts = new NetworkCounts();
-  private final InvalidNumberInjector absurd;
+  private final InvalidNumberInjector invalidNumbers;
   private NetworkSettings settings;
   private long messages;
   private boolean healed;
 
   final RecordCodec<Envelope> envelopes = RecordCodec.of(Envelope.class);
-  final RecordCodec<GroupWord> words = RecordCodec.of(GroupWord.class);
-  final RecordCodec<Asked> requests = RecordCodec.of(Asked.class);
-  final RecordCodec<Answered> replies = RecordCodec.of(Answered.class);
+  final RecordCodec<GroupWord> handshakes = RecordCodec.of(GroupWord.class);
+  final RecordCodec<RequestBatch> requests = RecordCodec.of(RequestBatch.class);
+  final RecordCodec<ReplyBatch> replies = RecordCodec.of(ReplyBatch.class);
 
   /** Creates a network for the given number of machines. */
   public SimulatedNetwork(Simulation simulation, NetworkSettings settings, int machines) {
@@ -113,14 +113,14 @@ public final class SimulatedNetwork {
     this.settings = settings;
     this.random = simulation.random("network");
     this.rates = new NetworkFaultRates(machines);
-    this.absurd = new InvalidNumberInjector(machines);
+    this.invalidNumbers = new InvalidNumberInjector(machines);
     this.blocked = new int[machines][machines];
     this.slowness = new int[machines][machines];
     this.silent = new int[machines][machines];
     this.refusing = new int[machines];
     this.holding = new int[machines];
     this.delaying = new boolean[machines][machines];
-    this.mishaps = random.split("mishaps");
+    this.faultRandom = random.split("mishaps");
     this.endpoints = new SimulatedTransport[machines];
   }
 
@@ -163,8 +163,8 @@ public final class SimulatedNetwork {
    * Returns the random stream for per-message faults. It is separate so that fault decisions do not
    * shift the delays.
    */
-  Prng mishaps() {
-    return mishaps;
+  Prng faultRandom() {
+    return faultRandom;
   }
 
   public NetworkCounts counts() {
@@ -172,7 +172,7 @@ public final class SimulatedNetwork {
   }
 
   /** Returns the next message ID for the run's observer. */
-  long nextMessage() {
+  long nextMessageId() {
     return ++messages;
   }
 
@@ -187,7 +187,7 @@ public final class SimulatedNetwork {
   /** Returns the first address that a machine dials for each peer of the main group. */
   public Map<NodeId, String> dialledBy(int slot) {
     SimulatedTransport endpoint = endpoint(slot);
-    return endpoint == null ? Map.of() : endpoint.book().first(Names.GROUP);
+    return endpoint == null ? Map.of() : endpoint.addressBook().firstAddresses(Names.GROUP);
   }
 
   // Faults.
@@ -196,12 +196,12 @@ public final class SimulatedNetwork {
    * Adds or removes a one-way partition. Partitions are counted, so overlapping faults can share a
    * path.
    */
-  public void block(int from, int to, boolean more) {
-    if (healed && more) {
+  public void block(int from, int to, boolean add) {
+    if (healed && add) {
       return;
     }
     boolean before = isBlocked(from, to);
-    blocked[from][to] = Math.max(0, blocked[from][to] + (more ? 1 : -1));
+    blocked[from][to] = Math.max(0, blocked[from][to] + (add ? 1 : -1));
     if (isBlocked(from, to) == before) {
       return;
     }
@@ -218,7 +218,7 @@ public final class SimulatedNetwork {
   }
 
   /** Blocks a path for the rest of the run. Call this after {@link #heal}. */
-  public void cutForGood(int from, int to) {
+  public void blockPermanently(int from, int to) {
     healed = false;
     block(from, to, true);
     healed = true;
@@ -234,17 +234,17 @@ public final class SimulatedNetwork {
    * Adds or removes a half-open fault, which drops messages without any keep-alive failure.
    * Removing it resets the connections.
    */
-  public void halfOpen(int from, int to, boolean more) {
-    if (healed && more) {
+  public void halfOpen(int from, int to, boolean add) {
+    if (healed && add) {
       return;
     }
-    silent[from][to] = Math.max(0, silent[from][to] + (more ? 1 : -1));
-    if (!more) {
+    silent[from][to] = Math.max(0, silent[from][to] + (add ? 1 : -1));
+    if (!add) {
       breakBetween(from, to);
     }
   }
 
-  boolean isSilent(int from, int to) {
+  boolean isHalfOpen(int from, int to) {
     return silent[from][to] > 0;
   }
 
@@ -258,8 +258,8 @@ public final class SimulatedNetwork {
   }
 
   /** Adds or removes a fault that makes a machine refuse new connections. */
-  public void refuse(int slot, boolean more) {
-    refusing[slot] = Math.max(0, refusing[slot] + (more ? 1 : -1));
+  public void refuse(int slot, boolean add) {
+    refusing[slot] = Math.max(0, refusing[slot] + (add ? 1 : -1));
   }
 
   boolean refuses(int slot) {
@@ -270,11 +270,11 @@ public final class SimulatedNetwork {
    * Adds or removes a fault that holds all messages from a machine. They are delivered when it
    * ends.
    */
-  public void hold(int slot, boolean more) {
-    if (healed && more) {
+  public void hold(int slot, boolean add) {
+    if (healed && add) {
       return;
     }
-    holding[slot] = Math.max(0, holding[slot] + (more ? 1 : -1));
+    holding[slot] = Math.max(0, holding[slot] + (add ? 1 : -1));
     releaseParked();
   }
 
@@ -298,7 +298,7 @@ public final class SimulatedNetwork {
   }
 
   /** Defers a delivery if its path is held, and returns whether it did. */
-  boolean parks(OneWayPipe.Arrival arrival) {
+  boolean parkIfHeld(OneWayPipe.Arrival arrival) {
     if (!isHeld(arrival)) {
       return false;
     }
@@ -308,14 +308,14 @@ public final class SimulatedNetwork {
   }
 
   /** Returns the injector of invalid numeric fields. */
-  public InvalidNumberInjector absurd() {
-    return absurd;
+  public InvalidNumberInjector invalidNumbers() {
+    return invalidNumbers;
   }
 
   /** Clears all network faults. */
   public void heal() {
     healed = true;
-    absurd.truth();
+    invalidNumbers.clear();
     rates.clear();
     for (int slot = 0; slot < holding.length; slot++) {
       refusing[slot] = 0;
@@ -328,7 +328,7 @@ public final class SimulatedNetwork {
         blocked[from][to] = Math.min(1, blocked[from][to]);
         block(from, to, false);
         slow(from, to, 0);
-        if (isSilent(from, to)) {
+        if (isHalfOpen(from, to)) {
           silent[from][to] = 1;
           halfOpen(from, to, false);
         }
@@ -338,7 +338,7 @@ public final class SimulatedNetwork {
   }
 
   /** Allows faults again after a fault-free phase and restores the given settings. */
-  public void failsAgain(NetworkSettings before) {
+  public void resumeFaults(NetworkSettings before) {
     healed = false;
     settings = before;
   }
@@ -350,16 +350,16 @@ public final class SimulatedNetwork {
   /**
    * Returns whether a path is neither blocked, half-open, held, slowed nor refusing connections.
    */
-  public boolean isWhole(int from, int to) {
+  public boolean isHealthy(int from, int to) {
     boolean isHeld = holding[from] > 0 || delaying[from][to];
-    boolean isOpen = !isBlocked(from, to) && !isSilent(from, to) && !refuses(to);
+    boolean isOpen = !isBlocked(from, to) && !isHalfOpen(from, to) && !refuses(to);
     return isOpen && !isHeld && slowness[from][to] <= 1;
   }
 
   /** Decides at random whether a send fails. */
   boolean failsToSend(SimulatedTransport sender, SimulatedTransport receiver) {
     double probability = rates.failures[sender.slot()][receiver.slot()];
-    boolean failed = probability > 0 && mishaps.chance(probability);
+    boolean failed = probability > 0 && faultRandom.chance(probability);
     counts.failed += failed ? 1 : 0;
     return failed;
   }
@@ -378,7 +378,7 @@ public final class SimulatedNetwork {
 
   @Nullable SimulatedTransport endpoint(int slot) {
     SimulatedTransport endpoint = endpoints[slot];
-    return endpoint == null || endpoint.isGone() ? null : endpoint;
+    return endpoint == null || endpoint.isClosed() ? null : endpoint;
   }
 
   @Nullable Integer slotOf(String address) {
@@ -390,21 +390,21 @@ public final class SimulatedNetwork {
     return observers;
   }
 
-  void made(SimulatedConnection connection) {
+  void register(SimulatedConnection connection) {
     counts.connections++;
     connections.add(connection);
   }
 
-  void broken(SimulatedConnection connection) {
+  void unregister(SimulatedConnection connection) {
     counts.breaks++;
     connections.remove(connection);
   }
 
-  void made(SimulatedClientTransport.Stream stream) {
+  void register(SimulatedClientTransport.Stream stream) {
     streams.add(stream);
   }
 
-  void broken(SimulatedClientTransport.Stream stream) {
+  void unregister(SimulatedClientTransport.Stream stream) {
     streams.remove(stream);
   }
 
@@ -413,13 +413,15 @@ public final class SimulatedNetwork {
    */
   public void crashed(Life life) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
-      if (connection.isOf(life)) {
-        connection.breakAfter(random.nextInt(10) == 0 ? seconds(5) : seconds(0.02));
+      if (connection.belongsTo(life)) {
+        connection.breakAfter(
+            random.nextInt(10) == 0 ? randomDelayUpToSeconds(5) : randomDelayUpToSeconds(0.02));
       }
     }
     for (SimulatedClientTransport.Stream stream : List.copyOf(streams)) {
-      if (stream.isOf(life)) {
-        stream.breakAfter(random.nextInt(10) == 0 ? seconds(5) : seconds(0.02));
+      if (stream.belongsTo(life)) {
+        stream.breakAfter(
+            random.nextInt(10) == 0 ? randomDelayUpToSeconds(5) : randomDelayUpToSeconds(0.02));
       }
     }
   }
@@ -427,21 +429,21 @@ public final class SimulatedNetwork {
   /**
    * Immediately resets the remaining connections to dead processes, as a restarted machine would.
    */
-  public void resetToTheDead() {
+  public void resetDeadConnections() {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.dialer().life().isDead() || connection.acceptor().life().isDead()) {
         connection.breakNow();
       }
     }
     for (SimulatedClientTransport.Stream stream : List.copyOf(streams)) {
-      if (stream.isToTheDead()) {
+      if (stream.isServerDead()) {
         stream.breakAfter(0);
       }
     }
   }
 
-  /** Draws a duration of up to {@code most} seconds and returns it in nanoseconds. */
-  long seconds(double most) {
-    return (long) (random.nextDouble() * most * 1e9);
+  /** Draws a duration of up to {@code max} seconds and returns it in nanoseconds. */
+  long randomDelayUpToSeconds(double max) {
+    return (long) (random.nextDouble() * max * 1e9);
   }
 }

@@ -34,7 +34,7 @@ final class SimulatedTransport implements Transport {
   private final String address;
   private final Set<GroupId> groups = new LinkedHashSet<>();
   private final AddressBook peers = new AddressBook();
-  private final Map<NodeId, PeerDialer> links = new LinkedHashMap<>();
+  private final Map<NodeId, PeerDialer> dialers = new LinkedHashMap<>();
   private final List<SimulatedConnection> accepted = new ArrayList<>();
   private final Map<Route, SimulatedLink> routes = new LinkedHashMap<>();
   private @Nullable LocalNode local;
@@ -57,12 +57,12 @@ final class SimulatedTransport implements Transport {
   }
 
   /** Returns whether the transport is closed or its process has died. */
-  boolean isGone() {
+  boolean isClosed() {
     return closed || life.isDead();
   }
 
   @Override
-  public void start(LocalNode localNode, TransportHandler itsHandler) throws IOException {
+  public void start(LocalNode localNode, TransportHandler transportHandler) throws IOException {
     if (life.isDead()) {
       throw new ProcessDied();
     }
@@ -70,7 +70,7 @@ final class SimulatedTransport implements Transport {
       throw new IOException(address + " is in use");
     }
     local = localNode;
-    handler = itsHandler;
+    handler = transportHandler;
     network.opened(this);
   }
 
@@ -89,17 +89,17 @@ final class SimulatedTransport implements Transport {
   }
 
   boolean serves(GroupId group) {
-    return !isGone() && groups.contains(group);
+    return !isClosed() && groups.contains(group);
   }
 
   @Override
   public void openGroup(GroupId group) {
     groups.add(group);
-    for (PeerDialer link : List.copyOf(links.values())) {
+    for (PeerDialer link : List.copyOf(dialers.values())) {
       link.open(group);
     }
     for (SimulatedConnection connection : List.copyOf(accepted)) {
-      connection.served(group);
+      connection.onGroupOpened(group);
     }
   }
 
@@ -107,7 +107,7 @@ final class SimulatedTransport implements Transport {
   public void closeGroup(GroupId group) {
     groups.remove(group);
     peers.remove(group);
-    for (PeerDialer link : List.copyOf(links.values())) {
+    for (PeerDialer link : List.copyOf(dialers.values())) {
       link.forget(group);
     }
     for (SimulatedConnection connection : List.copyOf(accepted)) {
@@ -117,21 +117,21 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
-    Set<NodeId> before = peers.first(group).keySet();
+    Set<NodeId> before = peers.firstAddresses(group).keySet();
     peers.put(group, addresses);
     before.stream().filter(peer -> !addresses.containsKey(peer)).forEach(peer -> drop(group, peer));
     for (Map.Entry<NodeId, List<String>> peer : addresses.entrySet()) {
       if (!peer.getKey().equals(local().node()) && !before.contains(peer.getKey())) {
-        links.computeIfAbsent(peer.getKey(), id -> new PeerDialer(this, network, id)).open(group);
+        dialers.computeIfAbsent(peer.getKey(), id -> new PeerDialer(this, network, id)).open(group);
       }
     }
   }
 
   private void drop(GroupId group, NodeId peer) {
-    PeerDialer link = links.get(peer);
-    if (link != null && peers.of(peer).isEmpty()) {
-      links.remove(peer);
-      link.hangUp();
+    PeerDialer link = dialers.get(peer);
+    if (link != null && peers.addressesOf(peer).isEmpty()) {
+      dialers.remove(peer);
+      link.close();
     } else if (link != null) {
       link.forget(group);
     }
@@ -141,16 +141,17 @@ final class SimulatedTransport implements Transport {
     return List.copyOf(groups);
   }
 
-  AddressBook book() {
+  AddressBook addressBook() {
     return peers;
   }
 
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
-    if (isGone() || (!isReply(message) && !peers.wants(group, to.id()))) {
+    if (isClosed() || (!isReply(message) && !peers.hasPeer(group, to.id()))) {
       return false;
     }
-    SimulatedLink link = routes.get(new Route(group, to, !isReply(message), isOfEntries(message)));
+    SimulatedLink link =
+        routes.get(new Route(group, to, !isReply(message), usesEntryConnection(message)));
     Integer slot = slotOf(group, to);
     if (slot != null) {
       network.counts().sent++;
@@ -167,10 +168,11 @@ final class SimulatedTransport implements Transport {
    * Returns a replica's slot, or null if the replica no longer exists. The recipient of a reply may
    * be missing from the address book.
    */
-  private @Nullable Integer slotOf(GroupId group, Peer directory) {
-    List<String> places = peers.of(directory.id());
-    Integer slot = network.slotOf(places.isEmpty() ? Names.address(directory.id()) : places.get(0));
-    return slot == null || network.observers().isGone(group, slot, directory) ? null : slot;
+  private @Nullable Integer slotOf(GroupId group, Peer replica) {
+    List<String> addresses = peers.addressesOf(replica.id());
+    Integer slot =
+        network.slotOf(addresses.isEmpty() ? Names.address(replica.id()) : addresses.get(0));
+    return slot == null || network.observers().isGone(group, slot, replica) ? null : slot;
   }
 
   /** Classifies by class name, so that new message types need no changes here. */
@@ -178,7 +180,7 @@ final class SimulatedTransport implements Transport {
     return message.getClass().getSimpleName().endsWith("Reply");
   }
 
-  private static boolean isOfEntries(Message message) {
+  private static boolean usesEntryConnection(Message message) {
     return message.getClass().getSimpleName().startsWith("Append");
   }
 
@@ -189,7 +191,7 @@ final class SimulatedTransport implements Transport {
       for (boolean forEntries : new boolean[] {false, true}) {
         SimulatedLink link = routes.get(new Route(group, peer, dialled, forEntries));
         if (link != null) {
-          link.part();
+          link.revokeAdmission();
           link.connection().closeBy(this);
         }
       }
@@ -202,13 +204,13 @@ final class SimulatedTransport implements Transport {
   }
 
   @Override
-  public boolean sendHostMessage(NodeId to, Payload word) {
-    PeerDialer link = links.get(to);
-    return !isGone() && link != null && link.tell(word);
+  public boolean sendHostMessage(NodeId to, Payload content) {
+    PeerDialer link = dialers.get(to);
+    return !isClosed() && link != null && link.sendHostMessage(content);
   }
 
-  void told(NodeId from, Payload word) {
-    tell(() -> handler().onHostMessage(from, word));
+  void deliverHostMessage(NodeId from, Payload content) {
+    runIfOpen(() -> handler().onHostMessage(from, content));
   }
 
   @Override
@@ -236,45 +238,45 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  void parted(SimulatedLink link, Peer peer) {
+  void removeRoute(SimulatedLink link, Peer peer) {
     Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());
     routes.remove(route, link);
   }
 
-  private void tell(Runnable call) {
-    if (!isGone()) {
+  private void runIfOpen(Runnable call) {
+    if (!isClosed()) {
       network.simulation().run(call);
     }
   }
 
   void opened(SimulatedLink link) {
-    tell(() -> handler().opened(link));
+    runIfOpen(() -> handler().opened(link));
   }
 
-  void said(SimulatedLink link, GroupWord word) {
-    tell(() -> handler().said(link, word));
+  void deliverHandshake(SimulatedLink link, GroupWord content) {
+    runIfOpen(() -> handler().said(link, content));
   }
 
   void refused(SimulatedLink link, String reason) {
     network.simulation().trace().line(network.simulation().now(), slot(), reason);
-    tell(() -> handler().refused(link, reason));
+    runIfOpen(() -> handler().refused(link, reason));
   }
 
   void closed(SimulatedLink link) {
-    tell(() -> handler().closed(link));
+    runIfOpen(() -> handler().closed(link));
   }
 
   void received(
-      SimulatedConnection connection, Life sender, GroupId group, Peer from, Message said) {
+      SimulatedConnection connection, Life sender, GroupId group, Peer from, Message original) {
     Simulation simulation = network.simulation();
-    Message absurd = network.absurd().instead(sender, group, said);
-    simulation.marks().hitIf(absurd != null, NetworkCoverage.ABSURD_NUMBER);
-    Message message = absurd == null ? said : absurd;
-    network.observers().received(group, sender, slot(), said, absurd != null);
+    Message altered = network.invalidNumbers().maybeAlter(sender, group, original);
+    simulation.marks().hitIf(altered != null, NetworkCoverage.ABSURD_NUMBER);
+    Message message = altered == null ? original : altered;
+    network.observers().received(group, sender, slot(), original, altered != null);
     String problem = message.problem();
     if (problem == null) {
-      tell(() -> handler().received(group, from, message));
-    } else if (absurd == null) {
+      runIfOpen(() -> handler().received(group, from, message));
+    } else if (altered == null) {
       throw simulation.failure(
           "HONEST_UNDERSTOOD", from.id() + " sent an invalid message: " + problem);
     } else {
@@ -305,18 +307,18 @@ final class SimulatedTransport implements Transport {
   }
 
   /** Notifies each group that uses the peer that its process seems to have exited. */
-  void gone(NodeId peer, long connection) {
+  void reportPeerExit(NodeId peer, long connection) {
     for (GroupId group : groups()) {
-      if (peers.wants(group, peer)) {
-        tell(() -> handler().gone(group, peer, connection));
+      if (peers.hasPeer(group, peer)) {
+        runIfOpen(() -> handler().gone(group, peer, connection));
       }
     }
   }
 
   void lost(SimulatedConnection connection) {
     accepted.remove(connection);
-    for (PeerDialer link : links.values()) {
-      if (!isGone()) {
+    for (PeerDialer link : dialers.values()) {
+      if (!isClosed()) {
         link.lost(connection);
       }
     }

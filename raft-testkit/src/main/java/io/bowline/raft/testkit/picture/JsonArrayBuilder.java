@@ -5,7 +5,7 @@ final class JsonArrayBuilder {
   private final StringBuilder text = new StringBuilder("[");
 
   /** Appends a value whose string form is already valid JSON. */
-  void value(Object json) {
+  void add(Object json) {
     if (text.length() > 1) {
       text.append(',');
     }
@@ -13,16 +13,16 @@ final class JsonArrayBuilder {
   }
 
   /** Appends the values as a nested array. */
-  void row(Object... values) {
+  void addRow(Object... values) {
     JsonArrayBuilder row = new JsonArrayBuilder();
     for (Object value : values) {
-      row.value(value);
+      row.add(value);
     }
-    value(row);
+    add(row);
   }
 
   /** Returns a JSON string literal that is safe to embed in an HTML script element. */
-  static String text(String value) {
+  static String quote(String value) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);
@@ -39,8 +39,8 @@ final class JsonArrayBuilder {
 
   /** Converts nanoseconds to a JSON number in microseconds. */
   static String micros(long nanos) {
-    long rest = nanos % 1_000;
-    return rest == 0 ? Long.toString(nanos / 1_000) : Double.toString(nanos / 1e3);
+    long remainder = nanos % 1_000;
+    return remainder == 0 ? Long.toString(nanos / 1_000) : Double.toString(nanos / 1e3);
   }
 
   @Override

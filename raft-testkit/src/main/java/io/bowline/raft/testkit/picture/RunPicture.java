@@ -29,15 +29,15 @@ public final class RunPicture implements RunObserver {
   /** The default limit on the number of messages kept. */
   public static final int DEFAULT_MESSAGES = 60_000;
 
-  private static final int MOST_LINES = 2_000;
+  private static final int MAX_LOG_LINES = 2_000;
 
   private static final String[] SCRIPTS = {"model.js", "layout.js", "draw.js", "input.js"};
 
   private int nodes;
   private final int clients;
-  private final int mostMessages;
+  private final int maxMessages;
   private final List<Lane> lanes = new ArrayList<>();
-  private final Map<Long, Arrow> open = new LinkedHashMap<>();
+  private final Map<Long, Arrow> inFlight = new LinkedHashMap<>();
   private final ArrayDeque<Arrow> arrows = new ArrayDeque<>();
   private final Map<String, Integer> types = new LinkedHashMap<>();
   private final JsonArrayBuilder faults = new JsonArrayBuilder();
@@ -74,8 +74,8 @@ public final class RunPicture implements RunObserver {
     final TimelineRows logs = new TimelineRows();
     final TimelineRows commits = new TimelineRows();
     final TimelineRows applied = new TimelineRows();
-    final TimelineRows forces = new TimelineRows();
-    final TimelineRows lives = new TimelineRows();
+    final TimelineRows fsyncs = new TimelineRows();
+    final TimelineRows lifecycleEvents = new TimelineRows();
   }
 
   /**
@@ -89,10 +89,10 @@ public final class RunPicture implements RunObserver {
   }
 
   /** Creates a recorder with a custom limit on the number of messages kept. */
-  public RunPicture(int nodes, int clients, int mostMessages) {
+  public RunPicture(int nodes, int clients, int maxMessages) {
 
     this.clients = clients;
-    this.mostMessages = mostMessages;
+    this.maxMessages = maxMessages;
     machines(nodes);
   }
 
@@ -109,12 +109,12 @@ public final class RunPicture implements RunObserver {
 
   @Override
   public void message(long id, long sentNanos, int from, int to, String type, String text) {
-    seen(sentNanos);
+    extendTimeline(sentNanos);
     int known = types.computeIfAbsent(type, t -> types.size());
     Arrow arrow = new Arrow(sentNanos, from, to, known, text);
-    open.put(id, arrow);
+    inFlight.put(id, arrow);
     arrows.add(arrow);
-    if (arrows.size() > mostMessages) {
+    if (arrows.size() > maxMessages) {
       Arrow oldest = arrows.remove();
       begin = Math.max(begin, oldest.sent);
       dropped++;
@@ -123,8 +123,8 @@ public final class RunPicture implements RunObserver {
 
   @Override
   public void delivered(long id, long atNanos) {
-    seen(atNanos);
-    Arrow arrow = open.remove(id);
+    extendTimeline(atNanos);
+    Arrow arrow = inFlight.remove(id);
     if (arrow != null) {
       arrow.end = atNanos;
     }
@@ -132,8 +132,8 @@ public final class RunPicture implements RunObserver {
 
   @Override
   public void lost(long id, long atNanos, String why) {
-    seen(atNanos);
-    Arrow arrow = open.remove(id);
+    extendTimeline(atNanos);
+    Arrow arrow = inFlight.remove(id);
     if (arrow != null) {
       arrow.end = atNanos;
       arrow.lost = why;
@@ -144,7 +144,7 @@ public final class RunPicture implements RunObserver {
   public void role(long atNanos, int slot, String role, long term) {
     Lane lane = lane(atNanos, slot);
     if (lane != null) {
-      lane.roles.add(atNanos, JsonArrayBuilder.text(role), term);
+      lane.roles.add(atNanos, JsonArrayBuilder.quote(role), term);
     }
   }
 
@@ -176,7 +176,7 @@ public final class RunPicture implements RunObserver {
   public void forced(long fromNanos, long toNanos, int slot, boolean failed) {
     Lane lane = lane(toNanos, slot);
     if (lane != null) {
-      lane.forces.add(fromNanos, JsonArrayBuilder.micros(toNanos), failed);
+      lane.fsyncs.add(fromNanos, JsonArrayBuilder.micros(toNanos), failed);
     }
   }
 
@@ -184,50 +184,50 @@ public final class RunPicture implements RunObserver {
   public void life(long atNanos, int slot, String what) {
     Lane lane = lane(atNanos, slot);
     if (lane != null) {
-      lane.lives.add(atNanos, JsonArrayBuilder.text(what));
+      lane.lifecycleEvents.add(atNanos, JsonArrayBuilder.quote(what));
     }
   }
 
   @Override
   public void fault(long atNanos, long untilNanos, String text) {
-    seen(atNanos);
-    faults.row(
+    extendTimeline(atNanos);
+    faults.addRow(
         JsonArrayBuilder.micros(atNanos),
         JsonArrayBuilder.micros(untilNanos),
-        JsonArrayBuilder.text(text));
+        JsonArrayBuilder.quote(text));
   }
 
   @Override
   public void call(long fromNanos, long toNanos, int client, String text, String outcome) {
-    seen(toNanos);
-    calls.row(
+    extendTimeline(toNanos);
+    calls.addRow(
         JsonArrayBuilder.micros(fromNanos),
         JsonArrayBuilder.micros(toNanos),
         client,
-        JsonArrayBuilder.text(text),
-        JsonArrayBuilder.text(outcome));
+        JsonArrayBuilder.quote(text),
+        JsonArrayBuilder.quote(outcome));
   }
 
   @Override
   public void logged(long atNanos, String level, String text) {
     lines.add(String.format(Locale.ROOT, "%10.6f %-5s %s", atNanos / 1e9, level, text));
-    if (lines.size() > MOST_LINES) {
+    if (lines.size() > MAX_LOG_LINES) {
       lines.remove();
     }
   }
 
   @Override
-  public void failed(SimulationFailure seen) {
-    failure = seen;
+  public void failed(SimulationFailure violation) {
+    failure = violation;
   }
 
   /** Returns the node's lane, or null for a client, for which only calls are recorded. */
   private @Nullable Lane lane(long atNanos, int slot) {
-    seen(atNanos);
+    extendTimeline(atNanos);
     return slot >= 0 && slot < nodes ? lanes.get(slot) : null;
   }
 
-  private void seen(long atNanos) {
+  private void extendTimeline(long atNanos) {
     end = Math.max(end, atNanos);
   }
 
@@ -274,21 +274,21 @@ public final class RunPicture implements RunObserver {
   private String data() {
     JsonArrayBuilder names = new JsonArrayBuilder();
     for (int i = 1; i <= nodes; i++) {
-      names.value(JsonArrayBuilder.text("n" + i));
+      names.add(JsonArrayBuilder.quote("n" + i));
     }
     JsonArrayBuilder kinds = new JsonArrayBuilder();
-    types.keySet().forEach(type -> kinds.value(JsonArrayBuilder.text(type)));
+    types.keySet().forEach(type -> kinds.add(JsonArrayBuilder.quote(type)));
     JsonArrayBuilder messages = new JsonArrayBuilder();
     for (Arrow arrow : arrows) {
       String lost = arrow.lost;
-      messages.row(
+      messages.addRow(
           JsonArrayBuilder.micros(arrow.sent),
           arrow.from,
           arrow.to,
           arrow.type,
           arrow.end < 0 ? "null" : JsonArrayBuilder.micros(arrow.end), // null: still in flight
-          lost == null ? "0" : JsonArrayBuilder.text(lost),
-          JsonArrayBuilder.text(arrow.text));
+          lost == null ? "0" : JsonArrayBuilder.quote(lost),
+          JsonArrayBuilder.quote(arrow.text));
     }
     return "{\"nodes\":"
         + names
@@ -299,7 +299,7 @@ public final class RunPicture implements RunObserver {
         + (",\"types\":" + kinds)
         + (",\"faults\":" + faults)
         + (",\"calls\":" + calls)
-        + (",\"log\":" + JsonArrayBuilder.text(String.join("\n", lines)))
+        + (",\"log\":" + JsonArrayBuilder.quote(String.join("\n", lines)))
         + (",\"failure\":" + failureText())
         + laneRows()
         + (",\"messages\":" + messages)
@@ -311,22 +311,22 @@ public final class RunPicture implements RunObserver {
     JsonArrayBuilder logs = new JsonArrayBuilder();
     JsonArrayBuilder commits = new JsonArrayBuilder();
     JsonArrayBuilder applied = new JsonArrayBuilder();
-    JsonArrayBuilder forces = new JsonArrayBuilder();
-    JsonArrayBuilder lives = new JsonArrayBuilder();
+    JsonArrayBuilder fsyncs = new JsonArrayBuilder();
+    JsonArrayBuilder lifecycleEvents = new JsonArrayBuilder();
     for (Lane lane : lanes) {
-      roles.value(lane.roles);
-      logs.value(lane.logs);
-      commits.value(lane.commits);
-      applied.value(lane.applied);
-      forces.value(lane.forces);
-      lives.value(lane.lives);
+      roles.add(lane.roles);
+      logs.add(lane.logs);
+      commits.add(lane.commits);
+      applied.add(lane.applied);
+      fsyncs.add(lane.fsyncs);
+      lifecycleEvents.add(lane.lifecycleEvents);
     }
     return (",\"roles\":" + roles)
         + (",\"logs\":" + logs)
         + (",\"commits\":" + commits)
         + (",\"applied\":" + applied)
-        + (",\"forces\":" + forces)
-        + (",\"lives\":" + lives);
+        + (",\"forces\":" + fsyncs)
+        + (",\"lives\":" + lifecycleEvents);
   }
 
   /**
@@ -334,13 +334,13 @@ public final class RunPicture implements RunObserver {
    * failure.
    */
   private String failureText() {
-    SimulationFailure seen = failure;
-    return seen == null
+    SimulationFailure violation = failure;
+    return violation == null
         ? "null"
         : "{\"at\":"
             + JsonArrayBuilder.micros(end)
-            + (",\"check\":" + JsonArrayBuilder.text(seen.check()))
-            + (",\"text\":" + JsonArrayBuilder.text(String.valueOf(seen.getMessage())))
+            + (",\"check\":" + JsonArrayBuilder.quote(violation.check()))
+            + (",\"text\":" + JsonArrayBuilder.quote(String.valueOf(violation.getMessage())))
             + "}";
   }
 }

@@ -7,18 +7,18 @@ import java.util.ArrayDeque;
  * dropped.
  */
 final class TimelineRows {
-  private static final int MOST = 50_000;
+  private static final int MAX_ROWS = 50_000;
 
   private final ArrayDeque<String> rows = new ArrayDeque<>();
 
   void add(long atNanos, Object... values) {
     JsonArrayBuilder row = new JsonArrayBuilder();
-    row.value(JsonArrayBuilder.micros(atNanos));
+    row.add(JsonArrayBuilder.micros(atNanos));
     for (Object value : values) {
-      row.value(value);
+      row.add(value);
     }
     rows.add(row.toString());
-    if (rows.size() > MOST) {
+    if (rows.size() > MAX_ROWS) {
       rows.remove();
     }
   }

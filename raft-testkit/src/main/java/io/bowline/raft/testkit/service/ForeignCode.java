@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
  * Pending faults survive restarts, as a bug in user code would. Used only on the simulation thread.
  */
 public final class ForeignCode {
-  private static final class Trap {
+  private static final class PendingFault {
     private final @Nullable Thrown what;
     private int times;
 
-    Trap(@Nullable Thrown what, int times) {
+    PendingFault(@Nullable Thrown what, int times) {
       this.what = what;
       this.times = times;
     }
   }
 
   private final Simulation simulation;
-  private final Map<Seam, Trap> traps = new EnumMap<>(Seam.class);
+  private final Map<Seam, PendingFault> pendingFaults = new EnumMap<>(Seam.class);
   private int rejections;
   private int applying;
   private @Nullable Thrown mayEndTheNode;
@@ -35,14 +35,14 @@ public final class ForeignCode {
 
   /** Makes the next {@code times} calls at the extension point throw. */
   public void throwsNext(Seam seam, Thrown what, int times) {
-    traps.put(seam, new Trap(what, times));
+    pendingFaults.put(seam, new PendingFault(what, times));
   }
 
   /**
    * Makes the next {@code times} calls at the extension point set their thread's interrupt flag.
    */
   public void interruptsNext(Seam seam, int times) {
-    traps.put(seam, new Trap(null, times));
+    pendingFaults.put(seam, new PendingFault(null, times));
   }
 
   /** Makes the callback executor reject the next {@code times} tasks. */
@@ -52,13 +52,13 @@ public final class ForeignCode {
 
   /** Clears all pending faults. */
   public void behaves() {
-    traps.clear();
+    pendingFaults.clear();
     rejections = 0;
   }
 
   /** Whether any fault is pending. */
   public boolean misbehaves() {
-    return !traps.isEmpty() || rejections > 0;
+    return !pendingFaults.isEmpty() || rejections > 0;
   }
 
   /** Records a restart. Exceptions from the previous process no longer justify a halt. */
@@ -86,28 +86,28 @@ public final class ForeignCode {
 
   /** Reports a call at the extension point and injects its pending fault, if any. */
   public void called(Seam seam) {
-    if (!traps.isEmpty()) {
-      Trap trap = traps.get(seam);
-      if (trap != null) {
-        spring(seam, trap);
+    if (!pendingFaults.isEmpty()) {
+      PendingFault fault = pendingFaults.get(seam);
+      if (fault != null) {
+        inject(seam, fault);
       }
     }
   }
 
-  private void spring(Seam seam, Trap trap) {
-    trap.times--;
-    if (trap.times <= 0) {
-      traps.remove(seam);
+  private void inject(Seam seam, PendingFault fault) {
+    fault.times--;
+    if (fault.times <= 0) {
+      pendingFaults.remove(seam);
     }
     Marks marks = simulation.marks();
-    if (trap.what == null) {
+    if (fault.what == null) {
       marks.hit(ForeignMark.FOREIGN_INTERRUPTED);
       simulation.mustBeClean();
       Thread.currentThread().interrupt();
       return;
     }
-    if (applying > 0 || trap.what == Thrown.OUT_OF_MEMORY) {
-      mayEndTheNode = trap.what;
+    if (applying > 0 || fault.what == Thrown.OUT_OF_MEMORY) {
+      mayEndTheNode = fault.what;
     }
     marks.hit(
         switch (seam) {
@@ -121,7 +121,7 @@ public final class ForeignCode {
           case METRICS -> ForeignMark.METRICS_THREW;
           case CALLBACK -> ForeignMark.CALLBACK_THREW;
         });
-    trap.what.spring();
+    fault.what.spring();
   }
 
   /** Reports a task for the callback executor, and throws if a rejection is pending. */

@@ -22,11 +22,11 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   /** Maximum size of an encoded command, in bytes. */
   public static final int MOST_BYTES = 4_096;
 
-  private static final int MOST_PADDING = 4_000;
-  private static final int MOST_FILLING = 600_000;
+  private static final int MAX_COMMAND_PADDING = 4_000;
+  private static final int MAX_SNAPSHOT_PADDING = 600_000;
 
   /** Number of consecutive commands that share a size distribution. */
-  private static final int STRETCH = 64;
+  private static final int COMMANDS_PER_PHASE = 64;
 
   /** Creates the service. All state is in its replicas. */
   public Ledger() {}
@@ -48,8 +48,9 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
 
   @Override
   public LedgerOp command(RandomGenerator random, long serial) {
-    boolean manyAreLarge = serial / STRETCH % 8 == 4; // fills send windows and log segments
-    int padding = manyAreLarge || random.nextInt(8) == 0 ? random.nextInt(MOST_PADDING) : 0;
+    boolean manyAreLarge =
+        serial / COMMANDS_PER_PHASE % 8 == 4; // fills send windows and log segments
+    int padding = manyAreLarge || random.nextInt(8) == 0 ? random.nextInt(MAX_COMMAND_PADDING) : 0;
     return new LedgerOp(serial, account(random), 1 + random.nextInt(100), padding);
   }
 
@@ -84,12 +85,12 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
         LedgerAnswer before = accounts[op.account()];
         LedgerAnswer after = before.after(op);
         accounts[op.account()] = after;
-        stateHash += mark(op.account(), after) - mark(op.account(), before);
+        stateHash += accountHash(op.account(), after) - accountHash(op.account(), before);
         batch.reply(after);
       }
     }
 
-    private static long mark(int account, LedgerAnswer answer) {
+    private static long accountHash(int account, LedgerAnswer answer) {
       return Prng.mix(Prng.mix(answer.sum() + account) + answer.chain());
     }
 
@@ -100,7 +101,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
         for (LedgerAnswer account : copy) {
           out.write(LedgerAnswer.CODEC.encode(account));
         }
-        out.write(filling(copy[0]));
+        out.write(snapshotPadding(copy[0]));
       };
     }
 
@@ -109,20 +110,21 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       stateHash = 0;
       for (int i = 0; i < ACCOUNTS; i++) {
         accounts[i] = LedgerAnswer.CODEC.decode(ByteBuffer.wrap(state.readNBytes(16)));
-        stateHash += mark(i, accounts[i]) - mark(i, LedgerAnswer.EMPTY);
+        stateHash += accountHash(i, accounts[i]) - accountHash(i, LedgerAnswer.EMPTY);
       }
-      if (!Arrays.equals(state.readAllBytes(), filling(accounts[0]))) {
+      if (!Arrays.equals(state.readAllBytes(), snapshotPadding(accounts[0]))) {
         throw new IllegalStateException(
             "the restored snapshot's padding differs from what was written");
       }
     }
 
     /** Pads about one snapshot in eight, so that some span several chunks. */
-    private static byte[] filling(LedgerAnswer account) {
+    private static byte[] snapshotPadding(LedgerAnswer account) {
       long drawn = Prng.mix(account.chain());
-      byte[] filling = new byte[drawn % 8 == 0 ? (int) ((drawn >>> 33) % MOST_FILLING) : 0];
-      Arrays.fill(filling, (byte) (drawn >>> 8));
-      return filling;
+      byte[] snapshotPadding =
+          new byte[drawn % 8 == 0 ? (int) ((drawn >>> 33) % MAX_SNAPSHOT_PADDING) : 0];
+      Arrays.fill(snapshotPadding, (byte) (drawn >>> 8));
+      return snapshotPadding;
     }
 
     @Override

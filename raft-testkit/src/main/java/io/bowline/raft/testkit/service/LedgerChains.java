@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * gaps. The result is a tree, because contradictory replies give one value two successors.
  */
 final class LedgerChains {
-  private static final int MOST_TRIES = 200_000;
+  private static final int MAX_TRIES = 200_000;
 
   /** A chain value's predecessor, and the number of commands that the value covers. */
   private record Link(long before, int length) {}
@@ -55,12 +55,12 @@ final class LedgerChains {
     this.taken = new boolean[candidates.length];
     this.path = new long[candidates.length];
     links.put(LedgerAnswer.EMPTY.chain(), new Link(0, 0));
-    grow(List.of(LedgerAnswer.EMPTY.chain()));
-    fill();
+    followReplies(List.of(LedgerAnswer.EMPTY.chain()));
+    fillGaps();
   }
 
   /** Links all chain values that replies connect to the given known values. */
-  private void grow(List<Long> from) {
+  private void followReplies(List<Long> from) {
     Deque<Long> ends = new ArrayDeque<>(from);
     while (!ends.isEmpty()) {
       long end = ends.remove();
@@ -81,14 +81,14 @@ final class LedgerChains {
    * Tries to bridge each gap with any single command, or with a sequence of commands of unknown
    * outcome.
    */
-  private void fill() {
+  private void fillGaps() {
     List<Long> ends = new ArrayList<>(links.keySet());
     for (int i = 0; i < ends.size() && !isComplete(); i++) {
       int before = links.size();
       for (long serial : serials) {
-        reach(ends.get(i), LedgerAnswer.chainAfter(ends.get(i), serial));
+        tryLink(ends.get(i), LedgerAnswer.chainAfter(ends.get(i), serial));
       }
-      fill(ends.get(i), ends.get(i), 0);
+      fillGaps(ends.get(i), ends.get(i), 0);
       if (links.size() > before) {
         List<Long> all = new ArrayList<>(links.keySet());
         ends.addAll(all.subList(before, all.size()));
@@ -100,10 +100,10 @@ final class LedgerChains {
     return links.keySet().containsAll(wanted);
   }
 
-  private boolean reach(long end, long chain) {
+  private boolean tryLink(long end, long chain) {
     tries++;
     if (wanted.contains(chain) && link(end, chain)) {
-      grow(List.of(chain));
+      followReplies(List.of(chain));
       return true;
     }
     return false;
@@ -113,9 +113,9 @@ final class LedgerChains {
    * Tries all sequences of unused unknown-outcome commands from {@code chain}, with {@code depth}
    * commands already chosen.
    */
-  private void fill(long end, long chain, int depth) {
+  private void fillGaps(long end, long chain, int depth) {
     for (int i = 0; i < candidates.length; i++) {
-      if (tries > MOST_TRIES) {
+      if (tries > MAX_TRIES) {
         return;
       }
       if (taken[i]) {
@@ -128,7 +128,7 @@ final class LedgerChains {
       if (wanted.contains(next) && !links.containsKey(next)) {
         linkAll(end, depth + 1);
       } else {
-        fill(end, next, depth + 1);
+        fillGaps(end, next, depth + 1);
       }
       taken[i] = false;
     }
@@ -141,7 +141,7 @@ final class LedgerChains {
       link(chain, next);
       chain = next;
     }
-    grow(List.of(chain));
+    followReplies(List.of(chain));
   }
 
   /**
@@ -149,7 +149,7 @@ final class LedgerChains {
    *
    * @return {@code null} if there is no such path
    */
-  @Nullable List<Long> through(Set<Long> chains) {
+  @Nullable List<Long> pathThrough(Set<Long> chains) {
     long longest = 0;
     for (long chain : chains) {
       if (length(chain) > length(longest)) {
@@ -165,7 +165,7 @@ final class LedgerChains {
     Collections.reverse(way);
     Set<Long> onTheWay = new LinkedHashSet<>(way);
     for (long chain : chains) {
-      boolean unknown = !links.containsKey(chain) && tries > MOST_TRIES;
+      boolean unknown = !links.containsKey(chain) && tries > MAX_TRIES;
       if (!unknown && !onTheWay.contains(chain)) {
         return null;
       }

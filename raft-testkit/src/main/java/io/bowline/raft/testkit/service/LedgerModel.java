@@ -69,7 +69,7 @@ public final class LedgerModel
     }
     Set<Long> seen = new LinkedHashSet<>();
     outputs.forEach(output -> seen.add(output.chain()));
-    List<Long> way = chains.through(seen);
+    List<Long> way = chains.pathThrough(seen);
     if (way == null) {
       return state -> false;
     }

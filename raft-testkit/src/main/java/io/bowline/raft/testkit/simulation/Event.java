@@ -30,7 +30,7 @@ public abstract class Event {
   private final @Nullable Life life;
   private boolean cancelled;
   private long time;
-  private long tie;
+  private long tieBreaker;
   private long sequence;
 
   /**
@@ -89,9 +89,9 @@ public abstract class Event {
     return time;
   }
 
-  void place(long atTime, long drawnTie, long number) {
+  void setOrder(long atTime, long drawnTie, long number) {
     time = atTime;
-    tie = drawnTie;
+    tieBreaker = drawnTie;
     sequence = number;
   }
 
@@ -99,6 +99,8 @@ public abstract class Event {
     if (time != other.time) {
       return time < other.time;
     }
-    return tie != other.tie ? tie < other.tie : sequence < other.sequence;
+    return tieBreaker != other.tieBreaker
+        ? tieBreaker < other.tieBreaker
+        : sequence < other.sequence;
   }
 }

@@ -22,7 +22,7 @@ final class EventQueue {
   }
 
   void add(Event event, long time) {
-    event.place(time, ties.nextLong(), sequence++);
+    event.setOrder(time, ties.nextLong(), sequence++);
     if (size == heap.length) {
       heap = Arrays.copyOf(heap, size * 2);
     }
@@ -53,12 +53,12 @@ final class EventQueue {
     Event last = at(--size);
     heap[size] = null;
     if (size > 0) {
-      sink(last);
+      siftDown(last);
     }
     return first;
   }
 
-  private void sink(Event event) {
+  private void siftDown(Event event) {
     int at = 0;
     int half = size >>> 1;
     while (at < half) {

@@ -8,7 +8,7 @@ public final class QueueAlone {
   /** The typical queue length in a run with the default faults. */
   private static final int EVENTS = 256;
 
-  private static final int STEPS_BETWEEN_LOOKS = 1 << 16;
+  private static final int STEPS_PER_CLOCK_READ = 1 << 16;
 
   private QueueAlone() {}
 
@@ -27,7 +27,7 @@ public final class QueueAlone {
     long began = System.nanoTime();
     long took;
     do {
-      for (int i = 0; i < STEPS_BETWEEN_LOOKS; i++) {
+      for (int i = 0; i < STEPS_PER_CLOCK_READ; i++) {
         simulation.stepBefore(Long.MAX_VALUE);
       }
       took = System.nanoTime() - began;

@@ -10,10 +10,10 @@ public final class SimulatedClock {
   /** A deadline further ahead than this is assumed to result from an overflow. */
   private static final long YEAR_NANOS = 365L * 24 * 3_600 * 1_000_000_000L;
 
-  private final long ownRate;
+  private final long initialDrift;
   private long partsPerMillion;
   private long baseTime;
-  private long baseShown;
+  private long baseReading;
 
   /**
    * Creates a clock that reads {@code offset} at simulated time 0.
@@ -21,38 +21,38 @@ public final class SimulatedClock {
    * @param partsPerMillion the drift; positive is fast
    */
   public SimulatedClock(long offset, long partsPerMillion) {
-    this.ownRate = partsPerMillion;
+    this.initialDrift = partsPerMillion;
     this.partsPerMillion = partsPerMillion;
-    this.baseShown = offset;
+    this.baseReading = offset;
   }
 
   /** Returns the clock's reading at the given simulated time. */
   public long read(long time) {
     if (time < baseTime) {
-      return baseShown; // The clock is stopped.
+      return baseReading; // The clock is stopped.
     }
     long passed = time - baseTime;
     // Split into seconds and a remainder so that multiplying by the drift does not overflow.
     long seconds = passed / 1_000_000_000L;
-    long rest = passed % 1_000_000_000L;
-    return baseShown
+    long remainder = passed % 1_000_000_000L;
+    return baseReading
         + passed
         + seconds * partsPerMillion * 1_000L
-        + Math.floorDiv(rest * partsPerMillion, MILLION);
+        + Math.floorDiv(remainder * partsPerMillion, MILLION);
   }
 
   /** Sets the drift from {@code now} on. A value of 0 restores the initial drift. */
   public void rate(long newPartsPerMillion, long now) {
     if (now >= baseTime) {
-      baseShown = read(now);
+      baseReading = read(now);
       baseTime = now;
     }
-    partsPerMillion = newPartsPerMillion == 0 ? ownRate : newPartsPerMillion;
+    partsPerMillion = newPartsPerMillion == 0 ? initialDrift : newPartsPerMillion;
   }
 
   /** Stops the clock for {@code nanos}. */
   public void suspend(long nanos, long now) {
-    baseShown = read(now);
+    baseReading = read(now);
     baseTime = Math.max(baseTime, now + nanos);
   }
 
@@ -77,16 +77,16 @@ public final class SimulatedClock {
    */
   public long trueTimeOf(long deadline, long now) {
     long time = Math.max(now, baseTime);
-    long shown = read(time);
-    if (deadline - shown > YEAR_NANOS) {
+    long reading = read(time);
+    if (deadline - reading > YEAR_NANOS) {
       throw new AssertionError(
-          "timer deadline " + deadline + " ns has overflowed; the clock reads " + shown + " ns");
+          "timer deadline " + deadline + " ns has overflowed; the clock reads " + reading + " ns");
     }
-    while (deadline - shown > 0) {
-      long ahead = deadline - shown;
+    while (deadline - reading > 0) {
+      long ahead = deadline - reading;
       // Step by 7/8 so that a fast clock does not overshoot.
       time += Math.max(1, ahead - ahead / 8);
-      shown = read(time);
+      reading = read(time);
     }
     return time;
   }

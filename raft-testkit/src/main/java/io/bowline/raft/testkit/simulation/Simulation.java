@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Simulation {
   /** More events than this at one instant indicate a livelock. */
-  private static final int MOST_AT_ONCE = 200_000;
+  private static final int MAX_EVENTS_PER_INSTANT = 200_000;
 
   private final long seed;
   private final Prng random;
@@ -37,10 +37,10 @@ public final class Simulation {
   private long now;
   private @Nullable StageExecutor running;
   private @Nullable SimulationFailure failure;
-  private boolean mustBeClean;
-  private int atOnce;
+  private boolean checkInterrupt;
+  private int eventsAtInstant;
   private final GuardedLogger.Diversion log = this::logged;
-  private boolean isInside;
+  private boolean capturingLogs;
 
   /** Creates a simulation without a text trace. */
   public Simulation(long seed) {
@@ -96,8 +96,8 @@ public final class Simulation {
     return observer != RunObserver.NONE;
   }
 
-  public void observe(RunObserver looksOn) {
-    observer = looksOn;
+  public void observe(RunObserver newObserver) {
+    observer = newObserver;
   }
 
   /** Returns the trace of the events so far. */
@@ -177,9 +177,9 @@ public final class Simulation {
         queue.add(event, life.pausedUntil()); // Deferred events run in a burst on resume.
         event = queue.peek();
       } else {
-        atOnce = event.time() == now ? atOnce + 1 : 0;
+        eventsAtInstant = event.time() == now ? eventsAtInstant + 1 : 0;
         now = event.time();
-        if (atOnce > MOST_AT_ONCE) {
+        if (eventsAtInstant > MAX_EVENTS_PER_INSTANT) {
           throw failure(
               "SPINS",
               "livelock: simulated time is not advancing, at slot "
@@ -197,9 +197,9 @@ public final class Simulation {
   private void step(Event event) {
     trace.event(event);
     counts.event(event);
-    inside(event::happen);
-    if (mustBeClean) {
-      requireCleanThread(event);
+    withLogCapture(event::happen);
+    if (checkInterrupt) {
+      requireNotInterrupted(event);
     }
     for (Checker checker : checkers) {
       checker.afterEvent(event.slot());
@@ -210,17 +210,17 @@ public final class Simulation {
   }
 
   /** Runs code with its log output redirected to this simulation. */
-  private void inside(Runnable code) {
-    if (isInside) {
+  private void withLogCapture(Runnable code) {
+    if (capturingLogs) {
       code.run();
       return;
     }
     GuardedLogger.Diversion before = GuardedLogger.divert(log);
-    isInside = true;
+    capturingLogs = true;
     try {
       code.run();
     } finally {
-      isInside = false;
+      capturingLogs = false;
       GuardedLogger.divert(before);
     }
   }
@@ -238,11 +238,11 @@ public final class Simulation {
    * interrupted the thread.
    */
   public void mustBeClean() {
-    mustBeClean = true;
+    checkInterrupt = true;
   }
 
-  private void requireCleanThread(Event event) {
-    mustBeClean = false;
+  private void requireNotInterrupted(Event event) {
+    checkInterrupt = false;
     if (Thread.interrupted()) {
       throw failure("THREAD_CLEAN", "the interrupt flag is still set after " + event.describe());
     }
@@ -254,7 +254,7 @@ public final class Simulation {
    */
   public void run(Runnable code) {
     try {
-      inside(code);
+      withLogCapture(code);
     } catch (ProcessDied died) {
       trace.line(now, -1, "unwound");
     } catch (Exception | Error thrown) {

@@ -20,10 +20,10 @@ public final class StageExecutor extends Event implements Executor {
   private final long workNanos;
   private final Prng random;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private final List<Standing> standing = new ArrayList<>();
+  private final List<BlockedTask> blockedTasks = new ArrayList<>();
   private boolean queued;
-  private long nextStands;
-  private long eachStands;
+  private long blockNextNanos;
+  private long blockEachNanos;
 
   /**
    * Creates an executor.
@@ -52,48 +52,48 @@ public final class StageExecutor extends Event implements Executor {
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
-    goOn();
+    scheduleIfReady();
   }
 
   /** Returns the number of queued or blocked tasks. */
   public int waiting() {
-    return tasks.size() + standing.size();
+    return tasks.size() + blockedTasks.size();
   }
 
   /** Returns whether a task is blocked or the next one will be. */
   public boolean stands() {
-    return !standing.isEmpty() || nextStands > 0 || eachStands > 0;
+    return !blockedTasks.isEmpty() || blockNextNanos > 0 || blockEachNanos > 0;
   }
 
   /** Blocks the next task for {@code nanos}. Its effects appear afterwards. */
   public void nextStands(long nanos) {
-    nextStands = nanos;
+    blockNextNanos = nanos;
   }
 
   /** Blocks every task for {@code nanos}; 0 turns this off. */
   public void eachStands(long nanos) {
-    eachStands = nanos;
+    blockEachNanos = nanos;
   }
 
   /** Unblocks all tasks and stops blocking new ones. */
   public void release() {
-    nextStands = 0;
-    eachStands = 0;
-    for (Standing one : List.copyOf(standing)) {
-      standing.remove(one);
-      one.cancel();
-      stand(one.task, 0);
+    blockNextNanos = 0;
+    blockEachNanos = 0;
+    for (BlockedTask blocked : List.copyOf(blockedTasks)) {
+      blockedTasks.remove(blocked);
+      blocked.cancel();
+      block(blocked.task, 0);
     }
   }
 
-  private void goOn() {
-    if (!queued && !tasks.isEmpty() && standing.size() < threads) {
+  private void scheduleIfReady() {
+    if (!queued && !tasks.isEmpty() && blockedTasks.size() < threads) {
       queued = true;
-      enqueueTurn();
+      scheduleNextTask();
     }
   }
 
-  private void enqueueTurn() {
+  private void scheduleNextTask() {
     // Usually add no delay: most interleavings come from the random order of simultaneous events.
     long delay = meanDelay > 0 && random.nextInt(4) == 0 ? random.exponential(meanDelay) : 0;
     long work = workNanos > 0 ? random.nextLong(2 * workNanos) : 0;
@@ -103,26 +103,26 @@ public final class StageExecutor extends Event implements Executor {
   @Override
   public void happen() {
     queued = false;
-    if (standing.size() >= threads) {
+    if (blockedTasks.size() >= threads) {
       return; // Rescheduled when a blocked task finishes.
     }
     Runnable task = tasks.remove();
-    long stands = Math.max(nextStands, eachStands);
-    nextStands = 0;
-    if (stands > 0) {
-      stand(task, stands);
+    long blockNanos = Math.max(blockNextNanos, blockEachNanos);
+    blockNextNanos = 0;
+    if (blockNanos > 0) {
+      block(task, blockNanos);
     } else {
       simulation.runOn(this, task);
     }
     if (!isCancelled()) {
-      goOn();
+      scheduleIfReady();
     }
   }
 
-  private void stand(Runnable task, long nanos) {
-    Standing one = new Standing(task);
-    standing.add(one);
-    simulation.at(simulation.now() + nanos, one);
+  private void block(Runnable task, long nanos) {
+    BlockedTask blocked = new BlockedTask(task);
+    blockedTasks.add(blocked);
+    simulation.at(simulation.now() + nanos, blocked);
   }
 
   @Override
@@ -136,20 +136,20 @@ public final class StageExecutor extends Event implements Executor {
   }
 
   /** A task that is delayed as if it were blocked in user code. */
-  private final class Standing extends Event {
+  private final class BlockedTask extends Event {
     private final Runnable task;
 
-    Standing(Runnable task) {
+    BlockedTask(Runnable task) {
       super(Kind.TURN, ownLife());
       this.task = task;
     }
 
     @Override
     public void happen() {
-      standing.remove(this);
+      blockedTasks.remove(this);
       simulation.runOn(StageExecutor.this, task);
       if (!StageExecutor.this.isCancelled()) {
-        goOn();
+        scheduleIfReady();
       }
     }
 

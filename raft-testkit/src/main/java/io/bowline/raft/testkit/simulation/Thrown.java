@@ -31,14 +31,14 @@ public enum Thrown {
   public void spring() {
     switch (this) {
       case RUNTIME_EXCEPTION -> throw new IllegalStateException(TEXT);
-      case CHECKED_EXCEPTION -> Thrown.<RuntimeException>pastTheCompiler(new Checked());
+      case CHECKED_EXCEPTION -> Thrown.<RuntimeException>sneakyThrow(new Checked());
       case ERROR -> throw new NoSuchMethodError(TEXT);
       case OUT_OF_MEMORY -> throw new OutOfMemoryError(TEXT);
     }
   }
 
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Bypasses exception checking.
-  private static <X extends Throwable> void pastTheCompiler(Throwable checked) throws X {
+  private static <X extends Throwable> void sneakyThrow(Throwable checked) throws X {
     throw (X) checked;
   }
 

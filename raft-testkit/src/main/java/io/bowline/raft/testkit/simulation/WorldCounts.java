@@ -10,8 +10,8 @@ public final class WorldCounts {
   /** Event counts, indexed by {@code slot * KINDS + code}. */
   private long[] events = new long[8 * KINDS];
 
-  private long[] asked = new long[8];
-  private long[] answered = new long[8];
+  private long[] requests = new long[8];
+  private long[] replies = new long[8];
   private long[] bytes = new long[8];
   private long largest;
 
@@ -22,16 +22,16 @@ public final class WorldCounts {
   void event(Event event) {
     int slot = event.slot();
     if (slot >= 0) {
-      makeRoom(slot);
+      ensureCapacity(slot);
       events[slot * KINDS + event.kind().code()]++;
     }
   }
 
   /** Counts a message of {@code length} bytes sent by a node. */
   public void sent(int slot, boolean isReply, int length) {
-    makeRoom(slot);
-    asked[slot] += isReply ? 0 : 1;
-    answered[slot] += isReply ? 1 : 0;
+    ensureCapacity(slot);
+    requests[slot] += isReply ? 0 : 1;
+    replies[slot] += isReply ? 1 : 0;
     bytes[slot] += length;
     largest = Math.max(largest, length);
   }
@@ -41,12 +41,12 @@ public final class WorldCounts {
     return largest;
   }
 
-  private void makeRoom(int slot) {
-    if (slot >= asked.length) {
+  private void ensureCapacity(int slot) {
+    if (slot >= requests.length) {
       int larger = 2 * slot;
       events = Arrays.copyOf(events, larger * KINDS);
-      asked = Arrays.copyOf(asked, larger);
-      answered = Arrays.copyOf(answered, larger);
+      requests = Arrays.copyOf(requests, larger);
+      replies = Arrays.copyOf(replies, larger);
       bytes = Arrays.copyOf(bytes, larger);
     }
   }
@@ -56,17 +56,17 @@ public final class WorldCounts {
   }
 
   /** Returns a machine's resource usage so far, combined with the given disk counters. */
-  public Spent of(int slot, long forces, long readBacks) {
-    makeRoom(slot);
+  public Spent of(int slot, long fsyncs, long readBacks) {
+    ensureCapacity(slot);
     return new Spent(
         events(slot, Event.Kind.TURN),
         events(slot, Event.Kind.TIMER),
         events(slot, Event.Kind.DELIVERY),
         events(slot, Event.Kind.CONNECTION),
-        asked[slot],
-        answered[slot],
+        requests[slot],
+        replies[slot],
         bytes[slot],
-        forces,
+        fsyncs,
         readBacks);
   }
 }

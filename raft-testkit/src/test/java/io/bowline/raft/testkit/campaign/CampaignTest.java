@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class CampaignTest {
   @Test
-  void theNumberOfWorkersChangesNothing() {
+  void resultIsIndependentOfWorkerCount() {
     Campaign.Builder campaign =
         Campaign.builder().seeds(0x40, 0x43).nodes(3).areas(EnumSet.of(FaultArea.NETWORK));
     CampaignReport alone = campaign.run();
@@ -32,26 +32,26 @@ class CampaignTest {
   }
 
   @Test
-  void anotherBlockIsAnotherHash() {
+  void differentSeedsGiveDifferentHashes() {
     Campaign.Builder campaign = Campaign.builder().nodes(1);
 
     assertThat(campaign.seeds(1, 1).run().hash()).isNotEqualTo(campaign.seeds(2, 2).run().hash());
   }
 
   @Test
-  void whenTheTimeIsUpNoFurtherSeedBegins() {
-    List<CampaignProgress> told = new ArrayList<>();
+  void noRunStartsAfterTimeLimit() {
+    List<CampaignProgress> updates = new ArrayList<>();
     CampaignReport report =
-        Campaign.builder().nodes(1).during(9, Duration.ofNanos(1)).progress(told::add).run();
+        Campaign.builder().nodes(1).during(9, Duration.ofNanos(1)).progress(updates::add).run();
 
     assertThat(report.runs()).isZero();
     assertThat(report.firstSeed()).isEqualTo(9);
-    assertThat(told).hasSize(1);
-    assertThat(told.get(0).of()).isZero();
+    assertThat(updates).hasSize(1);
+    assertThat(updates.get(0).of()).isZero();
   }
 
   @Test
-  void freshSeedsAreOfABlockOfTheirOwn() {
+  void freshSeedIsAlignedAndFitsIn44Bits() {
     long seed = Campaign.freshSeed();
 
     assertThat(seed).isNotNegative().isLessThan(1L << 44);
@@ -59,13 +59,13 @@ class CampaignTest {
   }
 
   @Test
-  void wrongBlocksAreRefused() {
+  void rejectsEmptySeedRangeAndZeroWorkers() {
     assertThatThrownBy(() -> Campaign.builder().seeds(5, 4)).hasMessageContaining("5..4");
     assertThatThrownBy(() -> Campaign.builder().workers(0)).hasMessageContaining("0");
   }
 
   @Test
-  void coverageIsDemandedOfManyRunsOnly() {
+  void onlyLargeCampaignsRequireCoverage() {
     TreeMap<String, Long> marks = new TreeMap<>();
     marks.put("SEEN", 3L);
     marks.put("NEVER", 0L);
@@ -77,7 +77,7 @@ class CampaignTest {
   }
 
   @Test
-  void aCampaignDemandsTheEventsOfTheFaultsThatAreOn() {
+  void requiresCoverageForEnabledFaultAreas() {
     EnumSet<FaultArea> areas = EnumSet.of(FaultArea.NETWORK);
     CampaignReport report = Campaign.builder().seeds(0x40, 0x40).areas(areas).run();
 
@@ -87,7 +87,7 @@ class CampaignTest {
   }
 
   @Test
-  void aFailureIsNoPass() {
+  void reportWithFailureDoesNotPass() {
     CampaignFailure failure = new CampaignFailure(RunPlan.of(1), "LIVENESS", 2, "stuck");
 
     assertThat(report(1, new TreeMap<>(), failure).passed()).isFalse();
@@ -99,7 +99,7 @@ class CampaignTest {
   }
 
   @Test
-  void aPlanThatCannotBeReadIsNamed() {
+  void malformedPlanErrorIdentifiesProblem() {
     assertThatThrownBy(() -> PlanFile.parse("1s for 1s Crash node=n1"))
         .hasMessageContaining("is not a plan header");
     assertThatThrownBy(() -> PlanFile.parse("# seed=0x1 nodes=many"))

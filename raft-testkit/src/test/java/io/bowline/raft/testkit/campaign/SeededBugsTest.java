@@ -36,7 +36,7 @@ class SeededBugsTest {
     List<String> wrong = new ArrayList<>();
     for (SeededBug bug : SeededBugs.read(CATALOGUE)) {
       try {
-        addToFirstThatHasRoom(batches, bug.apply(ROOT));
+        addToFirstDisjointBatch(batches, bug.apply(ROOT));
       } catch (SeededBugException e) {
         wrong.add(e.getMessage());
       }
@@ -50,7 +50,7 @@ class SeededBugsTest {
     assertThat(wrong).containsOnly("");
   }
 
-  private static void addToFirstThatHasRoom(
+  private static void addToFirstDisjointBatch(
       List<Map<String, String>> batches, Map<String, String> texts) {
     for (Map<String, String> batch : batches) {
       if (Collections.disjoint(batch.keySet(), texts.keySet())) {
@@ -62,7 +62,7 @@ class SeededBugsTest {
   }
 
   @Test
-  void whatStandsOnlyOnceIsReplacedThere() throws IOException {
+  void editReplacesUniqueMatch() throws IOException {
     Files.createDirectories(temp.resolve("m"));
     Files.writeString(temp.resolve("m/A.java"), "one\ntwo\nthree\n");
     Files.writeString(
@@ -87,7 +87,7 @@ class SeededBugsTest {
   }
 
   @Test
-  void anEditThatDoesNotApplyOnceNamesItsFile() throws IOException {
+  void missingOrAmbiguousMatchReportsFile() throws IOException {
     Files.createDirectories(temp.resolve("m"));
     Files.writeString(temp.resolve("m/A.java"), "one\none\n");
     SeededBug twice = bug("one");
@@ -100,7 +100,7 @@ class SeededBugsTest {
   }
 
   @Test
-  void aLineThatIsNoneOfABugIsNamed() throws IOException {
+  void malformedLineIsReportedWithLineNumber() throws IOException {
     Files.writeString(temp.resolve("a.bugs"), "= Z1 none\nbraeks it\n");
 
     assertThatThrownBy(() -> SeededBugs.read(temp)).hasMessageContaining("a.bugs:2: 'braeks it'");

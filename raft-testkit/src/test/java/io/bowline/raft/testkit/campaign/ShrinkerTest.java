@@ -28,13 +28,13 @@ class ShrinkerTest {
           6s for 1s DiskFull node=n5
           """);
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> progressLines = new ArrayList<>();
 
   /** Shrinks a fake run that fails the {@code LIVENESS} check whenever the rule holds. */
   private Shrinker.Shrunk shrink(Predicate<RunPlan> rule) {
     RunPlan plan = RunPlan.of(7);
     CampaignFailure found = new CampaignFailure(plan, "LIVENESS", 1, "found");
-    return new Shrinker(found, p -> replay(p, rule), told::add).shrink();
+    return new Shrinker(found, p -> replay(p, rule), progressLines::add).shrink();
   }
 
   private static ReplayResult replay(RunPlan plan, Predicate<RunPlan> rule) {
@@ -53,7 +53,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void onlyTheFaultsThatMatterAreLeft() {
+  void removesIrrelevantFaults() {
     Shrinker.Shrunk shrunk =
         shrink(plan -> kinds(plan).contains("PowerCut") && kinds(plan).contains("Crash"));
 
@@ -63,7 +63,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void machinesThatNoFaultThatMattersNamesAreDropped() {
+  void removesUnneededNodesAndClients() {
     Shrinker.Shrunk shrunk = shrink(plan -> kinds(plan).contains("PowerCut") && plan.nodes() >= 3);
 
     assertThat(shrunk.failure().plan().nodes()).isEqualTo(3);
@@ -71,7 +71,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void theFewestOperationsAreFound() {
+  void minimizesOperationCount() {
     Shrinker.Shrunk shrunk = shrink(plan -> plan.maxOperations() >= 37);
 
     assertThat(shrunk.failure().plan().maxOperations()).isEqualTo(37);
@@ -93,13 +93,13 @@ class ShrinkerTest {
   }
 
   @Test
-  void anotherCheckIsAnotherFailure() {
+  void rejectsCandidateThatFailsDifferentCheck() {
     Predicate<RunPlan> never = plan -> kinds(plan).size() == 6;
     Shrinker.Shrunk shrunk =
         new Shrinker(
                 new CampaignFailure(RunPlan.of(7), "LIVENESS", 1, "found"),
                 plan -> withOtherCheckIfSmaller(plan, never),
-                told::add)
+                progressLines::add)
             .shrink();
 
     assertThat(kinds(shrunk.failure().plan())).hasSize(6);
@@ -114,7 +114,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void whatTheRecordedFaultsDoNotShowStaysAsItWas() {
+  void unreproducibleFailureKeepsOriginalPlan() {
     Shrinker.Shrunk shrunk = shrink(plan -> false);
 
     assertThat(shrunk.reproduced()).isFalse();
@@ -122,22 +122,23 @@ class ShrinkerTest {
   }
 
   @Test
-  void itTellsEachReplayAndEndsAtTheCap() {
+  void reportsEachReplayAndRespectsLimit() {
     int[] runs = {0};
     Shrinker.Shrunk shrunk =
         new Shrinker(
                 new CampaignFailure(RunPlan.of(7), "LIVENESS", 1, "found"),
                 plan -> replay(plan, p -> runs[0]++ % 2 == 0 || RECORDED.equals(p.schedule())),
-                told::add)
+                progressLines::add)
             .shrink();
 
     assertThat(shrunk.replays()).isLessThanOrEqualTo(Shrinker.MOST_REPLAYS);
-    assertThat(told).hasSize(shrunk.replays() - 1);
-    assertThat(told.get(0)).startsWith("replay 2 of at most 500: the recorded faults: reproduced");
+    assertThat(progressLines).hasSize(shrunk.replays() - 1);
+    assertThat(progressLines.get(0))
+        .startsWith("replay 2 of at most 500: the recorded faults: reproduced");
   }
 
   @Test
-  void whatIsKeptReadsBackAndMakesATest() {
+  void shrunkPlanRoundTripsAndGeneratesRegressionTest() {
     CampaignFailure failure = shrink(plan -> kinds(plan).contains("PowerCut")).failure();
     RunPlan plan = failure.plan();
 

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 class IdleCostLimitsTest {
   /** Limits for two seconds with two peers and a heartbeat interval of 100 ms. */
   private final IdleCostLimits costs =
-      IdleCostLimits.of(2_000_000_000L, 2, 1, NodeSettings.calm().bounds());
+      IdleCostLimits.of(2_000_000_000L, 2, 1, NodeSettings.faultFree().bounds());
 
   @Test
-  void aLeaderMaySpendAHeartbeatForEachPeerAndItsAnswer() {
-    Spent most = new Spent(2 * (22 + 8 + 44) + 4, 22 + 8, 44, 0, 44, 0, 44 * 128, 0, 0);
+  void idleLeaderIsLimitedToHeartbeats() {
+    Spent atLimit = new Spent(2 * (22 + 8 + 44) + 4, 22 + 8, 44, 0, 44, 0, 44 * 128, 0, 0);
 
-    assertThat(costs.excess(most)).isNull();
+    assertThat(costs.excess(atLimit)).isNull();
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 45, 0, 0, 0, 0)))
         .isEqualTo("45 requests, above the limit of 44");
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 44, 0, 44 * 128 + 1, 0, 0))).contains("bytes");
@@ -26,7 +26,7 @@ class IdleCostLimitsTest {
   }
 
   @Test
-  void aFollowerAnswersAndSleeps() {
+  void idleFollowerIsLimitedToRepliesAndReconnects() {
     assertThat(costs.excess(new Spent(60, 8, 20, 0, 0, 20, 20 * 128, 0, 0))).isNull();
     // two requests arrived before the observation
     assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 22, 0, 0, 0))).isNull();
@@ -38,14 +38,14 @@ class IdleCostLimitsTest {
   }
 
   @Test
-  void nothingIsWrittenAndNothingIsRead() {
+  void idleNodeMayNotAccessDisk() {
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 1, 0))).contains("1 fsyncs");
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 0, 1))).contains("1 read-backs");
   }
 
   @Test
-  void whoTakesNoEntriesIsSentABatchAfterGrowingPauses() {
-    IdleCostLimits broken = costs.with(1, 1_000);
+  void allowsRetransmitsWithBackoffToBrokenPeer() {
+    IdleCostLimits broken = costs.withBrokenPeers(1, 1_000);
 
     assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_000, 0, 4))).isNull();
     assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_001, 0, 0))).contains("bytes");

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.model.Message;
@@ -15,61 +15,63 @@ import org.junit.jupiter.api.Test;
 class LeaderStepDownChecksTest {
   private static final Duration HEARTBEAT = Duration.ofMillis(100);
 
-  private final GhostGroup group = new GhostGroup(5);
-  private final LeaderStepDownChecks contact;
+  private final CheckerFixture group = new CheckerFixture(5);
+  private final LeaderStepDownChecks checks;
 
   LeaderStepDownChecksTest() {
     ConfiguredNodeLimits[] bounds = new ConfiguredNodeLimits[5];
-    Arrays.fill(bounds, NodeSettings.calm().bounds());
-    contact = new LeaderStepDownChecks(group.simulation, group.protocol, bounds);
+    Arrays.fill(bounds, NodeSettings.faultFree().bounds());
+    checks = new LeaderStepDownChecks(group.simulation, group.protocol, bounds);
   }
 
-  private void lead(int rounds, long term, int answering) {
+  private void runHeartbeatRounds(int rounds, long term, int answering) {
     for (int round = 1; round <= rounds; round++) {
       group.simulation.run(HEARTBEAT);
       for (int other = 1; other < 5; other++) {
-        contact.sent(0, other, new Message.Heartbeat(Names.id(0), term, 1, round, 0, 0));
+        checks.sent(0, other, new Message.Heartbeat(Names.id(0), term, 1, round, 0, 0));
       }
       for (int other = 1; other <= answering; other++) {
         Message reply = new Message.HeartbeatReply(Names.id(other), term, 1, round);
-        contact.received(other, 0, false, reply);
+        checks.received(other, 0, false, reply);
       }
     }
   }
 
   @Test
-  void whoLeadsOnWithoutAQuorumIsSeen() {
-    lead(30, 1, 2);
+  void detectsLeaderThatStaysWithoutQuorum() {
+    runHeartbeatRounds(30, 1, 2);
 
-    assertSeen("LOST_QUORUM", () -> lead(14, 1, 1));
+    assertViolation("LOST_QUORUM", () -> runHeartbeatRounds(14, 1, 1));
   }
 
   @Test
-  void anElectionTimeoutIsLeftToIt() {
-    lead(30, 1, 2);
+  void allowsOneElectionTimeoutWithoutQuorum() {
+    runHeartbeatRounds(30, 1, 2);
 
-    assertThatCode(() -> lead(11, 1, 1)).doesNotThrowAnyException();
-    assertThatCode(() -> lead(11, 2, 0)).as("just elected").doesNotThrowAnyException();
+    assertThatCode(() -> runHeartbeatRounds(11, 1, 1)).doesNotThrowAnyException();
+    assertThatCode(() -> runHeartbeatRounds(11, 2, 0))
+        .as("just elected")
+        .doesNotThrowAnyException();
   }
 
   @Test
-  void whoWasPausedCannotKnow() {
-    lead(30, 1, 2);
-    group.protocol.promises().paused(0, group.simulation.now() + 3_000_000_000L);
+  void pauseExtendsStepDownDeadline() {
+    runHeartbeatRounds(30, 1, 2);
+    group.protocol.persistence().paused(0, group.simulation.now() + 3_000_000_000L);
     group.simulation.run(Duration.ofSeconds(3));
 
-    assertThatCode(() -> lead(11, 1, 0)).doesNotThrowAnyException();
+    assertThatCode(() -> runHeartbeatRounds(11, 1, 0)).doesNotThrowAnyException();
   }
 
   @Test
-  void aReadNeedsAQuorumsAnswersSinceItWasAsked() {
-    lead(3, 1, 4);
+  void readRequiresQuorumRepliesAfterRequest() {
+    runHeartbeatRounds(3, 1, 4);
     long askedAt = group.simulation.now() + 1;
-    lead(1, 1, 1);
-    assertSeen("READ_CONFIRMED", () -> contact.read(0, askedAt));
+    runHeartbeatRounds(1, 1, 1);
+    assertViolation("READ_CONFIRMED", () -> checks.checkRead(0, askedAt));
 
-    contact.received(2, 0, false, new Message.HeartbeatReply(Names.id(2), 1, 1, 1));
+    checks.received(2, 0, false, new Message.HeartbeatReply(Names.id(2), 1, 1, 1));
 
-    assertThatCode(() -> contact.read(0, askedAt)).doesNotThrowAnyException();
+    assertThatCode(() -> checks.checkRead(0, askedAt)).doesNotThrowAnyException();
   }
 }

@@ -5,7 +5,7 @@ import static io.bowline.raft.model.Member.Role.JOINING;
 import static io.bowline.raft.model.Member.Role.LEARNER;
 import static io.bowline.raft.model.Member.Role.LEAVING;
 import static io.bowline.raft.model.Member.Role.VOTER;
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.model.Member;
@@ -40,21 +40,21 @@ class MembershipChangeChecksTest {
   private static final NodeId N2 = Names.id(1);
   private static final NodeId N3 = Names.id(2);
 
-  private final GhostGroup group = new GhostGroup(3);
-  private final Membership founding = group.record();
+  private final CheckerFixture group = new CheckerFixture(3);
+  private final Membership initial = group.record();
   private final LeaderStepDownChecks contact;
   private final MembershipChangeChecks checks;
   private long last = 1;
 
   MembershipChangeChecksTest() {
     ConfiguredNodeLimits[] bounds = new ConfiguredNodeLimits[3];
-    Arrays.fill(bounds, NodeSettings.calm().bounds());
+    Arrays.fill(bounds, NodeSettings.faultFree().bounds());
     contact = new LeaderStepDownChecks(group.simulation, group.protocol, bounds);
     checks = new MembershipChangeChecks(group.simulation, group.protocol, contact, bounds);
-    group.leads(0, 1);
+    group.makeLeader(0, 1);
     for (int slot = 0; slot < 3; slot++) {
-      group.on(slot).votes(1, 0);
-      group.on(slot).appends(1, 1, 1);
+      group.on(slot).vote(1, 0);
+      group.on(slot).append(1, 1, 1);
     }
     group.protocol.committed(0, 1);
   }
@@ -62,19 +62,19 @@ class MembershipChangeChecksTest {
   /**
    * Returns the initial members with the given roles, omitting members for which no role is given.
    */
-  private Membership as(Role... roles) {
+  private Membership withRoles(Role... roles) {
     return new Membership(
         IntStream.range(0, roles.length)
-            .mapToObj(slot -> founding.members().get(slot).as(roles[slot]))
+            .mapToObj(slot -> initial.members().get(slot).as(roles[slot]))
             .toList(),
-        founding.settings());
+        initial.settings());
   }
 
   private Membership withoutN3(long removedAt) {
     Removal removal =
-        new Removal(Objects.requireNonNull(founding.members().get(2).incarnation()), removedAt);
+        new Removal(Objects.requireNonNull(initial.members().get(2).incarnation()), removedAt);
     return new Membership(
-        as(VOTER, VOTER).members(), founding.settings(), List.of(removal), Origin.NONE);
+        withRoles(VOTER, VOTER).members(), initial.settings(), List.of(removal), Origin.NONE);
   }
 
   private static Membership with(Membership membership, int slot, UnaryOperator<Member> edit) {
@@ -83,74 +83,74 @@ class MembershipChangeChecksTest {
     return new Membership(members, membership.settings());
   }
 
-  private void appends(Membership next, int... slots) {
+  private void append(Membership next, int... slots) {
     last++;
     IntStream.of(slots)
-        .forEach(slot -> group.on(slot).appends(GhostGroup.membershipEntry(last, 1, next)));
+        .forEach(slot -> group.on(slot).append(CheckerFixture.membershipEntry(last, 1, next)));
   }
 
-  private void commits(Membership next) {
-    appends(next, 0, 1, 2);
+  private void commit(Membership next) {
+    append(next, 0, 1, 2);
     group.protocol.committed(0, last);
   }
 
-  private RequestedMembershipChange wish(MemberChange change, long readIndex) {
-    return wish(change, readIndex, false);
+  private RequestedMembershipChange request(MemberChange change, long readIndex) {
+    return request(change, readIndex, false);
   }
 
-  private RequestedMembershipChange wish(MemberChange change, long readIndex, boolean forced) {
-    RequestedMembershipChange wish =
+  private RequestedMembershipChange request(MemberChange change, long readIndex, boolean forced) {
+    RequestedMembershipChange request =
         new RequestedMembershipChange(
-            List.of(change), founding, readIndex, forced, group.simulation.now());
-    checks.knowsAllWishes();
-    checks.asked(wish);
-    wish.askOf(0);
-    return wish;
+            List.of(change), initial, readIndex, forced, group.simulation.now());
+    checks.forbidUnrequestedChanges();
+    checks.onRequested(request);
+    request.recordSentTo(0);
+    return request;
   }
 
-  private void answers(int slot) {
+  private void receiveReplyFrom(int slot) {
     contact.received(slot, 0, false, new Message.HeartbeatReply(Names.id(slot), 1, 1, 1));
   }
 
   // Legal transitions.
 
   @Test
-  void votersChangeByWayOfAJointConfigurationOnly() {
-    assertSeen("LEGAL_CHANGE", () -> appends(as(VOTER, VOTER, LEARNER), 0));
+  void detectsVoterChangeWithoutJointConfiguration() {
+    assertViolation("LEGAL_CHANGE", () -> append(withRoles(VOTER, VOTER, LEARNER), 0));
   }
 
   @Test
-  void aJointConfigurationIsFollowedByWhatItLeadsTo() {
-    commits(as(VOTER, VOTER, DEMOTING));
+  void detectsWrongSuccessorOfJointConfiguration() {
+    commit(withRoles(VOTER, VOTER, DEMOTING));
 
-    assertSeen("LEGAL_CHANGE", () -> appends(as(VOTER, VOTER, VOTER), 0));
+    assertViolation("LEGAL_CHANGE", () -> append(withRoles(VOTER, VOTER, VOTER), 0));
   }
 
   @Test
-  void aRemovalIsNotedWithItsIndex() {
-    commits(as(VOTER, VOTER, LEAVING));
+  void detectsWrongRemovalIndex() {
+    commit(withRoles(VOTER, VOTER, LEAVING));
 
-    assertSeen("LEGAL_CHANGE", () -> appends(withoutN3(2), 0));
+    assertViolation("LEGAL_CHANGE", () -> append(withoutN3(2), 0));
   }
 
   @Test
-  void aRemovedDirectoryIsNeverNamedAgain() {
-    commits(as(VOTER, VOTER, LEAVING));
-    commits(withoutN3(3));
+  void detectsReturnOfRemovedReplica() {
+    commit(withRoles(VOTER, VOTER, LEAVING));
+    commit(withoutN3(3));
     Membership again =
         new Membership(
-            as(VOTER, VOTER, LEARNER).members(),
-            founding.settings(),
+            withRoles(VOTER, VOTER, LEARNER).members(),
+            initial.settings(),
             withoutN3(3).removed(),
             Origin.NONE);
 
-    assertSeen("LEGAL_CHANGE", () -> appends(again, 0));
+    assertViolation("LEGAL_CHANGE", () -> append(again, 0));
   }
 
   @Test
-  void twoIdsDoNotShareAnAddress() {
-    assertSeen(
-        "LEGAL_CHANGE", () -> appends(with(founding, 1, member -> member.at(Names.address(2))), 0));
+  void detectsDuplicateAddress() {
+    assertViolation(
+        "LEGAL_CHANGE", () -> append(with(initial, 1, member -> member.at(Names.address(2))), 0));
   }
 
   // Quorums.
@@ -158,156 +158,159 @@ class MembershipChangeChecksTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void aJointConfigurationIsCommittedByBothMajorities(int lacking) {
-    Membership joint = lacking == 0 ? as(VOTER, DEMOTING, DEMOTING) : as(VOTER, VOTER, DEMOTING);
-    appends(joint, lacking == 0 ? new int[] {0} : new int[] {0, 2});
+    Membership joint =
+        lacking == 0 ? withRoles(VOTER, DEMOTING, DEMOTING) : withRoles(VOTER, VOTER, DEMOTING);
+    append(joint, lacking == 0 ? new int[] {0} : new int[] {0, 2});
 
-    assertSeen("COMMITTED_ON_QUORUM", () -> group.protocol.committed(0, 2));
-    group.on(1).appends(GhostGroup.membershipEntry(2, 1, joint));
+    assertViolation("COMMITTED_ON_QUORUM", () -> group.protocol.committed(0, 2));
+    group.on(1).append(CheckerFixture.membershipEntry(2, 1, joint));
     group.protocol.committed(0, 2);
   }
 
   @Test
-  void underAJointConfigurationBothMajoritiesElect() {
-    commits(as(VOTER, VOTER, LEAVING));
+  void jointElectionRequiresBothMajorities() {
+    commit(withRoles(VOTER, VOTER, LEAVING));
     VoteTally votes = group.protocol.elections().votes();
-    votes.asks(0, 2);
+    votes.onCampaign(0, 2);
     votes.granted(2, 0, 2);
-    votes.heard(2, 0, 2);
+    votes.onVoteReceived(2, 0, 2);
 
-    assertSeen("ELECTED_BY_QUORUM", () -> votes.requireQuorum(0, 2));
+    assertViolation("ELECTED_BY_QUORUM", () -> votes.requireQuorum(0, 2));
     votes.granted(1, 0, 2);
-    votes.heard(1, 0, 2);
+    votes.onVoteReceived(1, 0, 2);
     votes.requireQuorum(0, 2);
   }
 
   @Test
-  void aLearnersAnswerConfirmsNoRead() {
-    commits(as(VOTER, VOTER, DEMOTING));
-    commits(as(VOTER, VOTER, LEARNER));
+  void learnerReplyDoesNotConfirmRead() {
+    commit(withRoles(VOTER, VOTER, DEMOTING));
+    commit(withRoles(VOTER, VOTER, LEARNER));
     group.simulation.run(Duration.ofSeconds(1));
-    answers(2);
+    receiveReplyFrom(2);
 
-    assertSeen("READ_CONFIRMED", () -> contact.read(0, group.simulation.now()));
-    answers(1);
-    contact.read(0, group.simulation.now());
+    assertViolation("READ_CONFIRMED", () -> contact.checkRead(0, group.simulation.now()));
+    receiveReplyFrom(1);
+    contact.checkRead(0, group.simulation.now());
   }
 
   // Operator requests.
 
   @Test
-  void aChangeTouchesWhatWasAskedForAndNothingElse() {
-    wish(new MemberChange.Move(N2, "there:1"), 0);
-    Membership moved = with(founding, 1, member -> member.at("there:1"));
-    commits(moved);
+  void detectsUnrequestedChange() {
+    request(new MemberChange.Move(N2, "there:1"), 0);
+    Membership moved = with(initial, 1, member -> member.at("there:1"));
+    commit(moved);
 
-    assertSeen(
+    assertViolation(
         "CHANGE_IS_WISHED",
-        () -> appends(with(moved, 1, member -> member.described(7, List.of())), 0));
+        () -> append(with(moved, 1, member -> member.described(7, List.of())), 0));
   }
 
   @Test
-  void aWishThatHasEndedChangesNothing() {
-    wish(new MemberChange.Demote(N3), 0).end();
+  void detectsChangeForFinishedRequest() {
+    request(new MemberChange.Demote(N3), 0).end();
 
-    assertSeen("CHANGE_IS_WISHED", () -> appends(as(VOTER, VOTER, DEMOTING), 0));
+    assertViolation("CHANGE_IS_WISHED", () -> append(withRoles(VOTER, VOTER, DEMOTING), 0));
   }
 
   @Test
-  void aWishThatHasReadAnOlderMembershipChangesNothingAndIsToldSo() {
-    wish(new MemberChange.Move(N2, "there:1"), 0);
-    RequestedMembershipChange late = wish(new MemberChange.Move(N3, "here:1"), 0);
-    Membership moved = with(founding, 1, member -> member.at("there:1"));
-    commits(moved);
+  void requestBasedOnOldMembershipMustConflict() {
+    request(new MemberChange.Move(N2, "there:1"), 0);
+    RequestedMembershipChange late = request(new MemberChange.Move(N3, "here:1"), 0);
+    Membership moved = with(initial, 1, member -> member.at("there:1"));
+    commit(moved);
 
-    checks.told(late, new Conflict(2, moved));
-    assertSeen("COMPARE_AND_SET", () -> appends(with(moved, 2, member -> member.at("here:1")), 0));
+    checks.checkOutcome(late, new Conflict(2, moved));
+    assertViolation(
+        "COMPARE_AND_SET", () -> append(with(moved, 2, member -> member.at("here:1")), 0));
   }
 
   @Test
-  void aWishIsNotInConflictWithItsOwnSteps() {
-    RequestedMembershipChange wish = wish(new MemberChange.Demote(N3), 0);
-    commits(as(VOTER, VOTER, DEMOTING));
+  void detectsConflictWithRequestsOwnEntries() {
+    RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
+    commit(withRoles(VOTER, VOTER, DEMOTING));
 
-    assertSeen(
-        "CONFLICT_IS_TRUE", () -> checks.told(wish, new Conflict(2, as(VOTER, VOTER, DEMOTING))));
+    assertViolation(
+        "CONFLICT_IS_TRUE",
+        () -> checks.checkOutcome(request, new Conflict(2, withRoles(VOTER, VOTER, DEMOTING))));
   }
 
   @Test
-  void whatIsDoneIsCommittedAndIsWhatWasWished() {
-    RequestedMembershipChange wish = wish(new MemberChange.Demote(N3), 0);
-    Membership demoted = as(VOTER, VOTER, LEARNER);
-    commits(as(VOTER, VOTER, DEMOTING));
-    appends(demoted, 0, 1);
+  void doneOutcomeMustBeCommittedAndMatchRequest() {
+    RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
+    Membership demoted = withRoles(VOTER, VOTER, LEARNER);
+    commit(withRoles(VOTER, VOTER, DEMOTING));
+    append(demoted, 0, 1);
 
-    assertSeen("DONE_IS_TRUE", () -> checks.told(wish, new Done(0, founding)));
-    assertSeen("DONE_IS_TRUE", () -> checks.told(wish, new Done(3, demoted)));
+    assertViolation("DONE_IS_TRUE", () -> checks.checkOutcome(request, new Done(0, initial)));
+    assertViolation("DONE_IS_TRUE", () -> checks.checkOutcome(request, new Done(3, demoted)));
     group.protocol.committed(0, 3);
-    checks.told(wish, new Done(3, demoted));
+    checks.checkOutcome(request, new Done(3, demoted));
   }
 
   @Test
-  void whatIsInTheLogIsNotCalledRefused() {
-    RequestedMembershipChange wish = wish(new MemberChange.Demote(N3), 0);
+  void detectsRefusalOfAppendedChange() {
+    RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
     Refused cancelled = new Refused(Reason.CANCELLED, "it was cancelled");
-    checks.told(wish, cancelled);
-    appends(as(VOTER, VOTER, DEMOTING), 0);
+    checks.checkOutcome(request, cancelled);
+    append(withRoles(VOTER, VOTER, DEMOTING), 0);
 
-    assertSeen("REFUSAL_IS_TRUE", () -> checks.told(wish, cancelled));
+    assertViolation("REFUSAL_IS_TRUE", () -> checks.checkOutcome(request, cancelled));
   }
 
   @Test
-  void aNodeIsRemovedByWhatIsCommittedAndAtThatIndex() {
-    commits(as(VOTER, VOTER, LEAVING));
-    appends(withoutN3(3), 0, 1);
+  void reportedRemovalMustMatchCommittedEntry() {
+    commit(withRoles(VOTER, VOTER, LEAVING));
+    append(withoutN3(3), 0, 1);
 
-    assertSeen("REMOVED_BY_PROOF", () -> checks.removed(2, 3));
+    assertViolation("REMOVED_BY_PROOF", () -> checks.checkRemoval(2, 3));
     group.protocol.committed(0, 3);
-    assertSeen("REMOVED_BY_PROOF", () -> checks.removed(2, 2));
-    checks.removed(2, 3);
+    assertViolation("REMOVED_BY_PROOF", () -> checks.checkRemoval(2, 2));
+    checks.checkRemoval(2, 3);
   }
 
   // Availability after a change.
 
   /** n3 is a learner, and lacks an entry that was committed long ago. */
-  private void aLearnerLags() {
-    commits(as(VOTER, VOTER, DEMOTING));
-    commits(as(VOTER, VOTER, LEARNER));
+  private void createLaggingLearner() {
+    commit(withRoles(VOTER, VOTER, DEMOTING));
+    commit(withRoles(VOTER, VOTER, LEARNER));
     last++;
-    group.on(0).appends(last, 1, 1);
-    group.on(1).appends(last, 1, 1);
+    group.on(0).append(last, 1, 1);
+    group.on(1).append(last, 1, 1);
     group.protocol.committed(0, last);
-    checks.census();
+    checks.sampleCommitIndex();
     group.simulation.run(Duration.ofSeconds(5));
-    answers(1);
-    answers(2);
+    receiveReplyFrom(1);
+    receiveReplyFrom(2);
   }
 
   @Test
-  void whoIsPromotedHasCaughtUp() {
-    aLearnerLags();
-    wish(new MemberChange.Promote(N3), 3);
+  void detectsPromotionOfLaggingLearner() {
+    createLaggingLearner();
+    request(new MemberChange.Promote(N3), 3);
 
-    assertSeen("PROMOTED_CAUGHT_UP", () -> appends(as(VOTER, VOTER, JOINING), 0));
+    assertViolation("PROMOTED_CAUGHT_UP", () -> append(withRoles(VOTER, VOTER, JOINING), 0));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void oneThatHasOrIsForcedMayBePromoted(boolean forced) {
-    aLearnerLags();
+  void allowsPromotionWhenCaughtUpOrForced(boolean forced) {
+    createLaggingLearner();
     if (!forced) {
-      group.on(2).appends(last, 1, 1);
+      group.on(2).append(last, 1, 1);
     }
-    wish(new MemberChange.Promote(N3), 3, forced);
+    request(new MemberChange.Promote(N3), 3, forced);
 
-    assertThatCode(() -> appends(as(VOTER, VOTER, JOINING), 0)).doesNotThrowAnyException();
+    assertThatCode(() -> append(withRoles(VOTER, VOTER, JOINING), 0)).doesNotThrowAnyException();
   }
 
   @Test
-  void aMajorityOfTheNewVotersHasAnswered() {
+  void detectsChangeToUnreachableMajority() {
     group.simulation.run(Duration.ofSeconds(5));
-    answers(2);
-    wish(new MemberChange.Remove(N3), 0);
+    receiveReplyFrom(2);
+    request(new MemberChange.Remove(N3), 0);
 
-    assertSeen("NEW_QUORUM_LIVES", () -> appends(as(VOTER, VOTER, LEAVING), 0));
+    assertViolation("NEW_QUORUM_LIVES", () -> append(withRoles(VOTER, VOTER, LEAVING), 0));
   }
 }

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class MessageRateChecksTest {
-  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
+  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.faultFree().bounds();
   private static final Duration HEARTBEAT = Duration.ofNanos(BOUNDS.heartbeatNanos());
 
   private final Simulation simulation = new Simulation(1);
@@ -35,25 +35,25 @@ class MessageRateChecksTest {
     sendHeartbeat(1);
     sendHeartbeat(2); // a read may trigger one early round
 
-    assertSeen("HEARTBEAT_DUE", () -> sendHeartbeat(3));
+    assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(3));
     checks.received(1, 0, false, replyTo(2));
     sendHeartbeat(3);
     simulation.run(HEARTBEAT);
     sendHeartbeat(4);
     sendHeartbeat(6, 1); // elected again
     sendHeartbeat(6, 2);
-    assertSeen("HEARTBEAT_DUE", () -> sendHeartbeat(6, 3));
+    assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(6, 3));
   }
 
   @Test
   void replyWithoutARequestFails() {
     sendHeartbeat(1);
     // the heartbeat has not arrived
-    assertSeen("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1)));
+    assertViolation("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1)));
 
     MessageRateChecks others = new MessageRateChecks(simulation, new ConfiguredNodeLimits[2]);
     others.received(0, 1, false, new Message.Heartbeat(Names.id(0), 5, 1, 1, 0, 0));
     others.sent(1, 0, replyTo(1));
-    assertSeen("ANSWERED_ONCE", () -> others.sent(1, 0, replyTo(1)));
+    assertViolation("ANSWERED_ONCE", () -> others.sent(1, 0, replyTo(1)));
   }
 }

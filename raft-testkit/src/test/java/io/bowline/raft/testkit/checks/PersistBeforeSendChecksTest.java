@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
-import static io.bowline.raft.testkit.checks.GhostGroup.beat;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static io.bowline.raft.testkit.checks.CheckerFixture.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -23,114 +23,118 @@ class PersistBeforeSendChecksTest {
   private static final NodeId N2 = Names.id(1);
   private static final String PERSIST = "PERSIST_BEFORE_SEND";
 
-  private final GhostGroup group = new GhostGroup(3);
+  private final CheckerFixture group = new CheckerFixture(3);
 
   /**
    * Asserts that the action is a violation before the term and vote are fsynced, and legal
    * afterwards.
    */
-  private void waitsForTheBallot(int slot, Ballot ballot, Runnable promise) {
-    group.on(slot).hold();
-    group.on(slot).saves(ballot);
-    assertSeen(PERSIST, promise::run);
-    group.on(slot).release();
-    promise.run();
+  private void assertRequiresDurableBallot(int slot, Ballot ballot, Runnable action) {
+    group.on(slot).blockFsyncs();
+    group.on(slot).saveBallot(ballot);
+    assertViolation(PERSIST, action::run);
+    group.on(slot).releaseFsyncs();
+    action.run();
   }
 
   @Test
-  void aVoteWaitsForItsBallot() {
+  void voteMustBeDurableBeforeReply() {
     Message vote = new Message.VoteReply(N2, 5, true);
 
-    waitsForTheBallot(1, new Ballot(5, GhostGroup.peer(0)), () -> group.protocol.sent(1, 0, vote));
+    assertRequiresDurableBallot(
+        1, new Ballot(5, CheckerFixture.peer(0)), () -> group.protocol.sent(1, 0, vote));
   }
 
   @Test
-  void aVoteForAnotherThanTheBallotSaysIsSeen() {
-    group.on(1).votes(5, 2);
+  void detectsVoteThatDiffersFromSavedVote() {
+    group.on(1).vote(5, 2);
 
     group.protocol.sent(1, 2, new Message.VoteReply(N2, 5, true));
-    assertSeen(PERSIST, () -> group.protocol.sent(1, 0, new Message.VoteReply(N2, 5, true)));
+    assertViolation(PERSIST, () -> group.protocol.sent(1, 0, new Message.VoteReply(N2, 5, true)));
   }
 
   @Test
-  void aRefusedVoteWaitsForItsTermOnly() {
+  void voteRejectionRequiresOnlyDurableTerm() {
     Message refusal = new Message.VoteReply(N2, 5, false);
 
-    waitsForTheBallot(1, new Ballot(5, null), () -> group.protocol.sent(1, 0, refusal));
+    assertRequiresDurableBallot(1, new Ballot(5, null), () -> group.protocol.sent(1, 0, refusal));
   }
 
   @Test
-  void aRequestForVotesWaitsForTheOwnVote() {
+  void voteRequestRequiresDurableSelfVote() {
     Message ask = new Message.RequestVote(N1, 5, EntryId.ZERO, false);
 
-    waitsForTheBallot(0, new Ballot(5, GhostGroup.peer(0)), () -> group.says(0, ask));
+    assertRequiresDurableBallot(0, new Ballot(5, CheckerFixture.peer(0)), () -> group.send(0, ask));
   }
 
   @Test
-  void aLeadershipWaitsForTheOwnVote() {
-    waitsForTheBallot(
-        0, new Ballot(5, GhostGroup.peer(0)), () -> group.protocol.promises().leads(0, 5));
-    group.elects(1, 6);
-    waitsForTheBallot(1, new Ballot(6, GhostGroup.peer(1)), () -> group.says(1, beat(1, 6)));
+  void leadershipRequiresDurableSelfVote() {
+    assertRequiresDurableBallot(
+        0,
+        new Ballot(5, CheckerFixture.peer(0)),
+        () -> group.protocol.persistence().checkNewLeader(0, 5));
+    group.elect(1, 6);
+    assertRequiresDurableBallot(
+        1, new Ballot(6, CheckerFixture.peer(1)), () -> group.send(1, heartbeat(1, 6)));
   }
 
   @Test
-  void aTermIsToldWhenItIsOnDisk() {
+  void replyRequiresDurableTerm() {
     Message reply = new Message.HeartbeatReply(N2, 5, 1, 1);
     Message refusal = new Message.AppendReply(N2, 6, 1, false, 0, 0, List.of());
 
-    waitsForTheBallot(1, new Ballot(5, null), () -> group.protocol.sent(1, 0, reply));
-    waitsForTheBallot(1, new Ballot(6, null), () -> group.protocol.sent(1, 0, refusal));
+    assertRequiresDurableBallot(1, new Ballot(5, null), () -> group.protocol.sent(1, 0, reply));
+    assertRequiresDurableBallot(1, new Ballot(6, null), () -> group.protocol.sent(1, 0, refusal));
   }
 
   @Test
-  void aMatchWaitsForItsEntries() {
-    group.leads(0, 1);
-    group.on(0).appends(1, 1, 3);
-    group.on(1).votes(1, 0);
+  void acknowledgementRequiresDurableEntries() {
+    group.makeLeader(0, 1);
+    group.on(0).append(1, 1, 3);
+    group.on(1).vote(1, 0);
     Message match = new Message.AppendReply(N2, 1, 1, true, 3, 3, List.of());
-    group.on(1).hold();
-    group.on(1).appends(1, 1, 3);
+    group.on(1).blockFsyncs();
+    group.on(1).append(1, 1, 3);
 
-    assertSeen(PERSIST, () -> group.protocol.sent(1, 0, match));
-    group.on(1).release();
+    assertViolation(PERSIST, () -> group.protocol.sent(1, 0, match));
+    group.on(1).releaseFsyncs();
 
     group.protocol.sent(1, 0, match);
   }
 
   @Test
-  void aMatchOfEntriesThatTheLeaderDoesNotHaveIsSeen() {
-    group.on(1).votes(1, 1);
-    group.on(1).appends(1, 1, 3);
-    group.leads(0, 2);
-    group.on(0).appends(1, 2, 3);
-    group.on(1).votes(2, 0);
+  void detectsAcknowledgementOfConflictingEntries() {
+    group.on(1).vote(1, 1);
+    group.on(1).append(1, 1, 3);
+    group.makeLeader(0, 2);
+    group.on(0).append(1, 2, 3);
+    group.on(1).vote(2, 0);
     Message match = new Message.AppendReply(N2, 2, 1, true, 2, 3, List.of());
 
-    assertSeen(PERSIST, () -> group.protocol.sent(1, 0, match)); // 2@1 is not 2@2
-    group.on(1).appends(1, 2, 2);
+    assertViolation(PERSIST, () -> group.protocol.sent(1, 0, match)); // 2@1 is not 2@2
+    group.on(1).append(1, 2, 2);
 
     group.protocol.sent(1, 0, match);
   }
 
   @Test
-  void nothingIsSaidBehindAFailedWrite() {
-    group.on(1).votes(1, 0);
-    group.on(1).disk().failForces(1);
-    group.on(1).appends(1, 1, 1);
+  void detectsMessageAfterFailedWrite() {
+    group.on(1).vote(1, 0);
+    group.on(1).disk().failFsyncs(1);
+    group.on(1).append(1, 1, 1);
     Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
 
     assertThat(group.on(1).hasFailed()).isTrue();
     group.protocol.sent(1, 0, reply); // allowed until the failure reaches all stages
     group.simulation.run(Duration.ofMillis(600));
-    assertSeen("FENCE", () -> group.protocol.sent(1, 0, reply));
+    assertViolation("FENCE", () -> group.protocol.sent(1, 0, reply));
   }
 
   @Test
-  void whoStartsAgainBehindAFailedWriteMaySpeak() {
-    group.on(1).votes(1, 0);
-    group.on(1).disk().failForces(1);
-    group.on(1).appends(1, 1, 1);
+  void restartAllowsSendingAfterFailedWrite() {
+    group.on(1).vote(1, 0);
+    group.on(1).disk().failFsyncs(1);
+    group.on(1).append(1, 1, 1);
     Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
     group.protocol.sent(1, 0, reply);
     group.on(1).powerCut();
@@ -141,25 +145,25 @@ class PersistBeforeSendChecksTest {
   }
 
   @Test
-  void whoCannotWriteForTwoElectionTimeoutsLeadsNoLonger() {
-    group.leads(0, 1);
-    group.on(0).hold();
-    group.on(0).appends(1, 1, 1);
+  void detectsLeaderStalledForTwoElectionTimeouts() {
+    group.makeLeader(0, 1);
+    group.on(0).blockFsyncs();
+    group.on(0).append(1, 1, 1);
     group.simulation.run(Duration.ofSeconds(2));
 
-    group.says(0, beat(0, 1));
+    group.send(0, heartbeat(0, 1));
     group.simulation.run(Duration.ofMillis(800));
-    assertSeen("STALLED_LEADER", () -> group.says(0, beat(0, 1)));
+    assertViolation("STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
   }
 
   @Test
-  void aLeaderThatWasPausedMeanwhileIsForgivenThatTime() {
-    group.leads(0, 1);
-    group.on(0).hold();
-    group.on(0).appends(1, 1, 1);
-    group.protocol.promises().paused(0, 2_500_000_000L);
+  void pauseDoesNotCountAsDiskStall() {
+    group.makeLeader(0, 1);
+    group.on(0).blockFsyncs();
+    group.on(0).append(1, 1, 1);
+    group.protocol.persistence().paused(0, 2_500_000_000L);
     group.simulation.run(Duration.ofMillis(2_900));
 
-    assertThatCode(() -> group.says(0, beat(0, 1))).doesNotThrowAnyException();
+    assertThatCode(() -> group.send(0, heartbeat(0, 1))).doesNotThrowAnyException();
   }
 }

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.model.FoundingId;
@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that each read mode accepts the oldest reply that it allows and rejects older ones. */
 class ReadOrderTest {
-  private static final FoundingId HERE = new FoundingId(1, 2);
-  private static final LedgerOp ASK = new LedgerOp(0, 0, 0, 0);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
+  private static final LedgerOp QUERY = new LedgerOp(0, 0, 0, 0);
 
   private final Simulation simulation = new Simulation(1);
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
@@ -33,63 +33,64 @@ class ReadOrderTest {
   }
 
   private void read(ReadMode mode, long index) {
-    ends(mode, new Outcome.Committed<>(HERE, index, LedgerAnswer.EMPTY));
+    completeRead(mode, new Outcome.Committed<>(BOOTSTRAP_ID, index, LedgerAnswer.EMPTY));
   }
 
-  private void ends(ReadMode mode, Outcome<LedgerAnswer> outcome) {
+  private void completeRead(ReadMode mode, Outcome<LedgerAnswer> outcome) {
     history.returned(
-        history.invoked(0, new Request<>(ASK, true), history.calls().size() + 1L, mode),
+        history.invoked(0, new Request<>(QUERY, true), history.calls().size() + 1L, mode),
         outcome,
         null);
   }
 
   @Test
-  void freshModesHaveAllThatWasAcknowledged() {
-    assertSeen("LINEARIZABLE", () -> read(ReadMode.lease(), 4));
-    assertSeen("LINEARIZABLE", () -> read(ReadMode.anyMember(), 4));
+  void detectsStaleLeaseAndFollowerReads() {
+    assertViolation("LINEARIZABLE", () -> read(ReadMode.lease(), 4));
+    assertViolation("LINEARIZABLE", () -> read(ReadMode.anyMember(), 4));
   }
 
   @Test
-  void aClockThatHasStoodExcusesOnlyALeaseThatItMayHaveServed() {
-    history.still().clockStandsUntil(1, simulation.now());
+  void stoppedClockExcusesOnlyLeaseReadsOnThatNode() {
+    history.pauses().clockStoppedUntil(1, simulation.now());
     assertThatCode(() -> read(ReadMode.lease(), 4)).doesNotThrowAnyException();
-    assertSeen("LINEARIZABLE", () -> read(ReadMode.linearizable(), 4));
+    assertViolation("LINEARIZABLE", () -> read(ReadMode.linearizable(), 4));
 
-    history.still().nodes(2);
-    assertSeen("LINEARIZABLE", () -> read(ReadMode.lease(), 4));
+    history.pauses().nodes(2);
+    assertViolation("LINEARIZABLE", () -> read(ReadMode.lease(), 4));
   }
 
   @Test
-  void anIndexIsReachedInItsFounding() {
-    assertThatCode(() -> read(new ReadMode.AtLeast(HERE, 3), 3)).doesNotThrowAnyException();
-    assertSeen("READ_AT_LEAST", () -> read(new ReadMode.AtLeast(HERE, 3), 2));
-    assertSeen("READ_AT_LEAST", () -> read(new ReadMode.AtLeast(new FoundingId(3, 4), 3), 3));
+  void atLeastReadRequiresIndexAndBootstrapId() {
+    assertThatCode(() -> read(new ReadMode.AtLeast(BOOTSTRAP_ID, 3), 3)).doesNotThrowAnyException();
+    assertViolation("READ_AT_LEAST", () -> read(new ReadMode.AtLeast(BOOTSTRAP_ID, 3), 2));
+    assertViolation("READ_AT_LEAST", () -> read(new ReadMode.AtLeast(new FoundingId(3, 4), 3), 3));
   }
 
   @Test
-  void anAgeHasWhatIsOlder() {
+  void detectsReadOlderThanMaxAge() {
     assertThatCode(() -> read(ReadMode.atMostOld(Duration.ofSeconds(1)), 4))
         .doesNotThrowAnyException();
-    assertSeen("READ_AGE", () -> read(ReadMode.atMostOld(Duration.ofMillis(900)), 4));
+    assertViolation("READ_AGE", () -> read(ReadMode.atMostOld(Duration.ofMillis(900)), 4));
   }
 
   @Test
-  void allAnswersAreOfOneFounding() {
-    assertSeen(
+  void detectsReplyWithDifferentBootstrapId() {
+    assertViolation(
         "ONE_FOUNDING",
         () ->
-            ends(
+            completeRead(
                 ReadMode.linearizable(),
                 new Outcome.Committed<>(new FoundingId(3, 4), 5, LedgerAnswer.EMPTY)));
   }
 
   @Test
-  void notYetIsNotSaidOfWhatIsThere() {
-    ReadMode mode = new ReadMode.AtLeast(HERE, 7);
-    assertThatCode(() -> ends(mode, new Outcome.NotCommitted<>(new Refusal.NotYet(7, 6), null)))
+  void detectsNotYetRefusalForAppliedIndex() {
+    ReadMode mode = new ReadMode.AtLeast(BOOTSTRAP_ID, 7);
+    assertThatCode(
+            () -> completeRead(mode, new Outcome.NotCommitted<>(new Refusal.NotYet(7, 6), null)))
         .doesNotThrowAnyException();
-    assertSeen(
+    assertViolation(
         "REFUSAL_IS_TRUE",
-        () -> ends(mode, new Outcome.NotCommitted<>(new Refusal.NotYet(7, 7), null)));
+        () -> completeRead(mode, new Outcome.NotCommitted<>(new Refusal.NotYet(7, 7), null)));
   }
 }

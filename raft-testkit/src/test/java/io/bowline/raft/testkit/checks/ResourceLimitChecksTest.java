@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
-import static io.bowline.raft.testkit.checks.GhostGroup.commands;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static io.bowline.raft.testkit.checks.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryBatch;
@@ -26,25 +26,25 @@ class ResourceLimitChecksTest {
 
   /** Limits the tail cache and the uncommitted entries to 1,000 bytes each. */
   private static ConfiguredNodeLimits tight() {
-    ConfiguredNodeLimits calm = NodeSettings.calm().bounds();
+    ConfiguredNodeLimits defaults = NodeSettings.faultFree().bounds();
     return new ConfiguredNodeLimits(
-        calm.heartbeatNanos(),
-        calm.electionTimeoutNanos(),
-        calm.stageNanos(),
+        defaults.heartbeatNanos(),
+        defaults.electionTimeoutNanos(),
+        defaults.stageNanos(),
         1_000,
         4,
-        calm.segmentBytes(),
+        defaults.segmentBytes(),
         1_000,
         1_000);
   }
 
   @Test
-  void noMoreIsProposedThanMayWaitForItsCommit() {
+  void detectsUncommittedBytesAboveLimit() {
     bounds.appended(0, commands(1, 5, 10, 1), 0);
 
-    assertSeen("UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
+    assertViolation("UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
     bounds.appended(0, commands(11, 5, 40, 1), 10); // a single batch may exceed the limit
-    bounds.leadsNoLonger(0);
+    bounds.resetUncommitted(0);
     bounds.appended(0, noOp(11), 10); // a no-op does not count
     bounds.appended(0, commands(12, 6, 10, 1), 10);
   }
@@ -56,11 +56,11 @@ class ResourceLimitChecksTest {
   }
 
   @Test
-  void noMoreFramesAreKeptThanConfigured() {
-    bounds.cached(0, 1_000, 10);
-    bounds.cached(0, 5_000, 5_000); // the newest batch stays, however large
+  void detectsTailCacheAboveLimit() {
+    bounds.checkTailCache(0, 1_000, 10);
+    bounds.checkTailCache(0, 5_000, 5_000); // the newest batch stays, however large
 
-    assertSeen("TAIL_BOUND", () -> bounds.cached(0, 1_001, 10));
+    assertViolation("TAIL_BOUND", () -> bounds.checkTailCache(0, 1_001, 10));
   }
 
   /**
@@ -68,15 +68,20 @@ class ResourceLimitChecksTest {
    * entire log.
    */
   @Test
-  void aNodeForgetsFramesThatItsFileHolds() {
-    ClusterSettings calm = ClusterSettings.calm(3, 4);
+  void nodeEvictsDurableEntriesFromTailCache() {
+    ClusterSettings defaults = ClusterSettings.faultFree(3, 4);
     List<NodeSettings> nodes =
-        calm.nodes().stream().map(node -> node.withTailCacheBytes(4_096)).toList();
+        defaults.nodes().stream().map(node -> node.withTailCacheBytes(4_096)).toList();
     Cluster cluster =
         new Cluster(
             simulation,
             new ClusterSettings(
-                calm.network(), nodes, calm.clients(), calm.group(), calm.onlyCommands(), false),
+                defaults.network(),
+                nodes,
+                defaults.clients(),
+                defaults.group(),
+                defaults.onlyCommands(),
+                false),
             new Ledger());
     cluster.start();
     simulation.run(Duration.ofSeconds(20));
@@ -90,24 +95,27 @@ class ResourceLimitChecksTest {
   }
 
   @Test
-  void timersAreFew() {
-    bounds.census(0, ResourceLimitChecks.MOST_TIMERS, 0, false);
+  void detectsTooManyTimers() {
+    bounds.checkTimersAndQueue(0, ResourceLimitChecks.MAX_TIMERS, 0, false);
 
-    assertSeen(
-        "TIMERS_BOUND", () -> bounds.census(0, ResourceLimitChecks.MOST_TIMERS + 1, 0, false));
+    assertViolation(
+        "TIMERS_BOUND",
+        () -> bounds.checkTimersAndQueue(0, ResourceLimitChecks.MAX_TIMERS + 1, 0, false));
   }
 
   @Test
-  void aQueueThatStaysLongIsSeen() {
+  void detectsQueueThatNeverDrains() {
     for (int second = 0; second < 30; second++) {
-      bounds.census(0, 0, ResourceLimitChecks.SHORT_QUEUE + second + 1, false);
-      bounds.census(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20); // paused once
+      bounds.checkTimersAndQueue(0, 0, ResourceLimitChecks.SHORT_QUEUE + second + 1, false);
+      bounds.checkTimersAndQueue(
+          1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20); // paused once
       simulation.run(Duration.ofSeconds(1));
     }
     simulation.run(Duration.ofSeconds(1));
 
-    assertSeen(
-        "QUEUE_BOUND", () -> bounds.census(0, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false));
-    bounds.census(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false);
+    assertViolation(
+        "QUEUE_BOUND",
+        () -> bounds.checkTimersAndQueue(0, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false));
+    bounds.checkTimersAndQueue(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false);
   }
 }

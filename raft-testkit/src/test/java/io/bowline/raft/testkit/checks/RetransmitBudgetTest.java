@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
-import static io.bowline.raft.testkit.checks.GhostGroup.commands;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static io.bowline.raft.testkit.checks.CheckerFixture.commands;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RetransmitBudgetTest {
-  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
+  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.faultFree().bounds();
   private static final Duration HEARTBEAT = Duration.ofNanos(BOUNDS.heartbeatNanos());
 
   private final Simulation simulation = new Simulation(1);
@@ -47,7 +47,7 @@ class RetransmitBudgetTest {
 
   private static void assertExactlyOneBurstIsLeft(Runnable retransmit) {
     repeat(RetransmitBudget.BURST, retransmit);
-    assertSeen("RETRANSMIT_BUDGET", retransmit::run);
+    assertViolation("RETRANSMIT_BUDGET", retransmit::run);
   }
 
   @ParameterizedTest
@@ -62,12 +62,12 @@ class RetransmitBudgetTest {
           simulation.run(HEARTBEAT.multipliedBy(heartbeats));
         };
 
-    assertSeen("RETRANSMIT_BUDGET", () -> repeat(10, round));
+    assertViolation("RETRANSMIT_BUDGET", () -> repeat(10, round));
   }
 
   @Test
   void sendingEveryEntryTwiceFails() {
-    assertSeen(
+    assertViolation(
         "RETRANSMIT_BUDGET",
         () -> {
           for (long index = 1; index <= 10; index++) {
@@ -103,7 +103,7 @@ class RetransmitBudgetTest {
     assertExactlyOneBurstIsLeft(() -> send(1));
     checks.refused(0, 1, append(1, 1, EntryBatch.EMPTY));
     assertExactlyOneBurstIsLeft(() -> send(1));
-    checks.misheard(1, 0);
+    checks.altered(1, 0);
     assertExactlyOneBurstIsLeft(() -> send(1));
   }
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
-import static io.bowline.raft.testkit.checks.GhostGroup.commands;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static io.bowline.raft.testkit.checks.CheckerFixture.commands;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -15,30 +15,30 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the send window check detects violations and accepts the closest legal cases. */
 class SendWindowChecksTest {
-  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.calm().bounds();
+  private static final ConfiguredNodeLimits BOUNDS = NodeSettings.faultFree().bounds();
   private static final long MESSAGES = BOUNDS.maxInflightMessages();
   private static final long BYTES = BOUNDS.maxInflightBytes();
 
   private final SendWindowChecks windows =
       new SendWindowChecks(new Simulation(1), new ConfiguredNodeLimits[] {BOUNDS, BOUNDS});
 
-  private void sends(long first, EntryBatch entries) {
+  private void send(long first, EntryBatch entries) {
     windows.sent(
         0, 1, new Message.AppendEntries(Names.id(0), 5, 1, new EntryId(first - 1, 1), entries, 0));
   }
 
-  private void sendsOne(long index) {
-    sends(index, commands(index, 5, 1, 1));
+  private void sendOne(long index) {
+    send(index, commands(index, 5, 1, 1));
   }
 
-  private void answers(boolean matched, long index) {
+  private void reply(boolean matched, long index) {
     windows.received(
         1, 0, false, new Message.AppendReply(Names.id(1), 5, 1, matched, index, index, List.of()));
   }
 
   private void fill() {
     for (long index = 1; index <= MESSAGES; index++) {
-      sendsOne(index);
+      sendOne(index);
     }
   }
 
@@ -46,44 +46,44 @@ class SendWindowChecksTest {
   void noMoreMessagesAreInFlightThanConfigured() {
     fill();
 
-    assertSeen("WINDOW_BOUND", () -> sendsOne(MESSAGES + 1));
-    answers(true, 1);
-    sendsOne(MESSAGES + 1);
+    assertViolation("WINDOW_BOUND", () -> sendOne(MESSAGES + 1));
+    reply(true, 1);
+    sendOne(MESSAGES + 1);
   }
 
   @Test
   void noMoreBytesAreInFlightThanConfigured() {
     int frames = (int) (BYTES / commands(1, 5, 1, 1).byteLength()) + 1;
-    sends(1, commands(1, 5, frames, 1)); // one batch may exceed the limit of an empty window
+    send(1, commands(1, 5, frames, 1)); // one batch may exceed the limit of an empty window
 
-    assertSeen("WINDOW_BOUND", () -> sendsOne(frames + 1));
-    answers(true, frames);
-    sendsOne(frames + 1);
+    assertViolation("WINDOW_BOUND", () -> sendOne(frames + 1));
+    reply(true, frames);
+    sendOne(frames + 1);
   }
 
   @Test
-  void aLeaderThatBeginsAnewHasNothingInFlight() {
+  void retransmissionProbeOrRejectionClearsWindow() {
     fill();
-    sendsOne(2); // a retransmission clears the window
-    sends(2, EntryBatch.EMPTY); // a probe
+    sendOne(2); // a retransmission clears the window
+    send(2, EntryBatch.EMPTY); // a probe
     for (long index = 2; index <= MESSAGES + 1; index++) {
-      sendsOne(index);
+      sendOne(index);
     }
 
-    assertSeen("WINDOW_BOUND", () -> sendsOne(MESSAGES + 2));
-    answers(false, 1);
-    sendsOne(MESSAGES + 2);
+    assertViolation("WINDOW_BOUND", () -> sendOne(MESSAGES + 2));
+    reply(false, 1);
+    sendOne(MESSAGES + 2);
   }
 
   @Test
-  void whatIsSentAgainBehindItsAnswerIsNotInFlight() {
+  void resentAcknowledgedEntryIsNotInFlight() {
     fill();
-    answers(true, MESSAGES); // delivered, but not yet processed by the leader
-    sendsOne(MESSAGES);
+    reply(true, MESSAGES); // delivered, but not yet processed by the leader
+    sendOne(MESSAGES);
     for (long index = MESSAGES + 1; index <= 2 * MESSAGES; index++) {
-      sendsOne(index);
+      sendOne(index);
     }
 
-    assertSeen("WINDOW_BOUND", () -> sendsOne(2 * MESSAGES + 1));
+    assertViolation("WINDOW_BOUND", () -> sendOne(2 * MESSAGES + 1));
   }
 }

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
-import static io.bowline.raft.testkit.checks.GhostGroup.commands;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static io.bowline.raft.testkit.checks.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.model.CorruptFrameException;
@@ -31,21 +31,21 @@ class SentBufferChecksTest {
   }
 
   private void sendMany() {
-    for (int i = 0; i < SentBufferChecks.HELD; i++) {
+    for (int i = 0; i < SentBufferChecks.RETAINED_BATCHES; i++) {
       send(commands(1, 1, 1, 7));
     }
   }
 
   @Test
-  void entriesThatChangeBehindTheirSendAreSeen() throws CorruptFrameException {
+  void detectsEntriesModifiedAfterSend() throws CorruptFrameException {
     send(EntryBatch.decode(bytes, 0, bytes.length)); // the batch shares the array
     bytes[bytes.length - 1]++;
 
-    assertSeen("BUFFERS_STAY", this::sendMany);
+    assertViolation("BUFFERS_STAY", this::sendMany);
   }
 
   @Test
-  void entriesThatStayAreFine() throws CorruptFrameException {
+  void acceptsUnmodifiedEntries() throws CorruptFrameException {
     send(EntryBatch.decode(bytes, 0, bytes.length));
 
     assertThatCode(() -> sendMany()).doesNotThrowAnyException();

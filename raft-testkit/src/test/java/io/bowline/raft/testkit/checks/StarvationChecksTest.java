@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -19,48 +19,48 @@ class StarvationChecksTest {
   private final StarvationChecks calls = new StarvationChecks(simulation, attempts);
 
   /** Rejects one caller and serves the other, ten times per second. */
-  private void pass(int seconds, Duration served) {
+  private void starveFor(int seconds, Duration latency) {
     for (int i = 0; i < 10 * seconds; i++) {
       simulation.run(PAUSE);
-      calls.served(SERVED, QUERY, simulation.now() - served.toNanos());
+      calls.served(SERVED, QUERY, simulation.now() - latency.toNanos());
       calls.refused(REFUSED, QUERY, simulation.now());
     }
   }
 
   @Test
-  void whoIsRefusedWhileOthersAreServedIsSeen() {
-    pass(5, Duration.ofMillis(2));
+  void detectsCallerRejectedWhileOthersAreServed() {
+    starveFor(5, Duration.ofMillis(2));
 
-    assertSeen("REFUSED_TOO_LONG", () -> pass(2, Duration.ofMillis(2)));
+    assertViolation("REFUSED_TOO_LONG", () -> starveFor(2, Duration.ofMillis(2)));
   }
 
   @Test
-  void oneAnswerEndsTheRow() {
-    pass(5, Duration.ofMillis(2));
+  void successResetsRejectionStreak() {
+    starveFor(5, Duration.ofMillis(2));
     calls.served(REFUSED, QUERY, simulation.now());
 
-    assertThatCode(() -> pass(5, Duration.ofMillis(2))).doesNotThrowAnyException();
+    assertThatCode(() -> starveFor(5, Duration.ofMillis(2))).doesNotThrowAnyException();
   }
 
   @Test
-  void anAnswerOfAnotherKindDoesNot() {
-    pass(5, Duration.ofMillis(2));
+  void successfulCommandDoesNotResetQueryStreak() {
+    starveFor(5, Duration.ofMillis(2));
     calls.served(REFUSED, !QUERY, simulation.now());
 
-    assertSeen("REFUSED_TOO_LONG", () -> pass(2, Duration.ofMillis(2)));
+    assertViolation("REFUSED_TOO_LONG", () -> starveFor(2, Duration.ofMillis(2)));
   }
 
   @Test
-  void whatIsWrongExplainsIt() {
+  void faultExcusesRejections() {
     for (int i = 0; i < 5; i++) {
-      pass(5, Duration.ofMillis(2));
-      calls.explained(REFUSED);
+      starveFor(5, Duration.ofMillis(2));
+      calls.excuseByFault(REFUSED);
     }
   }
 
   @Test
-  void soDoesItThatNobodyIsServedSoon() {
-    assertThatCode(() -> pass(20, Duration.ofMillis(400))).doesNotThrowAnyException();
+  void slowOrUnavailableGroupExcusesRejections() {
+    assertThatCode(() -> starveFor(20, Duration.ofMillis(400))).doesNotThrowAnyException();
 
     for (int i = 0; i < 100; i++) {
       simulation.run(PAUSE);

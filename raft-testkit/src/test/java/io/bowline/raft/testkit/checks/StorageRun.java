@@ -52,15 +52,15 @@ final class StorageRun {
   private final Prng random;
   private final SimulatedDisk disk;
   private final StorageOptions options;
-  private final boolean strikesRecovery;
+  private final boolean crashDuringRecovery;
 
   private List<Entry> log = new ArrayList<>();
   private Ballot ballot = Ballot.NONE;
   private @Nullable List<EntryBatch> appending;
   private @Nullable Ballot voting;
   private long commit;
-  private long starts;
-  private int lives;
+  private long bootCounter;
+  private int processCount;
   private @Nullable Life life;
   private @Nullable ProcessDisk process;
   long operations;
@@ -71,13 +71,13 @@ final class StorageRun {
     this.simulation = new Simulation(seed);
     this.random = simulation.random("storage run");
     DiskTiming timing = new DiskTiming(random.split("timing"), 1_000_000);
-    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, 0));
-    disk.keepWholePages(random.nextInt(10) == 0);
+    this.disk = new SimulatedDisk(random.split("disk"), timing.fsyncScheduler(simulation, 0));
+    disk.atomicPages(random.nextInt(10) == 0);
     this.options =
         StorageOptions.defaults()
             .withSegmentBytes(random.logUniform(64 << 10, 512 << 10))
             .withBlockAlignment(random.nextBoolean() ? 512 : 4096);
-    this.strikesRecovery = random.nextBoolean();
+    this.crashDuringRecovery = random.nextBoolean();
   }
 
   void run(int crashes) throws StorageException {
@@ -91,7 +91,7 @@ final class StorageRun {
   private void open() throws StorageException {
     RaftStorage opened = null;
     while (opened == null) {
-      Life fresh = new Life(0, ++lives);
+      Life fresh = new Life(0, ++processCount);
       ProcessDisk mounted = disk.mount();
       life = fresh;
       process = mounted;
@@ -101,10 +101,10 @@ final class StorageRun {
               fresh,
               new SimulatedClock(0, 0),
               mounted,
-              random.split("life " + lives),
+              random.split("life " + processCount),
               0,
               0);
-      if (strikesRecovery && random.nextInt(3) == 0) {
+      if (crashDuringRecovery && random.nextInt(3) == 0) {
         mounted.arm(1 + random.nextInt(30), () -> {});
       }
       try {
@@ -115,13 +115,13 @@ final class StorageRun {
             storage.exists()
                 ? storage.resume(CLUSTER, GROUP, NODE, environment.random("storage"))
                 : storage.bootstrap(CLUSTER, GROUP, NODE, INITIAL, environment.random("storage"));
-        compare(opened);
+        checkRecovery(opened);
         if (!opened.identity().founding().isComplete()) {
           Membership record = INITIAL.naming(NODE, opened.identity().incarnation());
           opened.saveFounding(Founding.complete(record));
         }
         RaftStorage ready = opened;
-        environment.executor(Stage.LOG).execute(() -> next(environment, ready));
+        environment.executor(Stage.LOG).execute(() -> runNextOperation(environment, ready));
       } catch (ProcessDied died) {
         opened = null;
         crash();
@@ -144,7 +144,7 @@ final class StorageRun {
 
   // Random operations on the log stage.
 
-  private void next(SimulatedEnvironment environment, RaftStorage storage) {
+  private void runNextOperation(SimulatedEnvironment environment, RaftStorage storage) {
     operations++;
     if (random.nextInt(40) == 0 && process != null && life != null) {
       process.arm(1 + random.nextInt(6), life::end);
@@ -168,7 +168,7 @@ final class StorageRun {
       throw simulation.failure("WAL", "a write failed: " + failure);
     }
     if (appending != null) {
-      log = with(log, appending, Integer.MAX_VALUE);
+      log = withAppended(log, appending, Integer.MAX_VALUE);
       appending = null;
     }
     if (voting != null) {
@@ -176,7 +176,7 @@ final class StorageRun {
       voting = null;
     }
     commit = Math.max(commit, Math.min(log.size(), commit + random.nextInt(5) - 2));
-    environment.executor(Stage.LOG).execute(() -> next(environment, storage));
+    environment.executor(Stage.LOG).execute(() -> runNextOperation(environment, storage));
   }
 
   private void vote(SimulatedEnvironment environment, RaftStorage storage) {
@@ -219,7 +219,7 @@ final class StorageRun {
 
   // The model.
 
-  private List<Entry> with(List<Entry> before, List<EntryBatch> batches, int entries) {
+  private List<Entry> withAppended(List<Entry> before, List<EntryBatch> batches, int entries) {
     List<Entry> after = new ArrayList<>(before);
     int left = entries;
     for (EntryBatch batch : batches) {
@@ -243,7 +243,7 @@ final class StorageRun {
             "WAL",
             "cannot read entry " + (found.size() + 1) + ", although the last index is " + last);
       }
-      found = with(found, List.of(batch), Integer.MAX_VALUE);
+      found = withAppended(found, List.of(batch), Integer.MAX_VALUE);
     }
     return found;
   }
@@ -254,7 +254,7 @@ final class StorageRun {
       EntryBatch batch = storage.read(index, random.logUniform(1, 100_000));
       List<Entry> expected = log.subList((int) index - 1, (int) batch.lastIndex());
       if (batch.firstIndex() != index
-          || !with(log.subList(0, (int) index - 1), List.of(batch), Integer.MAX_VALUE)
+          || !withAppended(log.subList(0, (int) index - 1), List.of(batch), Integer.MAX_VALUE)
               .subList((int) index - 1, (int) batch.lastIndex())
               .equals(expected)) {
         throw simulation.failure(
@@ -270,13 +270,13 @@ final class StorageRun {
    * Checks that recovery returned all completed writes, plus at most a prefix of the write in
    * progress.
    */
-  private void compare(RaftStorage storage) throws StorageException {
+  private void checkRecovery(RaftStorage storage) throws StorageException {
     List<Entry> found = readAll(storage);
     List<EntryBatch> begun = appending;
     boolean legal = found.equals(log);
     int entries = begun == null ? 0 : begun.stream().mapToInt(EntryBatch::count).sum();
     for (int some = 1; begun != null && some <= entries && !legal; some++) {
-      legal = found.equals(with(log, begun, some));
+      legal = found.equals(withAppended(log, begun, some));
     }
     if (!legal) {
       throw simulation.failure(
@@ -294,11 +294,11 @@ final class StorageRun {
       throw simulation.failure(
           "WAL", "recovered " + storage.ballot() + ", durable " + ballot + ", under way " + voting);
     }
-    if (storage.identity().startCounter() <= starts) {
+    if (storage.identity().startCounter() <= bootCounter) {
       throw simulation.failure(
           "WAL", "boot counter " + storage.identity().startCounter() + " was reused");
     }
-    starts = storage.identity().startCounter();
+    bootCounter = storage.identity().startCounter();
     if (storage.report().tornBytes() > 0) {
       tornTails++;
     }

@@ -9,12 +9,12 @@ class StorageSimTest {
   private static final int SEEDS = Integer.getInteger("seeds", 100);
 
   @Test
-  void whatIsRecoveredIsWhatHadCompletedWithOrWithoutWhatWasUnderWay() throws StorageException {
+  void recoveryKeepsCompletedWritesAfterRandomCrashes() throws StorageException {
     long operations = 0;
     long powerCuts = 0;
     long tornTails = 0;
 
-    for (long seed = first(); seed < first() + SEEDS; seed++) {
+    for (long seed = firstSeed(); seed < firstSeed() + SEEDS; seed++) {
       StorageRun run = new StorageRun(seed);
       try {
         run.run(8);
@@ -31,7 +31,7 @@ class StorageSimTest {
     assertThat(tornTails).isPositive();
   }
 
-  private static long first() {
+  private static long firstSeed() {
     return Long.decode(System.getProperty("seed", "0x100"));
   }
 }

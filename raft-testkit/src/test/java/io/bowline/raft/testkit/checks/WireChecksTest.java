@@ -25,7 +25,7 @@ class WireChecksTest {
   }
 
   @Test
-  void twoLeadersOfOneTermAreSeenEvenFarApart() {
+  void detectsSecondLeaderOfPastTerm() {
     wire.sent(0, 1, new Message.Heartbeat(ANY, 5, 1, 1, 0, 0));
     wire.sent(0, 1, append(7, 3, 1));
 
@@ -36,7 +36,7 @@ class WireChecksTest {
   }
 
   @Test
-  void twoVotesInOneTermAreSeen() {
+  void detectsTwoVotesInOneTerm() {
     wire.sent(1, 0, new Message.VoteReply(ANY, 5, true));
     wire.sent(1, 0, new Message.VoteReply(ANY, 5, true));
     wire.sent(1, 2, new Message.VoteReply(ANY, 5, false));
@@ -46,7 +46,7 @@ class WireChecksTest {
   }
 
   @Test
-  void aCandidateThatVotesForAnotherIsSeen() {
+  void detectsCandidateVotingForRival() {
     wire.sent(1, 0, new Message.RequestVote(ANY, 5, EntryId.ZERO, false));
 
     assertThatThrownBy(() -> wire.sent(1, 2, new Message.VoteReply(ANY, 5, true)))
@@ -54,7 +54,7 @@ class WireChecksTest {
   }
 
   @Test
-  void aTermThatFallsIsSeenButAPreVoteClaimsNone() {
+  void detectsDecreasingTermExceptInPreVote() {
     wire.sent(1, 0, new Message.VoteReply(ANY, 5, false));
     wire.sent(1, 0, new Message.PreVote(ANY, 3, EntryId.ZERO));
 
@@ -63,7 +63,7 @@ class WireChecksTest {
   }
 
   @Test
-  void twoEntriesOfOneIndexAndTermAreSeen() {
+  void detectsDifferentEntriesWithSameIndexAndTerm() {
     wire.sent(0, 1, append(5, 3, 1));
     wire.sent(0, 1, append(5, 3, 1));
     wire.sent(0, 1, append(6, 3, 2));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 class CommitGaugeTest {
   @Test
-  void theCommitIndexIsToldAheadOfTheOwnDisk() {
+  void commitGaugeAdvancesWhileLocalDiskIsStalled() {
     Simulation simulation = new Simulation(7);
     long[] committed = new long[3];
     long[] applied = new long[3];
@@ -31,9 +31,9 @@ class CommitGaugeTest {
             applied[slot] = index;
           }
         });
-    Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 4), new Ledger());
+    Cluster cluster = new Cluster(simulation, ClusterSettings.faultFree(3, 4), new Ledger());
     // A read on the stalled node would block its client.
-    cluster.history().questions().onlyCommands();
+    cluster.history().requestGenerator().onlyCommands();
     cluster.start();
     simulation.run(Duration.ofSeconds(10));
     int leader = cluster.leaderSlot();
@@ -41,7 +41,7 @@ class CommitGaugeTest {
     LogTermModel onDisk = cluster.protocol().node(stalled).durable().log();
     long before = committed[stalled];
 
-    cluster.stall(stalled, 5_000_000_000L);
+    cluster.stallDisk(stalled, 5_000_000_000L);
     simulation.run(Duration.ofMillis(500)); // After this the leader contacts it less often.
 
     assertThat(committed[leader]).isGreaterThan(before + 20);

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftNode;
@@ -23,8 +23,9 @@ class LeakChecksTest {
   private static final List<Integer> ALL = List.of(0, 1, 2);
 
   private final Simulation simulation = new Simulation(1);
-  private final Cluster cluster = new Cluster(simulation, ClusterSettings.calm(3, 2), new Ledger());
-  private final IdleResourceChecks rest = new IdleResourceChecks(simulation, cluster);
+  private final Cluster cluster =
+      new Cluster(simulation, ClusterSettings.faultFree(3, 2), new Ledger());
+  private final IdleResourceChecks idleChecks = new IdleResourceChecks(simulation, cluster);
 
   LeakChecksTest() {
     cluster.start();
@@ -34,7 +35,7 @@ class LeakChecksTest {
   }
 
   /** Follows a chain of fields from the first node by reflection. */
-  private Object inside(String... fields) throws ReflectiveOperationException {
+  private Object readFieldPath(String... fields) throws ReflectiveOperationException {
     Object found = Objects.requireNonNull(cluster.node(0).node());
     for (String name : fields) {
       Class<?> type = found.getClass();
@@ -50,18 +51,18 @@ class LeakChecksTest {
 
   @SuppressWarnings("unchecked") // The node never reads the planted elements.
   private Collection<Object> collection(String... fields) throws ReflectiveOperationException {
-    return (Collection<Object>) inside(fields);
+    return (Collection<Object>) readFieldPath(fields);
   }
 
   @Test
-  void aGroupThatRestsHoldsLittleAndCostsLittle() {
-    assertThat(cluster.history().counted()).isGreaterThan(100);
+  void idleGroupPassesResourceChecks() {
+    assertThat(cluster.history().successCount()).isGreaterThan(100);
 
-    rest.check(ALL);
+    idleChecks.check(ALL);
   }
 
   @Test
-  void aListThatGrowsWithTheCallsIsFound() throws ReflectiveOperationException {
+  void detectsOversizedCollection() throws ReflectiveOperationException {
     Collection<Object> ended = collection("runtime", "reads", "confirmed");
     IntStream.range(0, 24 + 2 * 8).forEach(read -> ended.add(List.of()));
     assertThat(leak()).isNull();
@@ -69,18 +70,18 @@ class LeakChecksTest {
     ended.add(List.of());
 
     assertThat(leak()).contains("ReadTracker.confirmed has 41 elements, above the limit of 40");
-    assertSeen("LEAK", () -> rest.check(ALL));
+    assertViolation("LEAK", () -> idleChecks.check(ALL));
   }
 
   @Test
-  void bytesThatAreNotGivenBackAreFound() throws ReflectiveOperationException {
-    ((AtomicLong) inside("runtime", "mailbox", "messageBytes")).addAndGet(1);
+  void detectsUnreleasedByteBudget() throws ReflectiveOperationException {
+    ((AtomicLong) readFieldPath("runtime", "mailbox", "messageBytes")).addAndGet(1);
 
     assertThat(leak()).contains("Mailbox.messageBytes has 1 pending items");
   }
 
   @Test
-  void framesThatNobodyForgetsAreFoundWhateverTheCounterSays() throws ReflectiveOperationException {
+  void detectsRetainedBuffersThatNoCounterTracks() throws ReflectiveOperationException {
     Collection<Object> anywhere = collection("runtime", "loop", "early");
     anywhere.add(new byte[64 << 10]);
     assertThat(leak()).isNull();
@@ -92,14 +93,14 @@ class LeakChecksTest {
 
   /** The checks find counters by field name, so a rename would silently disable them. */
   @Test
-  void eachCounterOfWhatWaitsIsThere() {
+  void everyCheckedCounterFieldExists() {
     RaftNode<?, ?> leader = Objects.requireNonNull(cluster.node(cluster.leaderSlot()).node());
 
-    assertThat(HeapWalker.of(leader).numbers().keySet()).containsAll(LeakChecks.WAITING);
+    assertThat(HeapWalker.of(leader).numbers().keySet()).containsAll(LeakChecks.PENDING_COUNTERS);
   }
 
   private @Nullable String leak() {
     LeakChecks allowed = new LeakChecks(2, 1, 0, 8, 8, 4 << 20, true);
-    return allowed.leak(HeapWalker.of(Objects.requireNonNull(cluster.node(0).node())));
+    return allowed.findLeak(HeapWalker.of(Objects.requireNonNull(cluster.node(0).node())));
   }
 }

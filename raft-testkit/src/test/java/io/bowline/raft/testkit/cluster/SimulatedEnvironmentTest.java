@@ -26,9 +26,10 @@ class SimulatedEnvironmentTest {
 
   private final Simulation simulation = new Simulation(1);
   private final SimulatedDisk disk =
-      new SimulatedDisk(new Prng(2), new DiskTiming(new Prng(3), 1_000_000).forces(simulation, 0));
+      new SimulatedDisk(
+          new Prng(2), new DiskTiming(new Prng(3), 1_000_000).fsyncScheduler(simulation, 0));
   private final Life life = new Life(0, 1);
-  private final List<String> heard = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
 
   private SimulatedEnvironment environment(long seed, Life of) {
     return new SimulatedEnvironment(
@@ -36,21 +37,21 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void aTimerFiresNotBeforeItsDeadlineOnTheNodesOwnClock() {
+  void timerNeverFiresBeforeLocalDeadline() {
     SimulatedEnvironment environment = environment(1, life);
     long[] fired = new long[1];
     long deadline = environment.nanoTime() + 300_000_000;
     environment.schedule(deadline, () -> fired[0] = environment.nanoTime());
-    environment.schedule(deadline, () -> heard.add("cancelled")).run();
+    environment.schedule(deadline, () -> events.add("cancelled")).run();
 
     simulation.run(SECOND);
 
     assertThat(fired[0]).isBetween(deadline, deadline + 5_000_000);
-    assertThat(heard).isEmpty();
+    assertThat(events).isEmpty();
   }
 
   @Test
-  void aClockRunsAtItsOwnRate() {
+  void clockDriftsAtConfiguredRate() {
     SimulatedClock fast = new SimulatedClock(5, 200);
     SimulatedClock slow = new SimulatedClock(5, -50_000);
     long hour = Duration.ofHours(1).toNanos();
@@ -66,7 +67,7 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void aDeadlineThatHasOverflowedIsNoTimer() {
+  void rejectsOverflowedDeadline() {
     SimulatedClock clock = new SimulatedClock(5, 0);
     // Adding a timeout to a Long.MIN_VALUE sentinel gives a deadline 292 years ahead, which would
     // silently stop a leader's timers.
@@ -80,7 +81,7 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void tasksOfOneStageRunInOrderAndThoseOfTwoInAnOrderThatTheSeedDecides() {
+  void stagesKeepTaskOrderAndInterleaveBySeed() {
     Set<String> orders = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {
       Simulation world = new Simulation(seed);
@@ -103,7 +104,7 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void aForceCallsBackOnTheStageThatAskedForIt() throws IOException {
+  void fsyncCallbackRunsAfterCallingTask() throws IOException {
     SimulatedEnvironment environment = environment(1, life);
     environment.disk().createDirectories(Path.of("/d"));
     DiskFile file = environment.disk().create(Path.of("/d/f"));
@@ -116,34 +117,34 @@ class SimulatedEnvironmentTest {
               } catch (IOException e) {
                 throw new java.io.UncheckedIOException(e);
               }
-              file.force(failure -> heard.add("durable " + simulation.now() / 1_000_000));
-              heard.add("asked");
+              file.force(failure -> events.add("durable " + simulation.now() / 1_000_000));
+              events.add("asked");
             });
 
     simulation.run(SECOND);
 
-    assertThat(heard).hasSize(2);
-    assertThat(heard.get(0)).isEqualTo("asked");
-    assertThat(heard.get(1)).startsWith("durable ");
+    assertThat(events).hasSize(2);
+    assertThat(events.get(0)).isEqualTo("asked");
+    assertThat(events.get(1)).startsWith("durable ");
   }
 
   @Test
-  void aDeadProcessRunsNothingAndAPausedOneRunsItLater() {
+  void crashDropsTasksAndPauseDefersThem() {
     Life paused = new Life(1, 1);
-    environment(1, life).executor(Stage.RAFT).execute(() -> heard.add("dead"));
+    environment(1, life).executor(Stage.RAFT).execute(() -> events.add("dead"));
     SimulatedEnvironment second = environment(2, paused);
-    second.executor(Stage.RAFT).execute(() -> heard.add("paused " + simulation.now()));
-    second.schedule(second.nanoTime() + 5, () -> heard.add("timer " + simulation.now()));
+    second.executor(Stage.RAFT).execute(() -> events.add("paused " + simulation.now()));
+    second.schedule(second.nanoTime() + 5, () -> events.add("timer " + simulation.now()));
     life.end();
     paused.pauseUntil(500_000_000);
 
     simulation.run(SECOND);
 
-    assertThat(heard).containsExactlyInAnyOrder("paused 500000000", "timer 500000000");
+    assertThat(events).containsExactlyInAnyOrder("paused 500000000", "timer 500000000");
   }
 
   @Test
-  void purposesHaveRandomNumbersOfTheirOwn() {
+  void randomStreamsDependOnSeedAndPurpose() {
     long first = environment(1, life).random("election").nextLong();
 
     assertThat(environment(1, life).random("election").nextLong()).isEqualTo(first);

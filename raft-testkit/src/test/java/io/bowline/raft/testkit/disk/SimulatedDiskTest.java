@@ -24,13 +24,13 @@ class SimulatedDiskTest {
   private static final Path DIR = Path.of("/data/log");
   private static final Path FILE = DIR.resolve("a");
 
-  private final List<Runnable> forces = new ArrayList<>();
-  private final SimulatedDisk.Scheduler later =
+  private final List<Runnable> pendingFsyncs = new ArrayList<>();
+  private final SimulatedDisk.Scheduler manualScheduler =
       (onDisk, onCaller) -> {
-        forces.add(onDisk);
-        forces.add(onCaller);
+        pendingFsyncs.add(onDisk);
+        pendingFsyncs.add(onCaller);
       };
-  private SimulatedDisk machine = new SimulatedDisk(new Prng(1), later);
+  private SimulatedDisk machine = new SimulatedDisk(new Prng(1), manualScheduler);
   private Disk disk = machine.mount();
 
   @BeforeEach
@@ -67,7 +67,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aPowerCutTakesWhatNoForceCovered() throws IOException {
+  void powerCutLosesUnsyncedData() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "forced");
     file.force();
@@ -81,7 +81,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aProcessCrashKeepsTheCacheAndTheNextPowerCutStillTakesIt() throws IOException {
+  void unsyncedDataSurvivesCrashButNotLaterPowerCut() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "unsynced");
 
@@ -90,7 +90,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aForceByALaterProcessCoversWhatAnEarlierOneWrote() throws IOException {
+  void fsyncCoversWritesOfEarlierProcess() throws IOException {
     write(durableFile(), 0, "unsynced");
 
     afterProcessCrash().force();
@@ -99,10 +99,10 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void sectorsSurviveEachAloneAndNotAsAPrefix() throws IOException {
+  void sectorsSurvivePowerCutIndependently() throws IOException {
     Set<String> survivors = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {
-      machine = new SimulatedDisk(new Prng(seed), later);
+      machine = new SimulatedDisk(new Prng(seed), manualScheduler);
       disk = machine.mount();
       disk.createDirectories(DIR);
       DiskFile file = durableFile();
@@ -125,24 +125,24 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aForceUnderWayCoversWhatWasWrittenBeforeItAndNothingElse() throws IOException {
+  void fsyncCoversOnlyEarlierWrites() throws IOException {
     DiskFile file = durableFile();
-    List<String> told = new ArrayList<>();
+    List<String> callbacks = new ArrayList<>();
     write(file, 0, "before");
-    file.force(failure -> told.add("done " + failure));
+    file.force(failure -> callbacks.add("done " + failure));
     write(file, 4096, "behind");
 
-    assertThat(told).isEmpty();
-    forces.forEach(Runnable::run);
+    assertThat(callbacks).isEmpty();
+    pendingFsyncs.forEach(Runnable::run);
 
-    assertThat(told).containsExactly("done null");
+    assertThat(callbacks).containsExactly("done null");
     DiskFile after = afterPowerCut(0);
     assertThat(read(after, 0, 6)).isEqualTo("before");
     assertThat(after.size()).isEqualTo(6);
   }
 
   @Test
-  void aForceThatIsNotThroughCoversNothing() throws IOException {
+  void incompleteFsyncGuaranteesNothing() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "before");
     file.force(failure -> {});
@@ -151,23 +151,23 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void whatIsOverwrittenUnderAForceKeepsItsForcedContentOnDisk() throws IOException {
+  void overwriteDuringFsyncLeavesSyncedContentOnDisk() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "first");
     file.force(failure -> {});
     write(file, 0, "other");
 
-    forces.forEach(Runnable::run);
+    pendingFsyncs.forEach(Runnable::run);
 
     assertThat(read(afterPowerCut(0), 0, 5)).isEqualTo("first");
   }
 
   @Test
-  void afterAFailedForceTheCacheShowsWhatTheDiskNeverGets() throws IOException {
+  void failedFsyncLeavesDataOnlyInCache() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "old");
     file.force();
-    machine.failForces(1);
+    machine.failFsyncs(1);
     write(file, 0, "new");
     assertThatThrownBy(file::force).isInstanceOf(IOException.class);
 
@@ -178,16 +178,16 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void evictionAfterAFailedForceBringsTheOldBytesBack() throws IOException {
+  void evictionAfterFailedFsyncRestoresOldBytes() throws IOException {
     Set<String> seen = new HashSet<>();
     for (long seed = 0; seed < 20; seed++) {
-      machine = new SimulatedDisk(new Prng(seed), later);
+      machine = new SimulatedDisk(new Prng(seed), manualScheduler);
       disk = machine.mount();
       disk.createDirectories(DIR);
       DiskFile file = durableFile();
       write(file, 0, "old");
       file.force();
-      machine.failForces(1);
+      machine.failFsyncs(1);
       write(file, 0, "new");
       assertThatThrownBy(file::force).isInstanceOf(IOException.class);
       seen.add(read(afterProcessCrash(), 0, 3));
@@ -197,7 +197,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aFullDiskTakesWhatFitsIntoItsFilesAndNothingElse() throws IOException {
+  void fullDiskAcceptsOnlyOverwrites() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "0123456789");
     machine.full(true);
@@ -212,21 +212,21 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void withoutHandlesNothingIsOpenedOrMadeAndWhatIsOpenServesOn() throws IOException {
+  void handleExhaustionFailsOnlyOpenAndCreate() throws IOException {
     DiskFile file = durableFile();
-    machine.lacksHandles(true);
+    machine.handlesExhausted(true);
 
     write(file, 0, "open");
     assertThatThrownBy(() -> disk.open(FILE)).hasMessageContaining("too many open files");
     assertThatThrownBy(() -> disk.create(DIR.resolve("b"))).hasMessageContaining("too many");
-    machine.lacksHandles(false);
+    machine.handlesExhausted(false);
 
     assertThat(read(disk.open(FILE), 0, 4)).isEqualTo("open");
     assertThat(machine.failures()).isEqualTo(2);
   }
 
   @Test
-  void aPowerCutInAWriteSpoilsOtherSectorsOfThatBlockAndNoneOfAnother() throws IOException {
+  void powerCutCorruptsOnlyTheBlockBeingWritten() throws IOException {
     byte[] ones = new byte[3 * 4096];
     Arrays.fill(ones, (byte) '1');
     DiskFile file = durableFile();
@@ -243,11 +243,11 @@ class SimulatedDiskTest {
     assertThat(read(after, 4096 + 512, 512)).matches("21{511}"); // The written sector is intact.
     assertThat(read(after, 4096 + 1024, 3072)).doesNotContain("1111");
     assertThat(read(after, 2 * 4096, 4096)).matches("1{4096}");
-    assertThat(machine.counts().sectorsSpoilt).isEqualTo(7);
+    assertThat(machine.counts().sectorsCorrupted).isEqualTo(7);
   }
 
   @Test
-  void aPowerCutOutsideOfAnyWriteSpoilsNothing() throws IOException {
+  void powerCutWithoutPendingWritesCorruptsNothing() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "forced");
     file.force();
@@ -255,11 +255,11 @@ class SimulatedDiskTest {
     machine.powerCut(0, 1);
 
     assertThat(read(machine.mount().open(FILE), 0, 6)).isEqualTo("forced");
-    assertThat(machine.counts().sectorsSpoilt).isZero();
+    assertThat(machine.counts().sectorsCorrupted).isZero();
   }
 
   @Test
-  void aNameIsDurableOnlyWhenItsDirectoryWasSynced() throws IOException {
+  void newFileIsLostWithoutDirectoryFsync() throws IOException {
     DiskFile file = disk.create(FILE);
     write(file, 0, "content");
     file.force();
@@ -273,7 +273,7 @@ class SimulatedDiskTest {
   void directoryEntriesSurviveIndependently() throws IOException {
     Set<List<String>> seen = new HashSet<>();
     for (long seed = 0; seed < 100; seed++) {
-      machine = new SimulatedDisk(new Prng(seed), later);
+      machine = new SimulatedDisk(new Prng(seed), manualScheduler);
       disk = machine.mount();
       disk.createDirectories(DIR);
       disk.create(FILE);
@@ -287,10 +287,10 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aRenameIsAllOrNothingAndKeepsWhatWasReplacedUntilThen() throws IOException {
+  void renameIsAtomicAcrossPowerCut() throws IOException {
     Path fresh = DIR.resolve("fresh");
     for (int survival = 0; survival <= 1; survival++) {
-      machine = new SimulatedDisk(new Prng(5), later);
+      machine = new SimulatedDisk(new Prng(5), manualScheduler);
       disk = machine.mount();
       disk.createDirectories(DIR);
       write(disk.create(FILE), 0, "old");
@@ -309,7 +309,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aFileFilledWithZerosIsReadAsSuchAndTakesItsLengthWithTheForce() throws IOException {
+  void zeroFilledFileKeepsItsLengthAfterFsync() throws IOException {
     DiskFile file = durableFile();
     file.write(ByteBuffer.allocate(1 << 20), 0);
 
@@ -321,7 +321,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aLockIsRefusedWithItsHolderUntilTheProcessIsGone() throws IOException {
+  void lockIsExclusiveUntilHolderCrashes() throws IOException {
     Path lock = DIR.resolve("LOCK");
     disk.lock(lock, "pid 7");
 
@@ -332,7 +332,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aDeadProcessReachesNothing() throws IOException {
+  void deadProcessCannotAccessDisk() throws IOException {
     ProcessDisk process = machine.mount();
     DiskFile file = process.create(FILE);
 
@@ -344,10 +344,10 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void anArmedProcessDiesAroundThatChange() throws IOException {
+  void scheduledCrashTearsWriteAtSectorBoundary() throws IOException {
     Set<Long> sizes = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {
-      machine = new SimulatedDisk(new Prng(seed), later);
+      machine = new SimulatedDisk(new Prng(seed), manualScheduler);
       ProcessDisk process = machine.mount();
       process.createDirectories(DIR);
       DiskFile file = process.create(FILE);
@@ -366,14 +366,14 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void theCopyOfTheDiskAloneShowsWhatAPowerCutMayLeave() throws IOException {
+  void durableCopyOmitsUnsyncedData() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "forced");
     file.force();
     write(file, 0, "cached");
     disk.create(DIR.resolve("b"));
 
-    Disk copy = machine.onDisk(new Prng(9)).mount();
+    Disk copy = machine.durableCopy(new Prng(9)).mount();
 
     assertThat(copy.list(DIR)).containsExactly("a");
     assertThat(read(copy.open(FILE), 0, 6)).isEqualTo("forced");
@@ -381,7 +381,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void namesAreListedInOrderWithDirectories() throws IOException {
+  void listsFilesAndDirectoriesSorted() throws IOException {
     disk.create(DIR.resolve("b"));
     disk.create(FILE);
     disk.createDirectories(DIR.resolve("ab"));

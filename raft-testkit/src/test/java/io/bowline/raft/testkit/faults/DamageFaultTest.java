@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.faults;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
@@ -29,7 +29,7 @@ class DamageFaultTest {
   }
 
   private static ClusterSettings settings(UnaryOperator<NodeSettings> change) {
-    ClusterSettings calm = ClusterSettings.calm(3, 2);
+    ClusterSettings calm = ClusterSettings.faultFree(3, 2);
     return new ClusterSettings(
         calm.network(),
         calm.nodes().stream().map(change).toList(),
@@ -39,122 +39,122 @@ class DamageFaultTest {
         false);
   }
 
-  private long serve(Cluster serving, int seconds) {
-    long before = serving.ghost().lastIndex();
+  private long runAndCountCommits(Cluster serving, int seconds) {
+    long before = serving.referenceLog().lastIndex();
     serving.simulation().run(Duration.ofSeconds(seconds));
-    return serving.ghost().lastIndex() - before;
+    return serving.referenceLog().lastIndex() - before;
   }
 
-  private void strikeFor(Cluster struck, Fault fault, int seconds) {
-    Runnable undo = fault.strike(struck);
-    struck.simulation().run(Duration.ofSeconds(seconds));
+  private void injectFor(Cluster target, Fault fault, int seconds) {
+    Runnable undo = fault.strike(target);
+    target.simulation().run(Duration.ofSeconds(seconds));
     undo.run();
   }
 
   @Test
-  void spoiltNeighboursOfAlignedBlocksHarmNothing() {
+  void adjacentSectorCorruptionIsHarmlessWithAlignedBlocks() {
     cluster.start();
     for (int round = 0; round < 10; round++) {
-      serve(cluster, 4);
-      strikeFor(cluster, new DamageFault.SpoiltNeighbour(N2, 300_000_000, 0.5), 1);
+      runAndCountCommits(cluster, 4);
+      injectFor(cluster, new DamageFault.SpoiltNeighbour(N2, 300_000_000, 0.5), 1);
     }
 
-    assertThat(serve(cluster, 15)).isPositive();
+    assertThat(runAndCountCommits(cluster, 15)).isPositive();
 
     assertThat(cluster.node(1).isUp()).isTrue();
-    assertThat(cluster.protocol().isSpoilt(1)).isFalse();
-    cluster.node(1).requireWhole();
+    assertThat(cluster.protocol().isCorrupted(1)).isFalse();
+    cluster.node(1).requireCommittedOnDisk();
   }
 
   @Test
-  void spoiltNeighboursOfUnalignedBlocksCountAsDamage() {
+  void adjacentSectorCorruptionCountsAsDamageWithUnalignedBlocks() {
     Simulation other = new Simulation(4);
     Cluster unaligned = new Cluster(other, settings(512), new Ledger());
     unaligned.start();
-    assertThat(serve(unaligned, 10)).isPositive();
-    strikeFor(unaligned, new DamageFault.SpoiltNeighbour(N2, 300_000_000, 0), 1);
-    serve(unaligned, 5);
+    assertThat(runAndCountCommits(unaligned, 10)).isPositive();
+    injectFor(unaligned, new DamageFault.SpoiltNeighbour(N2, 300_000_000, 0), 1);
+    runAndCountCommits(unaligned, 5);
 
-    assertThat(unaligned.protocol().isSpoilt(1)).isTrue();
-    assertThat(unaligned.maySpoil(0)).isFalse(); // Two of three disks must stay intact.
+    assertThat(unaligned.protocol().isCorrupted(1)).isTrue();
+    assertThat(unaligned.mayCorruptDisk(0)).isFalse(); // Two of three disks must stay intact.
   }
 
   @Test
-  void aMisdirectedWriteIsNeverGivenOutAndTheNodeDoesNotStartWithIt() {
+  void misdirectedWriteIsNeverServedAndPreventsRestart() {
     cluster.start();
-    assertThat(serve(cluster, 10)).isPositive();
-    strikeFor(cluster, new DamageFault.Misdirected(N2, 5), 1);
-    assertThat(cluster.protocol().isSpoilt(1)).isTrue();
-    serve(cluster, 3);
+    assertThat(runAndCountCommits(cluster, 10)).isPositive();
+    injectFor(cluster, new DamageFault.Misdirected(N2, 5), 1);
+    assertThat(cluster.protocol().isCorrupted(1)).isTrue();
+    runAndCountCommits(cluster, 3);
     cluster.crash(1);
     cluster.restart(1);
 
     assertThat(cluster.node(1).isRetired()).isTrue();
-    assertThat(serve(cluster, 5)).isPositive();
+    assertThat(runAndCountCommits(cluster, 5)).isPositive();
   }
 
   @Test
-  void aMisdirectedWriteThatNobodyKnowsOfIsSeen() {
+  void undeclaredMisdirectedWriteFailsRecoveryCheck() {
     cluster.start();
-    serve(cluster, 10);
+    runAndCountCommits(cluster, 10);
     cluster.protocol().node(1).durable().misdirect(new Prng(5));
     cluster.crash(1);
 
-    assertSeen("RECOVERY", () -> cluster.restart(1));
+    assertViolation("RECOVERY", () -> cluster.restart(1));
   }
 
   @Test
-  void aLeaderThatCannotReadItsLogForAFollowerEnds() {
+  void leaderHaltsWhenLogReadForFollowerFails() {
     // If the leader kept running with an unreadable log, the lagging follower could never catch up.
-    Cluster forgetful =
+    Cluster uncached =
         new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(0)), new Ledger());
-    forgetful.start();
-    assertThat(serve(forgetful, 5)).isPositive();
-    int leader = forgetful.leaderSlot();
-    int behind = (leader + 1) % 3;
-    forgetful.crash(behind);
-    assertThat(serve(forgetful, 5)).isPositive();
-    forgetful.protocol().spoilt(leader);
+    uncached.start();
+    assertThat(runAndCountCommits(uncached, 5)).isPositive();
+    int leader = uncached.leaderSlot();
+    int lagging = (leader + 1) % 3;
+    uncached.crash(lagging);
+    assertThat(runAndCountCommits(uncached, 5)).isPositive();
+    uncached.protocol().markCorrupted(leader);
     for (int block = 0; block < 50; block++) {
-      forgetful.protocol().node(leader).durable().misdirect(new Prng(block));
+      uncached.protocol().node(leader).durable().misdirect(new Prng(block));
     }
-    forgetful.restart(behind);
+    uncached.restart(lagging);
 
-    assertThat(serve(forgetful, 20)).isPositive();
-    assertThat(forgetful.node(leader).isUp()).isFalse();
-    forgetful.node(behind).requireWhole();
+    assertThat(runAndCountCommits(uncached, 20)).isPositive();
+    assertThat(uncached.node(leader).isUp()).isFalse();
+    uncached.node(lagging).requireCommittedOnDisk();
   }
 
   @Test
-  void whoFindsNoHandleComesBackWhenThereAreSome() {
+  void nodeStartsOnceFileHandlesAreAvailable() {
     cluster.start();
-    serve(cluster, 5);
+    runAndCountCommits(cluster, 5);
     Runnable undo = new DiskFault.NoHandles(N2).strike(cluster);
     cluster.crash(1);
     cluster.restart(1);
-    serve(cluster, 5);
+    runAndCountCommits(cluster, 5);
     assertThat(cluster.node(1).isUp()).isFalse();
 
     undo.run();
-    serve(cluster, 5);
+    runAndCountCommits(cluster, 5);
 
     assertThat(cluster.node(1).isUp()).isTrue();
-    assertThat(cluster.node(1).disk().counts().withoutHandle).isPositive();
+    assertThat(cluster.node(1).disk().counts().fileHandleErrors).isPositive();
   }
 
   @Test
-  void whoAppliedAndDidNotAnswerIsKilledWithOrWithoutItsClient() {
+  void unansweredFaultCrashesLeaderAndOptionallyClient() {
     cluster.start();
     for (boolean clientToo : new boolean[] {false, true, false, true}) {
-      serve(cluster, 5);
-      strikeFor(cluster, new StormFault.Unanswered(clientToo), 3);
+      runAndCountCommits(cluster, 5);
+      injectFor(cluster, new StormFault.Unanswered(clientToo), 3);
     }
-    serve(cluster, 10);
+    runAndCountCommits(cluster, 10);
 
     var seen = simulation.marks().seen();
     assertThat(seen).containsEntry(FaultMark.LEADER_DIED_UNANSWERED.text(), 4L);
     assertThat(seen).containsEntry(FaultMark.BOTH_DIED_UNANSWERED.text(), 2L);
     assertThat(cluster.history().count(CheckedCallHistory.State.ABANDONED)).isPositive();
-    assertThat(cluster.ghost().effective()).isPositive();
+    assertThat(cluster.referenceLog().appliedCount()).isPositive();
   }
 }

@@ -21,7 +21,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void aStrikeIsOneReadableLine() {
+  void scheduleRoundTripsWithOneLinePerFault() {
     FaultSchedule schedule =
         FaultSchedule.parse(
             """
@@ -43,7 +43,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void whatIsNoStrikeIsRefusedWithItsLine() {
+  void parseErrorQuotesMalformedLine() {
     for (String line :
         List.of(
             "1s for 2s Earthquake node=n1",
@@ -60,7 +60,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void whatStruckStrikesAgain() {
+  void recordedScheduleReplaysSameFaults() {
     RunReport drawn = run(RunPlan.of(SEED));
     FaultSchedule written = FaultSchedule.parse(drawn.schedule().format());
     RunReport again = run(RunPlan.of(SEED).withSchedule(written));
@@ -72,7 +72,7 @@ class FaultScheduleTest {
   }
 
   @Test
-  void anEmptyScheduleLetsNothingStrike() {
+  void emptyScheduleInjectsNoFaults() {
     RunReport report = run(RunPlan.of(SEED).withSchedule(FaultSchedule.none()));
 
     assertThat(report.faults()).isEmpty();
@@ -81,7 +81,7 @@ class FaultScheduleTest {
 
   @Test
   @Tag("slow")
-  void onlyFaultsOfTheAreasAskedForStrike() {
+  void injectsFaultsOnlyFromEnabledAreas() {
     for (FaultArea area : FaultArea.values()) {
       RunReport report = run(RunPlan.of(SEED).withAreas(java.util.EnumSet.of(area)));
 
@@ -91,7 +91,7 @@ class FaultScheduleTest {
 
   @Test
   @Tag("slow")
-  void whoLooksOnChangesNothing() {
+  void observerDoesNotAffectRun() {
     long[] seen = new long[3];
     RunObserver observer =
         new RunObserver() {

@@ -16,7 +16,7 @@ class LeaseStormTest {
 
   private final Simulation simulation = new Simulation(1);
   private final Cluster cluster =
-      new Cluster(simulation, withLeases(ClusterSettings.calm(3, 1)), new Ledger());
+      new Cluster(simulation, withLeases(ClusterSettings.faultFree(3, 1)), new Ledger());
 
   private static ClusterSettings withLeases(ClusterSettings calm) {
     return new ClusterSettings(
@@ -29,7 +29,7 @@ class LeaseStormTest {
   }
 
   @Test
-  void aClockThatStandsMakesALeaseReadStale() {
+  void frozenClockCausesStaleLeaseRead() {
     cluster.start();
     simulation.run(Duration.ofSeconds(4));
 

@@ -38,7 +38,7 @@ class TimingStormTest {
 
   /** Disables the tail cache, so that entries for a lagging follower are read from disk. */
   private static ClusterSettings settings() {
-    ClusterSettings calm = ClusterSettings.calm(3, 6);
+    ClusterSettings calm = ClusterSettings.faultFree(3, 6);
     return new ClusterSettings(
         calm.network(),
         calm.nodes().stream().map(node -> node.withTailCacheBytes(0)).toList(),
@@ -52,66 +52,69 @@ class TimingStormTest {
     simulation.run(Duration.ofSeconds(seconds));
   }
 
-  private void requireMark(Mark mark, Fault storm) {
-    requireMark(mark, storm, 1);
+  private void assertReachesCoveragePoint(Mark mark, Fault fault) {
+    assertReachesCoveragePoint(mark, fault, 1);
   }
 
-  private void requireMark(Mark mark, Fault storm, int mostStrikes) {
-    assertThat(FaultTextCodec.parse(FaultTextCodec.format(storm))).isEqualTo(storm);
+  private void assertReachesCoveragePoint(Mark mark, Fault fault, int maxAttempts) {
+    assertThat(FaultTextCodec.parse(FaultTextCodec.format(fault))).isEqualTo(fault);
     cluster.start();
-    run(storm instanceof TimingStorm.FirstLeaderAlone ? 0 : 5);
+    run(fault instanceof TimingStorm.FirstLeaderAlone ? 0 : 5);
     assertThat(simulation.marks().seen()).doesNotContainKey(mark.text());
 
-    for (int i = 0; i < mostStrikes && !simulation.marks().seen().containsKey(mark.text()); i++) {
-      Runnable undo = storm.strike(cluster);
+    for (int i = 0; i < maxAttempts && !simulation.marks().seen().containsKey(mark.text()); i++) {
+      Runnable undo = fault.strike(cluster);
       run(10);
       undo.run();
       run(5);
     }
     assertThat(simulation.marks().seen()).containsKey(mark.text());
 
-    long before = cluster.ghost().lastIndex();
+    long before = cluster.referenceLog().lastIndex();
     run(5);
-    assertThat(cluster.ghost().lastIndex()).isGreaterThan(before + 20);
+    assertThat(cluster.referenceLog().lastIndex()).isGreaterThan(before + 20);
   }
 
   @Test
-  void entriesAreReadForAReplicationThatIsOver() {
-    requireMark(
+  void logReadCompletesAfterConnectionReset() {
+    assertReachesCoveragePoint(
         ReplicationCoverage.READ_BACK_OF_OLD_REPLICATION,
         new TimingStorm.LateReadBack(1_000 * MILLI, 1_000 * MILLI, 1));
   }
 
   @Test
-  void aVoterHearsItsLeaderAndThenTheQuestion() {
-    requireMark(ElectionCoverage.VOTE_ASKED_LATE, new TimingStorm.LateVoteRequest(20 * MILLI));
+  void voteRequestArrivesAfterLeaderMessage() {
+    assertReachesCoveragePoint(
+        ElectionCoverage.VOTE_ASKED_LATE, new TimingStorm.LateVoteRequest(20 * MILLI));
   }
 
   @Test
   void aMembershipEntryIsOverwritten() {
-    requireMark(LogCoverage.TRUNCATED_MEMBERSHIP, new OperatorFault.LoneMove(FIRST));
+    assertReachesCoveragePoint(LogCoverage.TRUNCATED_MEMBERSHIP, new OperatorFault.LoneMove(FIRST));
   }
 
   @Test
-  void anOverwriteIsCommittedWhileWhatItOverwritesIsForced() {
-    requireMark(
+  void replacementEntryCommitsDuringFsyncOfOldEntry() {
+    assertReachesCoveragePoint(
         ReplicationCoverage.COMMIT_OVER_ENTRY_IN_FORCE,
         new TimingStorm.OverwriteInForce(4_000 * MILLI));
   }
 
   @Test
-  void aWriteWaitsForRoom() {
-    requireMark(LogCoverage.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
+  void writeWaitsForDiskSpace() {
+    assertReachesCoveragePoint(LogCoverage.WRITE_HELD_FOR_ROOM, new TimingStorm.HeldForRoom(FIRST));
   }
 
   @Test
   void theFirstLeadersEntriesAreOverwritten() {
-    requireMark(LogCoverage.TRUNCATED_FROM_THE_FIRST, new TimingStorm.FirstLeaderAlone());
+    assertReachesCoveragePoint(
+        LogCoverage.TRUNCATED_FROM_THE_FIRST, new TimingStorm.FirstLeaderAlone());
   }
 
   @Test
-  void readsOutlastTheirDeadlineWhileNobodyWrites() {
-    requireMark(FaultMark.READS_OUTLAST_THEIR_DEADLINE, new TimingStorm.OnlyReads(4_000 * MILLI));
+  void readsExpireInReadOnlyWorkload() {
+    assertReachesCoveragePoint(
+        FaultMark.READS_OUTLAST_THEIR_DEADLINE, new TimingStorm.OnlyReads(4_000 * MILLI));
   }
 
   /**
@@ -119,26 +122,26 @@ class TimingStormTest {
    * five.
    */
   @Test
-  void aFollowerAgreesInFrontOfAnOlderLeadersEntries() {
-    requireMark(
+  void followerMatchesPrefixWhileHoldingStaleTail() {
+    assertReachesCoveragePoint(
         ReplicationCoverage.MATCHED_BEFORE_OTHERS_ENTRIES,
         new TimingStorm.RepairFails(1_000 * MILLI),
         4);
   }
 
   @Test
-  void callsOfOneBatchEndByTheirOwnDeadlines() {
+  void batchWithDifferentDeadlinesRecordsCoveragePoint() {
     RetriedCommandTracker calls = new RetriedCommandTracker(simulation.marks());
     SessionHeader session = new SessionHeader(3, new SessionKey(1, 2), 1, 1);
     Payload none = Payload.of(new byte[0]);
     for (long apart : new long[] {0, 1}) {
       assertThat(simulation.marks().seen()).isEmpty();
-      calls.asked(
+      calls.onRequests(
           List.of(
               new ClientRequest.Command(1, Names.GROUP, 5, session, none),
               new ClientRequest.Command(2, Names.GROUP, 5 + apart, session, none)));
-      calls.answered(new ClientReply.Unknown(1, "late"));
-      calls.answered(new ClientReply.Done(2, 9, none));
+      calls.onReply(new ClientReply.Unknown(1, "late"));
+      calls.onReply(new ClientReply.Done(2, 9, none));
     }
     assertThat(simulation.marks().seen())
         .containsKey(NetworkCoverage.CALLS_OF_APART_DEADLINES.text());

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ManyGroupsRunTest {
   @Test
   @Tag("slow")
-  void everyCheckHoldsAndEveryRareEventOccurs() throws IOException {
+  void seedsPassAllChecksAndReachAllCoveragePoints() throws IOException {
     String[] seeds = System.getProperty("groups.seeds", "1-24").split("-", 2);
     String trace = System.getProperty("groups.trace");
     Marks marks = new Marks();
@@ -37,7 +37,7 @@ class ManyGroupsRunTest {
   }
 
   @Test
-  void aSeedGivesTheSameRun() {
+  void sameSeedGivesSameTraceHash() {
     assertThat(new ManyGroupsRun(7, null).run(new Marks()))
         .isEqualTo(new ManyGroupsRun(7, null).run(new Marks()));
   }

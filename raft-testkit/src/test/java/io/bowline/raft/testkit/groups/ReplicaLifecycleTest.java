@@ -60,7 +60,7 @@ class ReplicaLifecycleTest {
 
   private final Simulation simulation = new Simulation(1, null);
   private final SimulatedNetwork network =
-      new SimulatedNetwork(simulation, NetworkSettings.calm(), 2);
+      new SimulatedNetwork(simulation, NetworkSettings.faultFree(), 2);
   private final Machine sender = new Machine(0);
   private final Machine target = new Machine(1);
   private final StalledRequests stalled = new StalledRequests();
@@ -173,18 +173,19 @@ class ReplicaLifecycleTest {
 
   @Test
   void obeysThePlainRequestsOfAnOlderRelease() {
-    deliver(new HostMessage.Make(1, GROUP, null));
+    deliver(new HostMessage.CreateReplica(1, GROUP, null));
     assertThat(target.hasReplica()).isTrue();
 
-    deliver(new HostMessage.Destroy(2, GROUP, ANY_ID));
+    deliver(new HostMessage.DestroyReplica(2, GROUP, ANY_ID));
     assertThat(target.hasReplica()).isFalse();
-    assertThat(sent).contains(new HostMessage.Answer(1, ""), new HostMessage.Answer(2, ""));
+    assertThat(sent).contains(new HostMessage.Reply(1, ""), new HostMessage.Reply(2, ""));
   }
 
   @Test
   void sendsPlainRequestsForAnOlderRelease() {
-    assertThat(messagesOf(this::join)).hasAtLeastOneElementOfType(HostMessage.Make.class);
-    assertThat(messagesOf(this::destroy)).hasAtLeastOneElementOfType(HostMessage.Destroy.class);
+    assertThat(messagesOf(this::join)).hasAtLeastOneElementOfType(HostMessage.CreateReplica.class);
+    assertThat(messagesOf(this::destroy))
+        .hasAtLeastOneElementOfType(HostMessage.DestroyReplica.class);
   }
 
   @Test
@@ -221,7 +222,7 @@ class ReplicaLifecycleTest {
       simulation.run(Duration.ofSeconds(3));
       cleanups = 0;
       target.process().disk.arm(step, target::cutPower);
-      deliver(new HostMessage.Destroy(step, GROUP, ANY_ID));
+      deliver(new HostMessage.DestroyReplica(step, GROUP, ANY_ID));
       if (!target.process().life.isDead()) {
         break;
       }
@@ -267,7 +268,7 @@ class ReplicaLifecycleTest {
   }
 
   private <T> T withLostAnswers(Supplier<T> call) {
-    isLost = HostMessage.Answer.class::isInstance;
+    isLost = HostMessage.Reply.class::isInstance;
     T result = call.get();
     simulation.run(Duration.ofSeconds(5));
     isLost = stalled::drops;
@@ -303,7 +304,7 @@ class ReplicaLifecycleTest {
       this.disk =
           new SimulatedDisk(
               random.split("disk"),
-              new DiskTiming(random.split("timing"), 100_000).forces(simulation, slot));
+              new DiskTiming(random.split("timing"), 100_000).fsyncScheduler(simulation, slot));
       network.listen(Names.address(slot), slot);
     }
 
@@ -329,7 +330,7 @@ class ReplicaLifecycleTest {
               .cluster(Names.CLUSTER)
               .node(Names.id(slot))
               .transport(lossy(transport));
-      EnvironmentInjector.enter(builder, environment);
+      EnvironmentInjector.inject(builder, environment);
       simulation.run(() -> open(builder));
     }
 

@@ -21,12 +21,12 @@ import net.jqwik.api.domains.DomainContext;
 @Domain(DomainContext.Global.class)
 class RaftArbitrariesProperties {
   @Property(tries = 200)
-  void eachScheduleCanBeWrittenDownAndReadAgain(@ForAll FaultSchedule faults) {
+  void scheduleRoundTripsThroughText(@ForAll FaultSchedule faults) {
     assertThat(FaultSchedule.parse(faults.format())).isEqualTo(faults);
   }
 
   @Property(tries = 200)
-  void strikesAreInOrderAndNameMachinesThatAreThere(@ForAll FaultSchedule faults) {
+  void faultsAreSortedAndTargetExistingMachines(@ForAll FaultSchedule faults) {
     List<Long> times = faults.strikes().stream().map(Strike::atNanos).toList();
 
     assertThat(times).isSorted().hasSizeLessThanOrEqualTo(6);
@@ -34,7 +34,7 @@ class RaftArbitrariesProperties {
   }
 
   @Property(tries = 100)
-  void aScheduleIsAsLongAndAsFullAsItWasAskedFor(@ForAll("short ones") FaultSchedule faults) {
+  void scheduleRespectsCountAndTimeBounds(@ForAll("short ones") FaultSchedule faults) {
     assertThat(faults.strikes()).hasSizeBetween(2, 3);
     assertThat(faults.strikes())
         .allSatisfy(
@@ -45,12 +45,12 @@ class RaftArbitrariesProperties {
   }
 
   @Property(tries = 100)
-  void commandsAreNeverNone(@ForAll("commands") List<Integer> commands) {
+  void commandListsHaveOneToSixtyElements(@ForAll("commands") List<Integer> commands) {
     assertThat(commands).hasSizeBetween(1, 60);
   }
 
   @Example
-  void anyFaultIsEachKindNowAndThen() {
+  void anyGeneratesEveryFaultKind() {
     Set<String> kinds = new LinkedHashSet<>();
     RaftArbitraries.faults(3, 2)
         .any()

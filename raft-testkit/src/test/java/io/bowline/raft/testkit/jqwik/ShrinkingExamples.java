@@ -42,7 +42,7 @@ final class ShrinkingExamples {
   }
 
   /** A stateless state machine that replies with the command it receives. */
-  private static final class Starts implements StateMachine<Long, Long> {
+  private static final class EchoStateMachine implements StateMachine<Long, Long> {
     @Override
     public void apply(CommittedBatch<Long, Long> batch) {
       while (batch.next()) {
@@ -70,7 +70,7 @@ final class ShrinkingExamples {
             .withSchedule(FaultSchedule.none());
     RaftProperty.run(
         plan,
-        ServiceUnderTest.of(Starts::new, Codec.int64(), Codec.int64())
+        ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
             .asking(commands)
             .hashedBy(any -> hash.getAsLong())
             .explainedBy(0L, (last, asked) -> asked, (last, asked) -> Math.min(asked, 4L)));
@@ -89,15 +89,15 @@ final class ShrinkingExamples {
     }
   }
 
-  static class Dicing {
-    static final AtomicLong OUTSIDE = new AtomicLong();
+  static class Nondeterministic {
+    static final AtomicLong EXTERNAL_COUNTER = new AtomicLong();
     static final AtomicInteger TRIES = new AtomicInteger();
 
     @Pictured
     @Property(seed = "1")
     void echoes(@ForAll("large") long command) {
       TRIES.incrementAndGet();
-      runEchoes(List.of(command), OUTSIDE::incrementAndGet);
+      runEchoes(List.of(command), EXTERNAL_COUNTER::incrementAndGet);
     }
 
     @Provide
@@ -108,13 +108,13 @@ final class ShrinkingExamples {
 
   @Domain(RaftDomain.class)
   @Domain(DomainContext.Global.class)
-  static class Runs {
+  static class FailsOnRestart {
     /**
      * Fails if any of the three nodes restarts, which creates a fourth state machine. The commands
      * shrink first, because shorter runs leave more time for shrinking the faults.
      */
     @Property(seed = "1", tries = 20)
-    void nobodyIsStartedAgain(
+    void noNodeRestarts(
         @ForAll("commands") List<Long> commands,
         @ForAll("crashes and pauses") FaultSchedule faults,
         @ForAll("seeds") long seed) {
@@ -126,11 +126,11 @@ final class ShrinkingExamples {
               .withLength(Duration.ofSeconds(2))
               .withMaxOperations(commands.size())
               .withSchedule(faults);
-      ServiceUnderTest<Long, Long, Starts> service =
+      ServiceUnderTest<Long, Long, EchoStateMachine> service =
           ServiceUnderTest.of(
                   () -> {
                     int unused = starts.incrementAndGet();
-                    return new Starts();
+                    return new EchoStateMachine();
                   },
                   Codec.int64(),
                   Codec.int64())

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.jqwik;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.Launched;
+import io.bowline.raft.testkit.NestedTestRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,23 +14,24 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ShrinkingTest {
   @Test
-  void aScheduleShrinksToTheOneFaultThatMattersInItsSimplestForm() {
-    Launched failed = Launched.run(ShrinkingExamples.AnySchedule.class);
+  void scheduleShrinksToSingleMinimalFault() {
+    NestedTestRun failed = NestedTestRun.run(ShrinkingExamples.AnySchedule.class);
 
     assertThat(failed.message()).isEqualTo("0s for 0.1s PowerCut node=n1 survival=0.0\n");
   }
 
   @Test
-  void aFailingRunShrinksToTheFaultAndTheCommandThatItNeeds() {
-    Launched failed = Launched.run(ShrinkingExamples.Runs.class);
+  void failingRunShrinksToOneFaultAndOneCommand() {
+    NestedTestRun failed = NestedTestRun.run(ShrinkingExamples.FailsOnRestart.class);
 
     // A crash at 0 s is not enough, because a node creates its state machine only after bootstrap.
     assertThat(failed.message()).isEqualTo("0.001s for 0.1s Crash node=n1\ncommands [1]");
   }
 
   @Test
-  void aFailureNamesThePictureOfWhatIsLeft() throws IOException {
-    List<String> lines = Launched.run(ShrinkingExamples.Drawn.class).message().lines().toList();
+  void failureLinksToDiagramOfShrunkRun() throws IOException {
+    List<String> lines =
+        NestedTestRun.run(ShrinkingExamples.Drawn.class).message().lines().toList();
 
     assertThat(lines.get(0)).startsWith("MODEL broken").contains("was answered 5");
     assertThat(lines.get(1)).startsWith("picture ").endsWith("Drawn.echoes-1.html");
@@ -39,11 +40,11 @@ class ShrinkingTest {
   }
 
   @Test
-  void aRunThatDoesNotRepeatIsNotShrunk() {
-    ShrinkingExamples.Dicing.TRIES.set(0);
+  void nondeterministicRunIsNotShrunk() {
+    ShrinkingExamples.Nondeterministic.TRIES.set(0);
 
-    assertThat(Launched.run(ShrinkingExamples.Dicing.class).message())
+    assertThat(NestedTestRun.run(ShrinkingExamples.Nondeterministic.class).message())
         .startsWith("the same plan does not repeat");
-    assertThat(ShrinkingExamples.Dicing.TRIES).hasValue(1);
+    assertThat(ShrinkingExamples.Nondeterministic.TRIES).hasValue(1);
   }
 }

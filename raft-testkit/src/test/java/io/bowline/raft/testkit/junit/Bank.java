@@ -45,7 +45,7 @@ class Bank implements StateMachine<Long, Long> {
   }
 
   /** A faulty bank that credits one unit too much when the amount is a multiple of 10. */
-  static final class Generous extends Bank {
+  static final class OverCrediting extends Bank {
     @Override
     long credit(long amount) {
       return amount % 10 == 0 ? amount + 1 : amount;

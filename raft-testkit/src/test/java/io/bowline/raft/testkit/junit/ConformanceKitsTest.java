@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConformanceKitsTest {
   @ParameterizedTest
   @ValueSource(classes = {StorageConformance.class, TransportConformance.class})
-  void whatAKitAsksForCanBeWrittenElsewhere(Class<?> kit) {
+  void abstractMethodsUseOnlyPublicTypes(Class<?> kit) {
     List<Class<?>> named = new ArrayList<>();
     for (Class<?> part = kit; part != Object.class; part = part.getSuperclass()) {
       for (Method method : part.getDeclaredMethods()) {

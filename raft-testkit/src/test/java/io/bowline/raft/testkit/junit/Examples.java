@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class Examples {
   private Examples() {}
 
-  static class Sound {
+  static class Passing {
     @SimTest(seeds = 3, firstSeed = 0x40, nodes = 3, seconds = 3)
     void moneyIsKept(SimCluster cluster) {
       cluster.run(Bank.service(Bank::new));
@@ -25,7 +25,7 @@ final class Examples {
   static class Broken {
     @SimTest(seeds = 5, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 25)
     void moneyIsKept(SimCluster cluster) {
-      cluster.run(Bank.service(Bank.Generous::new));
+      cluster.run(Bank.service(Bank.OverCrediting::new));
     }
   }
 
@@ -37,8 +37,8 @@ final class Examples {
   }
 
   /** Uses a state machine whose replies depend on state outside the simulation. */
-  static class Dicing {
-    private static final AtomicLong OUTSIDE = new AtomicLong();
+  static class Nondeterministic {
+    private static final AtomicLong EXTERNAL_COUNTER = new AtomicLong();
 
     @SimTest(seeds = 2, nodes = 3, seconds = 3)
     void replicasAgree(SimCluster cluster) {
@@ -48,7 +48,7 @@ final class Examples {
                       new Bank() {
                         @Override
                         long credit(long amount) {
-                          return amount + OUTSIDE.incrementAndGet();
+                          return amount + EXTERNAL_COUNTER.incrementAndGet();
                         }
                       })
               .holding(any -> {}));
@@ -57,9 +57,9 @@ final class Examples {
 
   static class Modelled {
     @SimTest(seeds = 1, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 0)
-    void eachReplyIsTheSumBeforeAndTheAmount(SimCluster cluster) {
+    void replyEqualsPreviousSumPlusAmount(SimCluster cluster) {
       cluster.run(
-          Bank.service(Bank.Generous::new)
+          Bank.service(Bank.OverCrediting::new)
               .holding(any -> {})
               .querying(random -> null)
               .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
@@ -100,7 +100,7 @@ final class Examples {
         seconds = 5,
         faults = {FaultArea.NODE, FaultArea.NETWORK},
         schedule = SCHEDULE)
-    void onlyTheseFaultsStrike(SimCluster cluster) {
+    void injectsOnlyScheduledFaults(SimCluster cluster) {
       RunReport report = cluster.run(Bank.service(Bank::new));
       assertThat(report.schedule()).isEqualTo(FaultSchedule.parse(SCHEDULE));
       assertThat(report.operations()).isEqualTo(10);
@@ -115,12 +115,12 @@ final class Examples {
         nodes = 1,
         seconds = 1,
         faults = {})
-    void eachTimeAnother(SimCluster cluster) {
+    void runsWithRandomSeed(SimCluster cluster) {
       assertThat(cluster.run(Bank.service(Bank::new)).schedule()).isEqualTo(FaultSchedule.none());
     }
 
     @Test
-    void anOrdinaryTestBesideItIsLeftAlone() {
+    void plainTestInSameClassRunsNormally() {
       assertThat(getClass()).isEqualTo(Fresh.class);
     }
   }

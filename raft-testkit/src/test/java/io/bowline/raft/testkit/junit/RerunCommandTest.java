@@ -19,46 +19,46 @@ class RerunCommandTest {
     method = getClass().getDeclaredMethod("thisMethod");
   }
 
-  private String running(Path module) {
-    return RerunCommand.around(module).running(RerunCommandTest.class, method);
+  private String commandFor(Path module) {
+    return RerunCommand.forModule(module).commandFor(RerunCommandTest.class, method);
   }
 
   @Test
-  void aModuleOfItsOwnNeedsNoOther() throws IOException {
+  void singleModuleBuildNeedsNoModuleOptions() throws IOException {
     Files.createFile(root.resolve("pom.xml"));
 
-    assertThat(running(root)).isEqualTo("mvn -q test -Dtest=RerunCommandTest#thisMethod");
+    assertThat(commandFor(root)).isEqualTo("mvn -q test -Dtest=RerunCommandTest#thisMethod");
   }
 
   @Test
-  void aModuleAmongOthersIsNamedFromTheRoot() throws IOException {
+  void nestedModuleIsSelectedRelativeToRoot() throws IOException {
     Path module = Files.createDirectories(root.resolve("apps/bank"));
     for (Path each : new Path[] {root, root.resolve("apps"), module}) {
       Files.createFile(each.resolve("pom.xml"));
     }
 
-    assertThat(running(module))
+    assertThat(commandFor(module))
         .isEqualTo(
             "mvn -q -pl apps/bank -am -Dsurefire.failIfNoSpecifiedTests=false test"
                 + " -Dtest=RerunCommandTest#thisMethod");
   }
 
   @Test
-  void filesAreNamedFromTheRootToo() throws IOException {
+  void filePathsAreRelativeToProjectRoot() throws IOException {
     Path module = Files.createDirectories(root.resolve("bank"));
     Files.createFile(root.resolve("pom.xml"));
     Files.createFile(module.resolve("pom.xml"));
     Path picture = Path.of("target", "sim", "5.html");
 
-    assertThat(RerunCommand.around(module).shown(picture))
+    assertThat(RerunCommand.forModule(module).relativeToRoot(picture))
         .isEqualTo(Path.of("bank").resolve(picture));
-    assertThat(RerunCommand.around(root).shown(picture)).isEqualTo(picture);
-    assertThat(RerunCommand.around(module).shown(root.resolve("5.html")))
+    assertThat(RerunCommand.forModule(root).relativeToRoot(picture)).isEqualTo(picture);
+    assertThat(RerunCommand.forModule(module).relativeToRoot(root.resolve("5.html")))
         .isEqualTo(root.resolve("5.html"));
   }
 
   @Test
-  void anotherBuildIsToldWhichTestOnly() {
-    assertThat(running(root)).isEqualTo("RerunCommandTest#thisMethod with");
+  void nonMavenBuildGetsOnlyTestName() {
+    assertThat(commandFor(root)).isEqualTo("RerunCommandTest#thisMethod with");
   }
 }

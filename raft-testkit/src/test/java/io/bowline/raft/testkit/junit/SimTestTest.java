@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.Launched;
+import io.bowline.raft.testkit.NestedTestRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,35 +20,35 @@ class SimTestTest {
   @TempDir private Path pictures;
 
   @BeforeEach
-  void picturesGoToADirectoryOfTheirOwn() {
+  void writeDiagramsToTempDirectory() {
     System.setProperty("bowline.pictures", pictures.toString());
   }
 
   @AfterEach
-  void propertiesAreAsBefore() {
+  void clearSystemProperties() {
     System.clearProperty("bowline.pictures");
     System.clearProperty(SimTestExtension.SEED);
     System.clearProperty(SimTestExtension.SEEDS);
   }
 
   @Test
-  void eachSeedIsATestOfItsOwn() {
-    Launched sound = Launched.run(Examples.Sound.class);
+  void eachSeedRunsAsSeparateTest() {
+    NestedTestRun sound = NestedTestRun.run(Examples.Passing.class);
 
     assertThat(sound.names()).containsExactly("seed 0x40", "seed 0x41", "seed 0x42");
     assertThat(sound.failed()).isEmpty();
   }
 
   @Test
-  void aPropertySaysHowManySeeds() {
+  void systemPropertyOverridesSeedCount() {
     System.setProperty(SimTestExtension.SEEDS, "1");
 
-    assertThat(Launched.run(Examples.Sound.class).names()).containsExactly("seed 0x40");
+    assertThat(NestedTestRun.run(Examples.Passing.class).names()).containsExactly("seed 0x40");
   }
 
   @Test
-  void aFailureSaysWhatHelps() throws IOException {
-    Launched broken = Launched.run(Examples.Broken.class);
+  void failureIncludesReplayCommandShrunkPlanAndDiagram() throws IOException {
+    NestedTestRun broken = NestedTestRun.run(Examples.Broken.class);
 
     String seed = broken.failed().get(0).substring("seed ".length());
     List<String> lines = broken.message().lines().toList();
@@ -69,16 +69,16 @@ class SimTestTest {
   }
 
   @Test
-  void aRunThatDoesNotRepeatIsToldSoAndNotShrunk() {
-    assertThat(Launched.run(Examples.Dicing.class).message())
+  void nondeterministicRunIsReportedAndNotShrunk() {
+    assertThat(NestedTestRun.run(Examples.Nondeterministic.class).message())
         .startsWith("the same plan does not repeat: the service is nondeterministic")
         .containsPattern("STATE_MACHINE_EQUALITY .* replied \\d+ at .*; n\\d had replied \\d+")
         .doesNotContain("shrunk", "replay ");
   }
 
   @Test
-  void aWrongReplyIsToldBesideTheModelsAndThePictureHasRepliesAndTheLog() throws IOException {
-    String message = Launched.run(Examples.Modelled.class).message();
+  void modelMismatchReportsBothRepliesAndWritesDiagram() throws IOException {
+    String message = NestedTestRun.run(Examples.Modelled.class).message();
 
     assertThat(message)
         .containsPattern(
@@ -91,27 +91,27 @@ class SimTestTest {
   }
 
   @Test
-  void seedsBehindTheOneThatFailsAreNotRun() {
-    Launched broken = Launched.run(Examples.Broken.class);
+  void stopsAfterFirstFailingSeed() {
+    NestedTestRun broken = NestedTestRun.run(Examples.Broken.class);
 
     assertThat(broken.failed()).containsExactly(broken.names().get(broken.names().size() - 1));
   }
 
   @Test
-  void theSeedThatAFailureNamesFailsAloneInTheSameWay() {
-    Launched first = Launched.run(Examples.Broken.class);
+  void reportedSeedReproducesFailure() {
+    NestedTestRun first = NestedTestRun.run(Examples.Broken.class);
     String failed = first.failed().get(0);
 
     System.setProperty(SimTestExtension.SEED, failed.substring("seed ".length()));
-    Launched again = Launched.run(Examples.Broken.class);
+    NestedTestRun again = NestedTestRun.run(Examples.Broken.class);
 
     assertThat(again.names()).containsExactly(failed);
     assertThat(again.message()).isEqualTo(first.message());
   }
 
   @Test
-  void whatTheTestItselfAssertsSaysTheSeedToo() {
-    Launched own = Launched.run(Examples.BrokenInItself.class);
+  void assertionFailureInTestMethodIncludesSeed() {
+    NestedTestRun own = NestedTestRun.run(Examples.BrokenInItself.class);
 
     assertThat(own.message())
         .startsWith("with seed 0x1: [asked]")
@@ -120,16 +120,16 @@ class SimTestTest {
   }
 
   @Test
-  void aTestThatRunsNothingFails() {
-    Launched idle = Launched.run(Examples.Idle.class);
+  void failsWhenNoSimulationIsRun() {
+    NestedTestRun idle = NestedTestRun.run(Examples.Idle.class);
 
     assertThat(idle.names()).hasSize(1);
     assertThat(idle.message()).startsWith("no simulation ran");
   }
 
   @Test
-  void anExceptionOutOfTheServiceIsAFailureWithASeed() {
-    Launched throwing = Launched.run(Examples.Throwing.class);
+  void workloadExceptionIsReportedWithSeed() {
+    NestedTestRun throwing = NestedTestRun.run(Examples.Throwing.class);
 
     assertThat(throwing.message())
         .startsWith("UNCAUGHT: java.lang.IllegalStateException: workload failed")
@@ -137,17 +137,17 @@ class SimTestTest {
   }
 
   @Test
-  void aScheduleOfOnesOwnIsAllThatStrikes() {
-    Launched pinned = Launched.run(Examples.Pinned.class);
+  void explicitScheduleReplacesRandomFaults() {
+    NestedTestRun pinned = NestedTestRun.run(Examples.Pinned.class);
 
     assertThat(pinned.names()).hasSize(1);
     assertThat(pinned.failed()).isEmpty();
   }
 
   @Test
-  void freshSeedsAreOthersEachTime() {
-    Launched first = Launched.run(Examples.Fresh.class);
-    Launched second = Launched.run(Examples.Fresh.class);
+  void freshSeedsDifferBetweenRuns() {
+    NestedTestRun first = NestedTestRun.run(Examples.Fresh.class);
+    NestedTestRun second = NestedTestRun.run(Examples.Fresh.class);
 
     assertThat(first.failed()).isEmpty();
     assertThat(first.names()).hasSize(3).isNotEqualTo(second.names());

@@ -19,14 +19,13 @@ class CheckerProperties {
   private static final Model<String, Call, String> MODEL = Models.compareAndSet("0");
 
   @Property(tries = 3_000)
-  void theVerdictIsThatOfTryingEveryOrder(
-      @ForAll("histories") List<Operation<Call, String>> history) {
+  void verdictMatchesBruteForceSearch(@ForAll("histories") List<Operation<Call, String>> history) {
     Verdict<Call, String> verdict = new LinearizabilityChecker<>(MODEL).check(history);
 
     assertThat(verdict instanceof Verdict.Linearizable)
-        .isEqualTo(isExplained("0", new ArrayList<>(history)));
+        .isEqualTo(isLinearizable("0", new ArrayList<>(history)));
     if (verdict instanceof Verdict.Violated<Call, String> bad) {
-      Parts.assertNothingCanBeDropped(MODEL, history, bad);
+      CounterexampleAssertions.assertMinimal(MODEL, history, bad);
     }
   }
 
@@ -34,7 +33,7 @@ class CheckerProperties {
    * Tries every order. An operation may come next if no other returned before its invocation.
    * Unknown outcomes may be skipped.
    */
-  private static boolean isExplained(String state, List<Operation<Call, String>> rest) {
+  private static boolean isLinearizable(String state, List<Operation<Call, String>> rest) {
     if (rest.stream().noneMatch(Operation::isKnown)) {
       return true;
     }
@@ -44,7 +43,7 @@ class CheckerProperties {
         String after = MODEL.step(state, next.input(), next.output());
         List<Operation<Call, String>> others = new ArrayList<>(rest);
         others.remove(next);
-        if (after != null && isExplained(after, others)) {
+        if (after != null && isLinearizable(after, others)) {
           return true;
         }
       }
@@ -86,7 +85,7 @@ class CheckerProperties {
   }
 
   @Property(tries = 500)
-  void aHistoryIsReadAsItWasWritten(
+  void historyRoundTripsThroughText(
       @ForAll("histories") List<Operation<Call, String>> history, @ForAll String odd) {
     HistoryText<Call, String> text = HistoryText.ofCalls();
     List<Operation<Call, String>> all = new ArrayList<>(history);

@@ -11,7 +11,7 @@ class HistoryTextTest {
   private final HistoryText<Call, String> text = HistoryText.ofCalls();
 
   @Test
-  void aCallAndItsReturnAreALineEach() {
+  void formatsOneLinePerInvocationAndReturn() {
     List<Operation<Call, String>> history =
         List.of(
             Operation.completed(0, Call.on("c1", "add", "5"), "5", 10, 30),
@@ -22,7 +22,7 @@ class HistoryTextTest {
   }
 
   @Test
-  void whatIsNoHistoryIsRefusedWithItsLine() {
+  void rejectsMalformedHistoryWithLineNumber() {
     assertThatThrownBy(() -> text.parse("# fine\n\n1 gets 5\n")).hasMessageContaining("line 3");
     assertThatThrownBy(() -> text.parse("1 client x asks c get\n")).hasMessageContaining("line 1");
     assertThatThrownBy(() -> text.parse("1 client 1 asks c\n"))
@@ -34,7 +34,7 @@ class HistoryTextTest {
   }
 
   @Test
-  void aRecorderKeepsTheOrderAndLeavesOutWhatHadNoEffect() {
+  void recorderKeepsOrderAndOmitsCallsWithoutEffect() {
     HistoryRecorder<Call, String> recorder = new HistoryRecorder<>();
     HistoryRecorder<Call, String>.Asked first = recorder.invoked(1, Call.of("write", "a"));
     HistoryRecorder<Call, String>.Asked second = recorder.invoked(2, Call.of("write", "b"));

@@ -17,31 +17,31 @@ import org.junit.jupiter.api.Test;
 class ExpiredSessionChecksTest {
   private final ExpiredSessionChecks sessions = new ExpiredSessionChecks(new Simulation(1), 4);
 
-  private void ask(String connection, long id, long session, long sequence) {
+  private void sendCommand(String connection, long id, long session, long sequence) {
     SessionHeader header = new SessionHeader(session, new SessionKey(1, 2), sequence, 1);
-    sessions.asks(
+    sessions.onRequests(
         connection, List.of(new ClientRequest.Command(id, Names.GROUP, 5, header, Payload.EMPTY)));
   }
 
   @Test
-  void onlyWhatWasNumberedBeforeIsAskedAgainThere() {
-    ask("a", 1, 3, 1);
-    ask("a", 2, 3, 2);
+  void expiredSessionAllowsRetriesButNoNewCommands() {
+    sendCommand("a", 1, 3, 1);
+    sendCommand("a", 2, 3, 2);
     Refusal expired = new Refusal.SessionExpired(3);
-    sessions.hears("a", List.of(new ClientReply.Refused(1, expired, null, null)));
+    sessions.onReplies("a", List.of(new ClientReply.Refused(1, expired, null, null)));
 
-    ask("b", 1, 3, 2);
-    ask("b", 2, 7, 1);
-    assertThatThrownBy(() -> ask("b", 3, 3, 3)).hasMessageContaining("SESSION_IS_LEFT");
+    sendCommand("b", 1, 3, 2);
+    sendCommand("b", 2, 7, 1);
+    assertThatThrownBy(() -> sendCommand("b", 3, 3, 3)).hasMessageContaining("SESSION_IS_LEFT");
   }
 
   @Test
-  void whatAConnectionBringsWhenItIsClosedCountsForNothing() {
-    ask("a", 1, 3, 1);
+  void ignoresRepliesOnClosedConnection() {
+    sendCommand("a", 1, 3, 1);
     sessions.closed("a");
-    sessions.hears(
+    sessions.onReplies(
         "a", List.of(new ClientReply.Refused(1, new Refusal.SessionExpired(3), null, null)));
 
-    ask("b", 1, 3, 2);
+    sendCommand("b", 1, 3, 2);
   }
 }

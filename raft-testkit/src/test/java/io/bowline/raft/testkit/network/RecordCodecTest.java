@@ -30,7 +30,7 @@ class RecordCodecTest {
   private final RecordCodec<Message> messages = RecordCodec.of(Message.class);
 
   @Test
-  void eachMessageComesBackAsItWas() {
+  void raftMessagesRoundTrip() {
     List<Message> samples =
         List.of(
             new Message.PreVote(N1, 7, new EntryId(41, 6)),
@@ -48,7 +48,7 @@ class RecordCodecTest {
   }
 
   @Test
-  void entriesTravelAsTheirFrames() {
+  void entryFramesRoundTrip() {
     EntryBatch batch =
         EntryBatch.builder(new EntryId(41, 7), 2, 5, 1_000)
             .add(EntryType.COMMAND, "hello".getBytes(StandardCharsets.UTF_8))
@@ -64,7 +64,7 @@ class RecordCodecTest {
   }
 
   @Test
-  void aDamagedFrameIsRefused() {
+  void rejectsCorruptFrame() {
     EntryBatch batch =
         EntryBatch.builder(new EntryId(1, 1), 1, 3, 0)
             .add(EntryType.COMMAND, new byte[] {1, 2, 3})
@@ -77,7 +77,7 @@ class RecordCodecTest {
   }
 
   @Test
-  void whatClientsSayComesBackAsItWas() {
+  void clientRequestsAndRepliesRoundTrip() {
     GroupId group = GroupId.of("g");
     SessionHeader header = new SessionHeader(9, new SessionKey(-1, 5), 3, 2);
     Payload payload = Payload.of(new byte[] {4, 5});
@@ -107,7 +107,7 @@ class RecordCodecTest {
   }
 
   @Test
-  void listsEnumsAndAbsentComponentsComeBackAsTheyWere() {
+  void listsEnumsAndNullsRoundTrip() {
     RecordCodec<Membership> memberships = RecordCodec.of(Membership.class);
     Membership sample =
         Membership.of(
@@ -117,16 +117,16 @@ class RecordCodecTest {
     assertThat(memberships.decode(memberships.encode(sample))).isEqualTo(sample);
   }
 
-  record Strange(BigInteger number) {}
+  record Unsupported(BigInteger number) {}
 
   @Test
-  void aComponentWithoutAFormIsNamed() {
-    assertThatThrownBy(() -> RecordCodec.of(Strange.class))
+  void errorNamesUnsupportedComponentType() {
+    assertThatThrownBy(() -> RecordCodec.of(Unsupported.class))
         .hasMessageContaining("java.math.BigInteger has no codec");
   }
 
   @Test
-  void bytesThatAreTooManyOrTooFewAreRefused() {
+  void rejectsTrailingOrMissingBytes() {
     byte[] bytes = messages.encode(new Message.VoteReply(N1, 8, false));
     byte[] longer = java.util.Arrays.copyOf(bytes, bytes.length + 1);
     byte[] shorter = java.util.Arrays.copyOf(bytes, bytes.length - 1);

@@ -17,7 +17,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
-import io.bowline.raft.testkit.checks.GhostGroup;
+import io.bowline.raft.testkit.checks.CheckerFixture;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.DirectoryState;
@@ -42,7 +42,7 @@ class SimulatedNetworkTest {
 
   private final Simulation simulation = new Simulation(1);
   private final SimulatedNetwork network =
-      new SimulatedNetwork(simulation, NetworkSettings.calm(), 3);
+      new SimulatedNetwork(simulation, NetworkSettings.faultFree(), 3);
 
   SimulatedNetworkTest() {
     network.listen("n0:1", 0);
@@ -54,8 +54,8 @@ class SimulatedNetworkTest {
     private final Life life;
     private final Transport transport;
     private final Incarnation own;
-    private final List<String> heard = new ArrayList<>();
-    private final Map<GroupLink, Peer> met = new HashMap<>();
+    private final List<String> events = new ArrayList<>();
+    private final Map<GroupLink, Peer> peers = new HashMap<>();
     private @Nullable Peer other;
     private @Nullable String refusal;
 
@@ -88,25 +88,25 @@ class SimulatedNetworkTest {
     }
 
     @Override
-    public void said(GroupLink link, GroupWord word) {
-      if (word instanceof GroupWord.Hello hello) {
-        hears(link, hello.self());
+    public void said(GroupLink link, GroupWord handshake) {
+      if (handshake instanceof GroupWord.Hello hello) {
+        recordHello(link, hello.self());
         link.say(new GroupWord.Answer(GROUP, 1, self(), null));
-      } else if (word instanceof GroupWord.Answer answer) {
-        hears(link, answer.self());
+      } else if (handshake instanceof GroupWord.Answer answer) {
+        recordHello(link, answer.self());
         link.say(new GroupWord.Confirm(GROUP, 1, null));
       } else {
-        judge(link, word instanceof GroupWord.Confirm);
+        admitOrRefuse(link, handshake instanceof GroupWord.Confirm);
       }
     }
 
-    private void hears(GroupLink link, DirectoryState theirs) {
-      heard.add("hello " + link.peer() + " " + theirs.incarnation().low());
-      met.put(link, new Peer(link.peer(), theirs.incarnation()));
+    private void recordHello(GroupLink link, DirectoryState theirs) {
+      events.add("hello " + link.peer() + " " + theirs.incarnation().low());
+      peers.put(link, new Peer(link.peer(), theirs.incarnation()));
     }
 
-    private void judge(GroupLink link, boolean confirms) {
-      Peer peer = Objects.requireNonNull(met.get(link));
+    private void admitOrRefuse(GroupLink link, boolean confirms) {
+      Peer peer = Objects.requireNonNull(peers.get(link));
       if (refusal != null) {
         link.refuse(refusal);
         return;
@@ -116,28 +116,28 @@ class SimulatedNetworkTest {
       if (confirms) {
         link.say(new GroupWord.Confirmed(GROUP, 1));
       } else if (link.isForEntries()) {
-        heard.add("connected " + peer.id());
+        events.add("connected " + peer.id());
       }
     }
 
     @Override
     public void refused(GroupLink link, String reason) {
-      heard.add("refused " + reason);
+      events.add("refused " + reason);
     }
 
     @Override
     public void closed(GroupLink link) {
-      heard.add("closed");
+      events.add("closed");
     }
 
     @Override
     public void received(GroupId group, Peer from, Message message) {
-      heard.add(from.incarnation().low() + " says " + message.term());
+      events.add(from.incarnation().low() + " says " + message.term());
     }
 
     @Override
     public void requests(List<ClientRequest> batch, ReplySink replies) {
-      heard.add("asked " + batch.size());
+      events.add("asked " + batch.size());
       replies.reply(
           batch.stream()
               .<ClientReply>map(request -> new ClientReply.Done(request.id(), 5, Payload.EMPTY))
@@ -149,31 +149,31 @@ class SimulatedNetworkTest {
     return NodeId.of("n" + slot);
   }
 
-  private static Message beat(int slot, long term) {
+  private static Message heartbeat(int slot, long term) {
     return new Message.Heartbeat(id(slot), term, 1, 1, 0, 0);
   }
 
-  private static List<String> said(Host host) {
-    return host.heard.stream().filter(line -> line.contains("says")).toList();
+  private static List<String> receivedMessages(Host host) {
+    return host.events.stream().filter(line -> line.contains("says")).toList();
   }
 
   @Test
-  void bothSidesSayHelloOnEachConnectionBeforeAnythingElse() throws IOException {
+  void handshakePrecedesMessagesOnEveryConnection() throws IOException {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
 
-    assertThat(a.send(beat(0, 1))).isFalse();
+    assertThat(a.send(heartbeat(0, 1))).isFalse();
     simulation.run(SECOND);
 
-    assertThat(a.heard)
+    assertThat(a.events)
         .containsExactlyInAnyOrder(
             "hello n1 1", "hello n1 1", "hello n1 1", "hello n1 1", "connected n1");
-    assertThat(b.heard).hasSize(5);
-    assertThat(a.send(beat(0, 1))).isTrue();
+    assertThat(b.events).hasSize(5);
+    assertThat(a.send(heartbeat(0, 1))).isTrue();
   }
 
   @Test
-  void requestsAndRepliesArriveAsCopies() throws IOException {
+  void deliversRequestsAndReplies() throws IOException {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
     simulation.run(SECOND);
@@ -182,14 +182,14 @@ class SimulatedNetworkTest {
             .add(EntryType.COMMAND, new byte[] {1})
             .build();
 
-    a.send(beat(0, 1));
+    a.send(heartbeat(0, 1));
     a.send(new Message.AppendEntries(id(0), 2, 1, EntryId.ZERO, batch, 0));
     b.send(new Message.HeartbeatReply(id(1), 3, 1, 1));
     b.send(new Message.AppendReply(id(1), 4, 1, true, 1, 1, List.of()));
     simulation.run(SECOND);
 
-    assertThat(said(b)).containsExactlyInAnyOrder("1 says 1", "1 says 2");
-    assertThat(said(a)).containsExactlyInAnyOrder("1 says 3", "1 says 4");
+    assertThat(receivedMessages(b)).containsExactlyInAnyOrder("1 says 1", "1 says 2");
+    assertThat(receivedMessages(a)).containsExactlyInAnyOrder("1 says 3", "1 says 4");
   }
 
   @Test
@@ -199,70 +199,70 @@ class SimulatedNetworkTest {
     b.refusal = "stranger";
     simulation.run(SECOND);
 
-    assertThat(a.send(beat(0, 1))).isFalse();
-    assertThat(a.heard).doesNotContain("connected n1");
+    assertThat(a.send(heartbeat(0, 1))).isFalse();
+    assertThat(a.events).doesNotContain("connected n1");
     assertThat(network.counts().refusals).isPositive();
   }
 
   @Test
-  void inOrderAPartitionHoldsMessagesAndKeepsTheirOrder() throws IOException {
+  void orderedModeDeliversInOrderAfterShortPartition() throws IOException {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
     simulation.run(SECOND);
-    a.send(beat(0, 1));
+    a.send(heartbeat(0, 1));
     network.block(0, 1, true);
     for (int term = 2; term <= 9; term++) {
-      a.send(beat(0, term));
+      a.send(heartbeat(0, term));
     }
     simulation.run(Duration.ofMillis(1));
-    a.send(beat(0, 10));
+    a.send(heartbeat(0, 10));
 
     network.block(0, 1, false);
-    a.send(beat(0, 11));
+    a.send(heartbeat(0, 11));
     simulation.run(SECOND);
 
     List<String> expected = new ArrayList<>();
     for (int term = 1; term <= 11; term++) {
       expected.add("1 says " + term);
     }
-    assertThat(said(b)).isEqualTo(expected);
+    assertThat(receivedMessages(b)).isEqualTo(expected);
   }
 
   @Test
-  void aLongPartitionBreaksTheConnectionWhichIsMadeAgainAfterIt() throws IOException {
+  void reconnectsAfterLongPartition() throws IOException {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
     simulation.run(SECOND);
     network.block(0, 1, true);
-    a.send(beat(0, 1));
+    a.send(heartbeat(0, 1));
     simulation.run(Duration.ofSeconds(20));
 
-    assertThat(a.send(beat(0, 2))).isFalse();
+    assertThat(a.send(heartbeat(0, 2))).isFalse();
     network.heal();
     simulation.run(SECOND);
 
-    assertThat(a.heard.stream().filter("connected n1"::equals)).hasSize(2);
-    assertThat(a.send(beat(0, 3))).isTrue();
+    assertThat(a.events.stream().filter("connected n1"::equals)).hasSize(2);
+    assertThat(a.send(heartbeat(0, 3))).isTrue();
     simulation.run(SECOND);
-    assertThat(said(b)).containsExactly("1 says 3");
+    assertThat(receivedMessages(b)).containsExactly("1 says 3");
   }
 
   @Test
-  void aRestartedPeerIsDialedAgainAndSaysWhoItIsNow() throws IOException {
+  void restartedPeerAnnouncesNewIncarnation() throws IOException {
     Host a = new Host(0, 1);
     Host old = new Host(1, 1);
     simulation.run(SECOND);
-    a.send(beat(0, 1));
+    a.send(heartbeat(0, 1));
     old.crash();
     Host fresh = new Host(1, 2);
     simulation.run(Duration.ofSeconds(10));
 
-    fresh.send(beat(1, 5));
+    fresh.send(heartbeat(1, 5));
     simulation.run(SECOND);
 
-    assertThat(said(old)).isEmpty();
-    assertThat(a.heard).contains("hello n1 2");
-    assertThat(said(a)).containsExactly("2 says 5");
+    assertThat(receivedMessages(old)).isEmpty();
+    assertThat(a.events).contains("hello n1 2");
+    assertThat(receivedMessages(a)).containsExactly("2 says 5");
   }
 
   @Test
@@ -273,14 +273,14 @@ class SimulatedNetworkTest {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
     simulation.run(Duration.ofSeconds(5));
-    assertThat(a.send(beat(0, 0))).isTrue();
+    assertThat(a.send(heartbeat(0, 0))).isTrue();
     for (int term = 1; term <= 500; term++) {
-      a.send(beat(0, term));
+      a.send(heartbeat(0, term));
     }
     simulation.run(Duration.ofSeconds(60));
 
     List<Long> terms =
-        said(b).stream()
+        receivedMessages(b).stream()
             .map(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
             .toList();
     assertThat(terms.stream().distinct().count()).isBetween(400L, 490L);
@@ -289,31 +289,31 @@ class SimulatedNetworkTest {
   }
 
   @Test
-  void aFullQueueDropsAndSaysSo() throws IOException {
+  void sendFailsWhileQueueIsFull() throws IOException {
     network.settings(new NetworkSettings(true, 0, 1_000_000, 1_000));
     Host a = new Host(0, 1);
     new Host(1, 1);
     simulation.run(SECOND);
 
     int sent = 0;
-    while (a.send(beat(0, sent)) && sent < 1_000) {
+    while (a.send(heartbeat(0, sent)) && sent < 1_000) {
       sent++;
     }
 
     assertThat(sent).isBetween(5, 30);
     simulation.run(SECOND);
-    assertThat(a.send(beat(0, 0))).isTrue();
+    assertThat(a.send(heartbeat(0, 0))).isTrue();
   }
 
   @Test
-  void oneFlippedByteIsAnotherTrace() throws IOException {
+  void traceHashDependsOnMessageBytes() throws IOException {
     List<Long> hashes = new ArrayList<>();
     for (int run = 0; run < 3; run++) {
       SimulatedNetworkTest world = new SimulatedNetworkTest();
       Host a = world.new Host(0, 1);
       world.new Host(1, 1);
       world.simulation.run(SECOND);
-      a.send(beat(0, run < 2 ? 6 : 7));
+      a.send(heartbeat(0, run < 2 ? 6 : 7));
       world.simulation.run(SECOND);
       hashes.add(world.simulation.trace().hash());
     }
@@ -322,31 +322,31 @@ class SimulatedNetworkTest {
   }
 
   private static final class Client implements ClientTransport.Listener {
-    private final List<String> heard = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
 
     @Override
     public void opened() {
-      heard.add("opened");
+      events.add("opened");
     }
 
     @Override
     public void replies(List<ClientReply> replies) {
-      heard.add("answered " + replies.size());
+      events.add("answered " + replies.size());
     }
 
     @Override
     public void writable() {
-      heard.add("writable");
+      events.add("writable");
     }
 
     @Override
     public void closed(String reason) {
-      heard.add("closed");
+      events.add("closed");
     }
   }
 
   @Test
-  void aClientsStreamOpensAnswersAndClosesWithItsNode() throws IOException {
+  void clientConnectionWorksUntilNodeCrashes() throws IOException {
     Host a = new Host(0, 1);
     Client client = new Client();
     ClientTransport.Connection connection =
@@ -361,28 +361,29 @@ class SimulatedNetworkTest {
     a.crash();
     simulation.run(Duration.ofSeconds(6));
 
-    assertThat(client.heard).containsExactly("opened", "answered 1", "closed");
+    assertThat(client.events).containsExactly("opened", "answered 1", "closed");
     assertThat(connection.send(List.of())).isFalse();
   }
 
   @Test
-  void aClientOfADeadNodeIsToldSo() {
+  void clientConnectionToDeadNodeCloses() {
     Client client = new Client();
     network.clientTransport(new Life(2, 1)).connect("n0:1", client);
 
     simulation.run(SECOND);
 
-    assertThat(client.heard).containsExactly("closed");
+    assertThat(client.events).containsExactly("closed");
   }
 
   @Test
-  void aFrameWhoseFlippedBitsPassIsSeen() throws IOException {
+  void undetectedEntryCorruptionFailsTheRun() throws IOException {
     Host dialer = new Host(0, 1);
     Host acceptor = new Host(1, 1);
     SimulatedTransport from = Objects.requireNonNull(network.endpoint(dialer.life.slot()));
     SimulatedTransport to = Objects.requireNonNull(network.endpoint(acceptor.life.slot()));
     Message append =
-        new Message.AppendEntries(id(0), 1, 1, EntryId.ZERO, GhostGroup.commands(1, 1, 1, 7), 0);
+        new Message.AppendEntries(
+            id(0), 1, 1, EntryId.ZERO, CheckerFixture.commands(1, 1, 1, 7), 0);
     byte[] intact = network.envelopes.encode(new SimulatedNetwork.Envelope(GROUP, append));
     byte[] flipped = intact.clone();
     flipped[flipped.length - Long.BYTES - 1] ^= 1; // The commit index follows the entries.
@@ -390,7 +391,7 @@ class SimulatedNetworkTest {
     new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, flipped);
     new SimulatedConnection(network, from, to, true)
         .arrivedCorrupt(false, intact); // Without entries, decoding is not checked.
-    GhostGroup.assertSeen(
+    CheckerFixture.assertViolation(
         "CORRUPT_FRAME",
         () -> new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, intact));
   }

@@ -18,15 +18,15 @@ class SimulatedTransportConformanceTest extends TransportConformance {
 
   private final Simulation simulation = new Simulation(1);
   private final SimulatedNetwork network =
-      new SimulatedNetwork(simulation, NetworkSettings.calm(), 4);
-  private int lives;
+      new SimulatedNetwork(simulation, NetworkSettings.faultFree(), 4);
+  private int startCount;
 
   @Override
   protected Transport create(@Nullable String address) {
-    int slot = address == null ? lives : Integer.parseInt(address.substring(1));
+    int slot = address == null ? startCount : Integer.parseInt(address.substring(1));
     String itsAddress = "m" + slot;
     network.listen(itsAddress, slot);
-    return network.transport(new Life(slot, ++lives), itsAddress);
+    return network.transport(new Life(slot, ++startCount), itsAddress);
   }
 
   @Override

@@ -15,7 +15,7 @@ class RunPictureTest {
   private static final RunPlan PLAN = RunPlan.of(0x71).withNodes(3).withMaxOperations(20);
 
   @Test
-  void whoDrawsARunChangesNothingOfIt() {
+  void recordingDoesNotAffectRun() {
     RunReport unseen = new SimulatedRun(PLAN, RunObserver.NONE).run();
 
     RunReport seen = new SimulatedRun(PLAN, new RunPicture(3, unseen.clients())).run();
@@ -24,7 +24,7 @@ class RunPictureTest {
   }
 
   @Test
-  void oneFileNeedsNothingElse() {
+  void htmlIsSelfContained() {
     RunPicture picture = new RunPicture(3, 4);
     RunReport report = new SimulatedRun(PLAN, picture).run();
 
@@ -38,7 +38,7 @@ class RunPictureTest {
   }
 
   @Test
-  void whatWasSeenStandsInTheData() {
+  void recordedEventsAppearInEmbeddedJson() {
     RunPicture picture = new RunPicture(2, 1);
     picture.life(0, 0, "started");
     picture.role(1_000, 0, "LEADER", 4);
@@ -69,7 +69,7 @@ class RunPictureTest {
   }
 
   @Test
-  void aMessageThatIsUnderWayAtTheEndIsNotLost() {
+  void inFlightMessageIsNotMarkedLost() {
     RunPicture picture = new RunPicture(2, 0);
     picture.message(1, 6_000, 0, 1, "Heartbeat", "");
 
@@ -77,7 +77,7 @@ class RunPictureTest {
   }
 
   @Test
-  void ofALongRunTheNewestMessagesAreKeptAndTheRestIsCounted() {
+  void keepsNewestMessagesAndCountsDroppedOnes() {
     RunPicture picture = new RunPicture(2, 0, 10);
     for (int i = 1; i <= 25; i++) {
       picture.message(i, i * 1_000L, 0, 1, "Heartbeat", "");

@@ -23,7 +23,7 @@ class EventQueueTest {
   }
 
   @Test
-  void eventsComeInTheOrderOfTheirTimes() {
+  void pollsEventsInTimeOrder() {
     EventQueue queue = new EventQueue(new Prng(1));
     Prng times = new Prng(2);
     for (int i = 0; i < 2_000; i++) {
@@ -35,7 +35,7 @@ class EventQueueTest {
   }
 
   @Test
-  void whatIsDueAtOneInstantComesInAnOrderThatTheSeedDecides() {
+  void seedDeterminesOrderOfSimultaneousEvents() {
     List<List<Integer>> orders = new ArrayList<>();
     for (long seed : new long[] {1, 1, 2}) {
       EventQueue queue = new EventQueue(new Prng(seed));
@@ -50,7 +50,7 @@ class EventQueueTest {
   }
 
   @Test
-  void peekShowsWhatPollTakes() {
+  void peekReturnsNextEventWithoutRemovingIt() {
     EventQueue queue = new EventQueue(new Prng(1));
     queue.add(event(1), 10);
     queue.add(event(2), 3);

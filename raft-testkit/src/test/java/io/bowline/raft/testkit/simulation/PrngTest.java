@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class PrngTest {
   @Test
-  void whatWasMixedCanBeUnmixed() {
+  void unmixInvertsMix() {
     Prng prng = new Prng(4);
     for (int i = 0; i < 1_000; i++) {
       long value = prng.nextLong();
@@ -15,7 +15,7 @@ class PrngTest {
   }
 
   @Test
-  void theSequenceOfASeedIsFixedForGood() {
+  void seedProducesKnownSequence() {
     Prng prng = new Prng(0x5DEE);
 
     assertThat(new long[] {prng.nextLong(), prng.nextLong(), prng.nextLong()})
@@ -27,7 +27,7 @@ class PrngTest {
   private static final long THIRD = 0x23baa51ea7b22a5eL;
 
   @Test
-  void aSplitDoesNotDependOnWhatWasDrawnBefore() {
+  void splitIsIndependentOfEarlierDraws() {
     Prng early = new Prng(7);
     long expected = early.split("disk").nextLong();
 
@@ -63,7 +63,7 @@ class PrngTest {
   }
 
   @Test
-  void anExponentialDrawHasItsMean() {
+  void exponentialHasRequestedMean() {
     Prng prng = new Prng(2);
     long sum = 0;
 
@@ -75,7 +75,7 @@ class PrngTest {
   }
 
   @Test
-  void whatCannotHappenDrawsNothing() {
+  void zeroProbabilityConsumesNoRandomNumber() {
     Prng prng = new Prng(3);
 
     assertThat(prng.chance(0)).isFalse();

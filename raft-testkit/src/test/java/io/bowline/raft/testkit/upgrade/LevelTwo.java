@@ -26,7 +26,7 @@ final class LevelTwo {
   static final String SECTION = "section of level two";
 
   /** The new formats, which a node may write only after feature level 2 is committed. */
-  enum Novelty {
+  enum NewFormat {
     ENTRY,
     FIELD,
     SECTION
@@ -74,26 +74,26 @@ final class LevelTwo {
    * Compiles the patched library into {@code classes}. The formats in {@code early} are
    * deliberately written before the feature level is raised.
    */
-  static Build build(Path classes, Set<Novelty> early) throws IOException {
+  static BuildClassLoader build(Path classes, Set<NewFormat> early) throws IOException {
     List<SeededBug.Edit> edits =
         Stream.of(
                 List.of(
                     edit("model/Membership", "int FEATURE_LEVEL = 1;", "int FEATURE_LEVEL = 2;")),
-                entryType(early.contains(Novelty.ENTRY) ? 1 : 2),
-                messageField(early.contains(Novelty.FIELD) ? 1 : 2),
-                fileSection(early.contains(Novelty.SECTION) ? 1 : 2),
+                entryType(early.contains(NewFormat.ENTRY) ? 1 : 2),
+                messageField(early.contains(NewFormat.FIELD) ? 1 : 2),
+                fileSection(early.contains(NewFormat.SECTION) ? 1 : 2),
                 changedApply(),
-                knowsTheLevels())
+                exposeLevelsToEffectRunner())
             .flatMap(List::stream)
             .toList();
     Map<String, String> texts =
         new SeededBug("level 2 (LevelTwo.java)", "", "", List.of(), edits).apply(ROOT);
     texts.put(CORE + "runtime/Stamps.java", NEW_CLASS);
-    addWhoHoldsTheConstant(texts);
+    addSourcesUsingFeatureLevel(texts);
     try (MutantCompiler compiler = new MutantCompiler(builtClasses())) {
       assertThat(compiler.compile(texts, classes)).as("compiler errors").isEmpty();
     }
-    return new Build("level 2", classes);
+    return new BuildClassLoader("level 2", classes);
   }
 
   private static List<SeededBug.Edit> entryType(int from) {
@@ -159,7 +159,7 @@ final class LevelTwo {
                 + " - (sessions.settings().featureLevel() >= 2 ? entries.time() % 1_000_000 : 0);"));
   }
 
-  private static List<SeededBug.Edit> knowsTheLevels() {
+  private static List<SeededBug.Edit> exposeLevelsToEffectRunner() {
     String file = "runtime/EffectRunner";
     return List.of(
         edit(
@@ -177,7 +177,7 @@ final class LevelTwo {
    * Adds every source that uses {@code FEATURE_LEVEL} for recompilation, because the compiler
    * inlines that constant.
    */
-  private static void addWhoHoldsTheConstant(Map<String, String> texts) throws IOException {
+  private static void addSourcesUsingFeatureLevel(Map<String, String> texts) throws IOException {
     try (Stream<Path> all = Files.walk(ROOT.resolve(CORE))) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
         String text = Files.readString(file);

@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
  * A simulated machine whose disk and clock persist while different releases are installed and run
  * on it.
  */
-final class Machine implements Program.Witness {
+final class Machine implements ApplicationProcess.Observer {
   static final int VOTERS = 3;
 
   /** A library build together with the application level of the program that embeds it. */
   record Release(ClassLoader build, int applicationLevel) {}
 
-  private record Running(Life life, ProcessDisk disk, Program program) {}
+  private record Running(Life life, ProcessDisk disk, ApplicationProcess program) {}
 
   private final Simulation simulation;
   private final SimulatedNetwork network;
-  private final Applied applied;
+  private final AppliedHistory applied;
   private final int slot;
   private final Prng random;
   private final SimulatedDisk disk;
@@ -44,12 +44,16 @@ final class Machine implements Program.Witness {
 
   private Release release;
   private @Nullable Running running;
-  private @Nullable String endedBecause;
-  private int lives;
-  private long lastCommand;
+  private @Nullable String stopReason;
+  private int startCount;
+  private long lastCommandIndex;
 
   Machine(
-      Simulation simulation, SimulatedNetwork network, Applied applied, int slot, Release first) {
+      Simulation simulation,
+      SimulatedNetwork network,
+      AppliedHistory applied,
+      int slot,
+      Release first) {
     this.simulation = simulation;
     this.network = network;
     this.applied = applied;
@@ -57,7 +61,7 @@ final class Machine implements Program.Witness {
     this.release = first;
     this.random = simulation.random("node " + slot);
     DiskTiming timing = new DiskTiming(random.split("timing"), 1_000_000);
-    this.disk = new SimulatedDisk(random.split("disk"), timing.forces(simulation, slot));
+    this.disk = new SimulatedDisk(random.split("disk"), timing.fsyncScheduler(simulation, slot));
     this.clock = new SimulatedClock(random.nextLong(1L << 50), random.nextLong(-200, 201));
     network.listen(Names.address(slot), slot);
   }
@@ -80,39 +84,47 @@ final class Machine implements Program.Witness {
   }
 
   void start() {
-    network.resetToTheDead(); // Make peers discard the previous process's handshake.
-    Life life = new Life(slot, ++lives);
+    network.resetDeadConnections(); // Make peers discard the previous process's handshake.
+    Life life = new Life(slot, ++startCount);
     ProcessDisk mounted = disk.mount();
     Transport transport = network.transport(life, Names.address(slot));
     // Reset the connection on undecodable entries, as the real transport does.
-    Bridge bridge =
-        new Bridge((call, why) -> transport.reset((GroupId) call.get(0), (Peer) call.get(1), why));
-    Program program = bridge.as(Program.class, Build.make(release.build(), Embedder.class));
+    ClassLoaderBridge bridge =
+        new ClassLoaderBridge(
+            (call, why) -> transport.reset((GroupId) call.get(0), (Peer) call.get(1), why));
+    ApplicationProcess program =
+        bridge.as(
+            ApplicationProcess.class,
+            BuildClassLoader.instantiate(release.build(), EmbeddingApplication.class));
     running = new Running(life, mounted, program);
-    endedBecause = null;
-    lastCommand = 0;
-    Prng own = random.split("life " + lives);
+    stopReason = null;
+    lastCommandIndex = 0;
+    Prng own = random.split("life " + startCount);
     program.listen(
         id(),
         new SimulatedEnvironment(simulation, life, clock, mounted, own, 100_000, 0),
         transport);
-    Program.Start first = slot < VOTERS ? Program.Start.BOOTSTRAP : Program.Start.JOIN;
-    endedBecause =
+    ApplicationProcess.StartMode first =
+        slot < VOTERS ? ApplicationProcess.StartMode.BOOTSTRAP : ApplicationProcess.StartMode.JOIN;
+    stopReason =
         program.open(
-            lives == 1 ? first : Program.Start.RESUME, VOTERS, release.applicationLevel(), this);
-    if (endedBecause != null) {
+            startCount == 1 ? first : ApplicationProcess.StartMode.RESUME,
+            VOTERS,
+            release.applicationLevel(),
+            this);
+    if (stopReason != null) {
       kill();
     }
   }
 
   /** Kills the process and, with probability 0.3, also cuts the power. */
   void kill() {
-    Running mine = running;
-    if (mine != null) {
+    Running process = running;
+    if (process != null) {
       running = null;
-      mine.life().end();
-      mine.disk().die();
-      network.crashed(mine.life());
+      process.life().end();
+      process.disk().die();
+      network.crashed(process.life());
       if (random.chance(0.3)) {
         disk.powerCut(random.nextDouble());
       } else {
@@ -123,13 +135,14 @@ final class Machine implements Program.Witness {
 
   @Override
   public void applied(long index, long command, long timeNanos, int applicationLevel, long state) {
-    lastCommand = index;
-    applied.by(id(), index, new Applied.Effect(command, timeNanos, applicationLevel, state));
+    lastCommandIndex = index;
+    applied.recordApplied(
+        id(), index, new AppliedHistory.Effect(command, timeNanos, applicationLevel, state));
   }
 
   @Override
   public void halted(String reason) {
-    endedBecause = reason;
+    stopReason = reason;
     simulation.world(simulation.now(), slot, "ends, halted", this::kill);
   }
 
@@ -137,28 +150,28 @@ final class Machine implements Program.Witness {
     return running != null;
   }
 
-  Program program() {
-    return Objects.requireNonNull(running, () -> id() + " is down: " + endedBecause).program();
+  ApplicationProcess program() {
+    return Objects.requireNonNull(running, () -> id() + " is down: " + stopReason).program();
   }
 
   /** Returns why the last start failed or the node halted, or null if neither happened. */
-  @Nullable String endedBecause() {
-    return endedBecause;
+  @Nullable String stopReason() {
+    return stopReason;
   }
 
   /** Returns the index of the last command applied since the process started. */
-  long lastCommand() {
-    return lastCommand;
+  long lastCommandIndex() {
+    return lastCommandIndex;
   }
 
   /** Returns whether the first page of any snapshot file contains the text. */
-  boolean hasInASnapshot(String words) {
+  boolean anySnapshotContains(String text) {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(directory)) {
       byte[] page = new byte[SimulatedFile.PAGE];
-      Objects.requireNonNull(disk.named(directory.resolve(name))).read(ByteBuffer.wrap(page), 0);
+      Objects.requireNonNull(disk.fileAt(directory.resolve(name))).read(ByteBuffer.wrap(page), 0);
       if (name.endsWith(".snapshot")
-          && new String(page, StandardCharsets.ISO_8859_1).contains(words)) {
+          && new String(page, StandardCharsets.ISO_8859_1).contains(text)) {
         return true;
       }
     }

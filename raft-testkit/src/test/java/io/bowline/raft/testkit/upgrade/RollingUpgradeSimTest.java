@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.testkit.upgrade.LevelTwo.Novelty;
+import io.bowline.raft.testkit.upgrade.LevelTwo.NewFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -22,36 +22,37 @@ class RollingUpgradeSimTest {
   @TempDir Path classes;
 
   @Test
-  void aGroupIsUpgradedWhileItServes() throws IOException {
-    play(LevelTwo.build(classes, Set.of()), 1, 3);
+  void rollingUpgradeSucceedsUnderLoad() throws IOException {
+    runSeeds(LevelTwo.build(classes, Set.of()), 1, 3);
   }
 
   @Test
   @Tag("long")
-  void inManyMoreOrders() throws IOException {
-    play(LevelTwo.build(classes, Set.of()), 4, Integer.getInteger("seeds", 60));
+  void rollingUpgradeSucceedsAcrossManySeeds() throws IOException {
+    runSeeds(LevelTwo.build(classes, Set.of()), 4, Integer.getInteger("seeds", 60));
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("long")
-  void aBuildThatDoesNotWaitForTheRaiseIsSeen(Novelty early) throws IOException {
-    Build careless = LevelTwo.build(classes, Set.of(early));
+  void detectsNewFormatWrittenBeforeLevelIncrease(NewFormat early) throws IOException {
+    BuildClassLoader faultyBuild = LevelTwo.build(classes, Set.of(early));
 
-    assertThatThrownBy(() -> play(careless, 1, 1))
+    assertThatThrownBy(() -> runSeeds(faultyBuild, 1, 1))
         .hasMessageContainingAll("WAITS_FOR_THE_RAISE", "the new " + early);
   }
 
-  private static void play(Build levelTwo, long first, int count) {
-    Build levelOne = new Build("level 1", null);
+  private static void runSeeds(BuildClassLoader levelTwo, long first, int count) {
+    BuildClassLoader levelOne = new BuildClassLoader("level 1", null);
     @SuppressWarnings("unchecked") // The class implements this interface in every build.
-    ObjLongConsumer<ClassLoader> story =
-        (ObjLongConsumer<ClassLoader>) Build.make(levelTwo, RollingUpgrade.Play.class);
-    Long asked = Long.getLong("seed");
-    for (int i = 0; i < (asked == null ? count : 1); i++) {
-      long seed = asked == null ? first + i : asked;
+    ObjLongConsumer<ClassLoader> scenario =
+        (ObjLongConsumer<ClassLoader>)
+            BuildClassLoader.instantiate(levelTwo, RollingUpgrade.EntryPoint.class);
+    Long requestedSeed = Long.getLong("seed");
+    for (int i = 0; i < (requestedSeed == null ? count : 1); i++) {
+      long seed = requestedSeed == null ? first + i : requestedSeed;
       try {
-        story.accept(levelOne, seed);
+        scenario.accept(levelOne, seed);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError("-Dseed=" + seed + ": " + e.getMessage(), e);
       }

@@ -34,10 +34,10 @@ final class Attacker {
   private final String from;
   private final InetSocketAddress to;
   private final SSLContext certificate;
-  private final Set<RawLine> lines = ConcurrentHashMap.newKeySet();
+  private final Set<RawHttp2Connection> connections = ConcurrentHashMap.newKeySet();
   private final AtomicLong tries = new AtomicLong();
-  private final AtomicLong greeted = new AtomicLong();
-  private byte[] overheard = {};
+  private final AtomicLong handshakes = new AtomicLong();
+  private byte[] recordedHandshake = {};
   private volatile boolean stopped;
 
   private Attacker(Path certificates, List<String> words)
@@ -45,7 +45,7 @@ final class Attacker {
     this.attack = Attack.valueOf(words.get(0));
     this.from = words.get(1);
     this.to = new InetSocketAddress(words.get(2), Integer.parseInt(words.get(3)));
-    this.certificate = RawLine.context(certificates.resolve(attack.holder));
+    this.certificate = RawHttp2Connection.context(certificates.resolve(attack.certificatePath));
   }
 
   public static void main(String[] args) throws IOException {
@@ -88,36 +88,36 @@ final class Attacker {
 
   private String stop() {
     stopped = true;
-    lines.forEach(RawLine::close);
-    return "tries=" + tries + " greeted=" + greeted;
+    connections.forEach(RawHttp2Connection::close);
+    return "tries=" + tries + " greeted=" + handshakes;
   }
 
   private void run() {
     while (!stopped) {
       try {
-        once();
+        attemptOnce();
       } catch (IOException refused) {
         // Rejection is expected; reconnect.
       } finally {
-        lines.forEach(RawLine::close);
-        lines.clear();
+        connections.forEach(RawHttp2Connection::close);
+        connections.clear();
       }
     }
   }
 
-  private RawLine connect() throws IOException {
+  private RawHttp2Connection connect() throws IOException {
     long number = tries.incrementAndGet();
-    RawLine line =
-        new RawLine(
+    RawHttp2Connection line =
+        new RawHttp2Connection(
             attack == Attack.MANY_ADDRESSES
                 ? "127.9." + (number >> 8 & 255) + "." + (number & 255)
                 : from,
             to);
-    lines.add(line);
+    connections.add(line);
     return line;
   }
 
-  private void once() throws IOException {
+  private void attemptOnce() throws IOException {
     switch (attack) {
       case EXPIRED,
           OTHER_CLUSTER,
@@ -131,7 +131,7 @@ final class Attacker {
       case GARBAGE -> raw(garbage());
       case REPLAY -> replay();
       case CONNECTS -> connect();
-      case SLOW_LORIS -> drip();
+      case SLOW_LORIS -> sendSlowly();
       case SILENT_STREAMS -> silentStreams(connect().tls(certificate));
       case ABSURD, HELLOS -> asPeer(connect().tls(certificate));
       case RESETS, SETTINGS, OVERSIZE, STREAMS, SESSIONS, UNFINISHED, UNREAD ->
@@ -139,15 +139,15 @@ final class Attacker {
     }
   }
 
-  private void hear(RawLine line) throws IOException {
-    if (!line.isGreeted()) {
+  private void awaitHello(RawHttp2Connection line) throws IOException {
+    if (!line.receivesHello()) {
       throw new IOException("refused");
     }
-    greeted.incrementAndGet();
+    handshakes.incrementAndGet();
   }
 
-  private static int hello(RawLine line) throws IOException {
-    int stream = line.open(RawLine.CLIENT);
+  private static int hello(RawHttp2Connection line) throws IOException {
+    int stream = line.open(RawHttp2Connection.CLIENT);
     line.send(
         stream,
         ClientBatch.newBuilder()
@@ -155,13 +155,13 @@ final class Attacker {
     return stream;
   }
 
-  private void client(RawLine line) throws IOException {
+  private void client(RawHttp2Connection line) throws IOException {
     hello(line);
-    hear(line);
+    awaitHello(line);
   }
 
-  private int peer(RawLine line, String id) throws IOException {
-    int stream = line.open(RawLine.PEER);
+  private int peer(RawHttp2Connection line, String id) throws IOException {
+    int stream = line.open(RawHttp2Connection.PEER);
     NodeHello.Builder hello =
         NodeHello.newBuilder()
             .setProtocol(2)
@@ -172,7 +172,7 @@ final class Attacker {
             .setConnection(1);
     line.send(
         stream, PeerBatch.newBuilder().addPackets(PeerPacket.newBuilder().setNodeHello(hello)));
-    hear(line);
+    awaitHello(line);
     return stream;
   }
 
@@ -183,28 +183,29 @@ final class Attacker {
   }
 
   private void raw(byte[] bytes) throws IOException {
-    RawLine line = connect();
+    RawHttp2Connection line = connect();
     line.write(bytes);
-    hear(line);
+    awaitHello(line);
   }
 
   private void replay() throws IOException {
-    if (overheard.length == 0) {
-      RawLine honest = new RawLine("127.0.0.1", to);
-      lines.add(honest);
+    if (recordedHandshake.length == 0) {
+      RawHttp2Connection honest = new RawHttp2Connection("127.0.0.1", to);
+      connections.add(honest);
       hello(honest.tls(certificate));
-      overheard = honest.isGreeted() ? honest.overheard.toByteArray() : overheard;
+      recordedHandshake =
+          honest.receivesHello() ? honest.recordedBytes.toByteArray() : recordedHandshake;
     }
-    raw(overheard);
+    raw(recordedHandshake);
   }
 
   /**
    * Starts a long TLS record on each connection, then sends one byte per second. Reopens closed
    * connections.
    */
-  private void drip() {
+  private void sendSlowly() {
     while (!stopped) {
-      for (int missing = 1_000 - lines.size(); missing > 0 && !stopped; missing--) {
+      for (int missing = 1_000 - connections.size(); missing > 0 && !stopped; missing--) {
         try {
           connect().write(new byte[] {22, 3, 1, 63, 0});
         } catch (IOException refused) {
@@ -212,27 +213,27 @@ final class Attacker {
         }
       }
       Wait.seconds(1);
-      for (RawLine line : List.copyOf(lines)) {
+      for (RawHttp2Connection line : List.copyOf(connections)) {
         try {
           line.write(new byte[1]);
         } catch (IOException closed) {
           line.close();
-          lines.remove(line);
+          connections.remove(line);
         }
       }
     }
   }
 
-  private void silentStreams(RawLine line) throws IOException {
+  private void silentStreams(RawHttp2Connection line) throws IOException {
     for (int i = 0; i < STREAMS; i++) {
-      line.open(RawLine.CLIENT);
+      line.open(RawHttp2Connection.CLIENT);
     }
-    hear(line);
+    awaitHello(line);
   }
 
-  private void asPeer(RawLine line) throws IOException {
+  private void asPeer(RawHttp2Connection line) throws IOException {
     int stream = peer(line, "n9");
-    line.listen();
+    line.discardInput();
     for (int i = 1; !stopped; i++) {
       PeerPacket.Builder packet = PeerPacket.newBuilder().setGroup(i);
       if (attack == Attack.HELLOS) {
@@ -260,33 +261,37 @@ final class Attacker {
     }
   }
 
-  private void asClient(RawLine line) throws IOException {
+  private void asClient(RawHttp2Connection line) throws IOException {
     client(line);
     if (attack != Attack.UNREAD) {
-      line.listen();
+      line.discardInput();
     }
     for (int i = 1; !stopped; i++) {
       switch (attack) {
         case RESETS ->
-            line.frame(RawLine.RST_STREAM, 0, line.open(RawLine.CLIENT), new byte[] {0, 0, 0, 8});
-        case SETTINGS -> line.frame(RawLine.SETTINGS, 0, 0, new byte[0]);
-        case OVERSIZE -> line.announce(hello(line), Integer.MAX_VALUE);
+            line.frame(
+                RawHttp2Connection.RST_STREAM,
+                0,
+                line.open(RawHttp2Connection.CLIENT),
+                new byte[] {0, 0, 0, 8});
+        case SETTINGS -> line.frame(RawHttp2Connection.SETTINGS, 0, 0, new byte[0]);
+        case OVERSIZE -> line.writeLengthPrefix(hello(line), Integer.MAX_VALUE);
         case UNFINISHED -> unfinished(line, hello(line));
-        case STREAMS -> keep(line, i);
-        default -> ask(line, i);
+        case STREAMS -> holdStreamsOpen(line, i);
+        default -> sendRequests(line, i);
       }
     }
   }
 
   /** Sends part of a message, staying within the stream's flow-control window. */
-  private static void unfinished(RawLine line, int stream) throws IOException {
-    line.announce(stream, 8 << 20);
+  private static void unfinished(RawHttp2Connection line, int stream) throws IOException {
+    line.writeLengthPrefix(stream, 8 << 20);
     for (int i = 0; i < 30; i++) {
-      line.frame(RawLine.DATA, 0, stream, new byte[RawLine.FRAME_BYTES]);
+      line.frame(RawHttp2Connection.DATA, 0, stream, new byte[RawHttp2Connection.FRAME_BYTES]);
     }
   }
 
-  private static void keep(RawLine line, int streams) throws IOException {
+  private static void holdStreamsOpen(RawHttp2Connection line, int streams) throws IOException {
     if (streams < STREAMS) {
       hello(line);
     } else {
@@ -299,8 +304,8 @@ final class Attacker {
    * Sends about 30,000 requests per second. Changes streams often, because a stream that exceeds
    * its flow-control window is reset.
    */
-  private void ask(RawLine line, int turn) throws IOException {
-    int stream = turn % 4 == 1 ? hello(line) : line.newest();
+  private void sendRequests(RawHttp2Connection line, int iteration) throws IOException {
+    int stream = iteration % 4 == 1 ? hello(line) : line.lastStreamId();
     ClientBatch.Builder batch = ClientBatch.newBuilder();
     batch.addRequestsBuilder().setId(1).setGroup(BenchNode.GROUP.value()).getGreetBuilder();
     for (int id = 2; id <= 250; id++) {

@@ -2,9 +2,9 @@ package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
-import io.bowline.raft.examples.lab.Authority;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 /** A cluster of server processes on empty directories, with a client and resource accounting. */
 final class BenchCluster implements AutoCloseable {
   /** Placeholder in JVM flags that expands to a per-node file name prefix. */
-  static final String OWN_FILE = "{node}";
+  static final String NODE_PATH_PLACEHOLDER = "{node}";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   final LocalCluster nodes;
   final RaftClient<byte[], Long> client;
 
   /** The cluster's CA, or null without TLS. */
-  final @Nullable Authority authority;
+  final @Nullable OpenSslCa authority;
 
   private final @Nullable Tls tls;
 
@@ -37,7 +37,7 @@ final class BenchCluster implements AutoCloseable {
    *
    * @param cpuSeconds CPU time of all servers, excluding JIT compilation
    * @param compilerSeconds CPU time of the servers' JIT compilers
-   * @param forces fsyncs on the leader
+   * @param fsyncs fsyncs on the leader
    * @param bytes bytes written by all servers, excluding log preallocation
    * @param zeros zero bytes written to preallocate logs
    * @param applied the leader's last applied index
@@ -46,17 +46,17 @@ final class BenchCluster implements AutoCloseable {
   record Usage(
       double cpuSeconds,
       double compilerSeconds,
-      long forces,
+      long fsyncs,
       long bytes,
       long zeros,
       long applied,
       long leaderTerm,
-      Garbage.Allocated allocated) {
+      GcStats.Allocated allocated) {
     Usage minus(Usage before) {
       return new Usage(
           cpuSeconds - before.cpuSeconds,
           compilerSeconds - before.compilerSeconds,
-          forces - before.forces,
+          fsyncs - before.fsyncs,
           bytes - before.bytes,
           zeros - before.zeros,
           applied - before.applied,
@@ -72,23 +72,23 @@ final class BenchCluster implements AutoCloseable {
   BenchCluster(Path directory, int size, List<String> flags, boolean withTls) throws IOException {
     LocalCluster.wipe(directory);
     List<String> jvmFlags = new ArrayList<>(flags);
-    this.authority = withTls ? new Authority(directory.resolve("certificates"), "bench") : null;
-    this.tls = authority == null ? null : Authority.tls(certify(authority, size));
+    this.authority = withTls ? new OpenSslCa(directory.resolve("certificates"), "bench") : null;
+    this.tls = authority == null ? null : OpenSslCa.tls(issueCertificates(authority, size));
     if (authority != null) {
       jvmFlags.add(BenchNode.tlsFlag(authority));
     }
     this.nodes =
         new LocalCluster(directory, size, (cluster, number) -> command(cluster, number, jvmFlags));
     nodes.startAll();
-    nodes.awaitLeader(PATIENCE);
-    this.client = clients().transport(transport()).open();
+    nodes.awaitLeader(TIMEOUT);
+    this.client = clientBuilder().transport(transport()).open();
   }
 
   /**
    * Issues new certificates for all nodes and the client. Returns the client's certificate
    * directory.
    */
-  static Path certify(Authority authority, int size) throws IOException {
+  static Path issueCertificates(OpenSslCa authority, int size) throws IOException {
     for (int node = 1; node <= size; node++) {
       authority.issue("node/n" + node);
     }
@@ -103,7 +103,7 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Pins the servers to CPU 0 and this process to CPU 1. */
-  void separate() {
+  void pinToSeparateCpus() {
     for (int number = 0; number < nodes.size(); number++) {
       NodeProcess.pin(nodes.process(number).pid(), "0");
     }
@@ -111,16 +111,16 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Returns a client builder that still needs a transport. */
-  RaftClientBuilder<byte[], Long> clients() {
+  RaftClientBuilder<byte[], Long> clientBuilder() {
     return RaftClient.builder()
         .group(BenchNode.GROUP)
-        .commands(Tally.OPAQUE)
+        .commands(CommandCounter.OPAQUE)
         .replies(Codec.int64())
         .addresses(nodes.addresses());
   }
 
   int leader() {
-    return nodes.awaitLeader(PATIENCE);
+    return nodes.awaitLeader(TIMEOUT);
   }
 
   /**
@@ -130,7 +130,7 @@ final class BenchCluster implements AutoCloseable {
     return Report.parse(
         nodes
             .process(number)
-            .ask(question, PATIENCE)
+            .ask(question, TIMEOUT)
             .orElseThrow(
                 () -> new IOException("a server does not answer: see " + nodes.log(number))));
   }
@@ -144,9 +144,9 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Waits until the node reaches the leader's current applied index. */
-  void awaitFollowing(int number) throws IOException {
+  void awaitCaughtUp(int number) throws IOException {
     long applied = ask(leader(), "status").number("applied");
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (ask(number, "status").number("applied") < applied) {
       if (System.nanoTime() - deadline > 0) {
         throw new IOException("a server does not catch up: see " + nodes.log(number));
@@ -161,8 +161,8 @@ final class BenchCluster implements AutoCloseable {
     arguments.add(cluster.data(number).toString());
     arguments.addAll(cluster.addresses());
     List<String> flags = new ArrayList<>(jvmFlags);
-    flags.replaceAll(flag -> flag.replace(OWN_FILE, cluster.data(number).toString()));
-    flags.add(Garbage.flag(gcLog(cluster, number)));
+    flags.replaceAll(flag -> flag.replace(NODE_PATH_PLACEHOLDER, cluster.data(number).toString()));
+    flags.add(GcStats.flag(gcLog(cluster, number)));
     return LocalCluster.java(flags, BenchNode.class.getName(), arguments);
   }
 
@@ -171,10 +171,10 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Returns all servers' GC pauses between two times, given in epoch milliseconds. */
-  List<Garbage.Pause> pauses(long from, long to) throws IOException {
-    List<Garbage.Pause> all = new ArrayList<>();
+  List<GcStats.Pause> pauses(long from, long to) throws IOException {
+    List<GcStats.Pause> all = new ArrayList<>();
     for (int number = 0; number < nodes.size(); number++) {
-      all.addAll(Garbage.pauses(gcLog(nodes, number), from, to));
+      all.addAll(GcStats.pauses(gcLog(nodes, number), from, to));
     }
     return all;
   }
@@ -188,14 +188,14 @@ final class BenchCluster implements AutoCloseable {
     Report leader = new Report(java.util.Map.of());
     for (int number = 0; number < nodes.size(); number++) {
       long pid = nodes.process(number).pid();
-      cpuSeconds += Machine.cpuSeconds(pid);
-      compilerSeconds += Machine.compilerSeconds(pid);
+      cpuSeconds += SystemStats.cpuSeconds(pid);
+      compilerSeconds += SystemStats.compilerSeconds(pid);
       Report report =
           nodes.report(number).orElseThrow(() -> new IOException("a server does not answer"));
       bytes += report.number("bytes");
       zeros += report.number("zeros");
       allocated += report.number("allocated");
-      if (report.leads() && report.number("term") >= leader.number("term")) {
+      if (report.isLeader() && report.number("term") >= leader.number("term")) {
         leader = report;
       }
     }
@@ -207,25 +207,25 @@ final class BenchCluster implements AutoCloseable {
         zeros,
         leader.number("applied"),
         leader.number("term"),
-        new Garbage.Allocated(
-            Garbage.allocatedBytes(),
+        new GcStats.Allocated(
+            GcStats.allocatedBytes(),
             leader.number("allocated"),
             allocated - leader.number("allocated")));
   }
 
-  long allForces() {
-    long forces = 0;
+  long totalFsyncs() {
+    long fsyncs = 0;
     for (int number = 0; number < nodes.size(); number++) {
-      forces += nodes.report(number).map(report -> report.number("forces")).orElse(0L);
+      fsyncs += nodes.report(number).map(report -> report.number("forces")).orElse(0L);
     }
-    return forces;
+    return fsyncs;
   }
 
   /** Resident memory of all servers together. */
   long residentBytes() throws IOException {
     long bytes = 0;
     for (int number = 0; number < nodes.size(); number++) {
-      bytes += Machine.residentBytes(nodes.process(number).pid());
+      bytes += SystemStats.residentBytes(nodes.process(number).pid());
     }
     return bytes;
   }

@@ -24,19 +24,19 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     subcommands = {
-      Restart.class,
-      Overload.class,
-      Endurance.class,
-      Kills.class,
-      RollingRestarts.class,
-      Terms.class,
-      StoppedFollower.class,
-      ReadModes.class,
-      ManyClients.class,
-      TlsSpeed.class,
-      Strangers.class,
-      Shouting.class,
-      ManyGroups.class
+      RecoveryBenchmark.class,
+      OverloadBenchmark.class,
+      EnduranceBenchmark.class,
+      LeaderKillBenchmark.class,
+      RollingRestartBenchmark.class,
+      LeaderStabilityBenchmark.class,
+      StoppedFollowerBenchmark.class,
+      ReadModeBenchmark.class,
+      ManyClientsBenchmark.class,
+      TlsBenchmark.class,
+      HostileTrafficBenchmark.class,
+      ClientFloodBenchmark.class,
+      MultiGroupBenchmark.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain implements Callable<Integer> {
@@ -87,11 +87,11 @@ final class BenchMain implements Callable<Integer> {
   List<String> jvm = List.of();
 
   public static void main(String[] args) {
-    System.exit(new CommandLine(new BenchMain()).execute(words(args)));
+    System.exit(new CommandLine(new BenchMain()).execute(splitArguments(args)));
   }
 
   /** Splits at whitespace only if the whole command line is one argument, as Maven passes it. */
-  static String[] words(String... args) {
+  static String[] splitArguments(String... args) {
     return args.length == 1
         ? Stream.of(args[0].split("\\s", -1)).filter(word -> !word.isEmpty()).toArray(String[]::new)
         : args;
@@ -100,14 +100,14 @@ final class BenchMain implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Files.createDirectories(directory);
-    String fileSystem = Machine.fileSystem(directory);
+    String fileSystem = SystemStats.fileSystem(directory);
     System.out.printf(
         "%s; Java %s, %d processors%n",
         fileSystem, Runtime.version(), Runtime.getRuntime().availableProcessors());
-    List<Row> measured = new ArrayList<>();
-    List<Row> rows;
+    List<WorkloadResult> measured = new ArrayList<>();
+    List<WorkloadResult> rows;
     long forces = 0;
-    FailOver.Result gaps;
+    FailoverBenchmark.Result gaps;
     try (ProgressBar bar = progress()) {
       for (int payload : payloads) {
         forces += measure(payload, measured, bar);
@@ -123,15 +123,16 @@ final class BenchMain implements Callable<Integer> {
     return 0;
   }
 
-  private static void print(List<Row> rows, FailOver.Result gaps) {
-    System.out.println(Row.HEADER);
+  private static void print(List<WorkloadResult> rows, FailoverBenchmark.Result gaps) {
+    System.out.println(WorkloadResult.HEADER);
     rows.forEach(row -> System.out.println(row.markdown()));
-    System.out.println(Garbage.HEADER);
-    rows.forEach(row -> System.out.println(row.garbage().markdown(row.cell())));
-    System.out.println(gaps.sentence());
+    System.out.println(GcStats.HEADER);
+    rows.forEach(row -> System.out.println(row.gcStats().markdown(row.cell())));
+    System.out.println(gaps.summary());
   }
 
-  private static void write(Path results, String fileSystem, List<Row> rows, FailOver.Result gaps)
+  private static void write(
+      Path results, String fileSystem, List<WorkloadResult> rows, FailoverBenchmark.Result gaps)
       throws IOException {
     List<String> lines = new ArrayList<>();
     rows.forEach(row -> lines.add(row.json().put("file_system", fileSystem).toString()));
@@ -142,10 +143,10 @@ final class BenchMain implements Callable<Integer> {
   /**
    * Measures every workload of one payload size on a new cluster. Returns the total fsync count.
    */
-  private long measure(int payload, List<Row> rows, ProgressBar bar) throws IOException {
+  private long measure(int payload, List<WorkloadResult> rows, ProgressBar bar) throws IOException {
     bar.setExtraMessage(payload + " B");
     try (BenchCluster cluster = new BenchCluster(directory.resolve("cells"), nodes, jvm)) {
-      Meter meter = new Meter(cluster, warmup, seconds, bar::stepBy);
+      WorkloadRunner meter = new WorkloadRunner(cluster, warmup, seconds, bar::stepBy);
       meter.prewarm(prewarm);
       for (int n : outstanding) {
         rows.add(meter.measure(new Cell(Cell.Op.WRITE, payload, n)));
@@ -155,7 +156,7 @@ final class BenchMain implements Callable<Integer> {
           rows.add(meter.measure(new Cell(Cell.Op.READ, 0, n)));
         }
       }
-      return cluster.allForces();
+      return cluster.totalFsyncs();
     }
   }
 
@@ -163,31 +164,32 @@ final class BenchMain implements Callable<Integer> {
    * Adds raw disk and gRPC throughput to each result, measured after the same warm-up with no
    * cluster running.
    */
-  private List<Row> withLimits(List<Row> rows, ProgressBar bar) throws IOException {
+  private List<WorkloadResult> withLimits(List<WorkloadResult> rows, ProgressBar bar)
+      throws IOException {
     bar.setExtraMessage("limits");
-    List<Row> judged = new ArrayList<>();
-    try (EchoLimit echo = new EchoLimit(directory.resolve("echo.log"))) {
+    List<WorkloadResult> judged = new ArrayList<>();
+    try (GrpcBaseline echo = new GrpcBaseline(directory.resolve("echo.log"))) {
       echo.prewarm(prewarm);
-      for (Row row : rows) {
+      for (WorkloadResult row : rows) {
         int bytes = Math.max(8, row.cell().payloadBytes());
         int n = row.cell().outstanding();
         judged.add(
-            row.within(
-                DiskLimit.entriesPerSecond(directory, bytes, n, 1),
+            row.withBaselines(
+                DiskBaseline.entriesPerSecond(directory, bytes, n, 1),
                 echo.payloadsPerSecond(bytes, n, Math.min(2, seconds))));
       }
     }
     return judged;
   }
 
-  private FailOver.Result failOver(ProgressBar bar) throws IOException {
+  private FailoverBenchmark.Result failOver(ProgressBar bar) throws IOException {
     if (failovers <= 0) {
-      return new FailOver.Result(List.of(), List.of(0L, 0L, 0L));
+      return new FailoverBenchmark.Result(List.of(), List.of(0L, 0L, 0L));
     }
     bar.setExtraMessage("fail-over");
     try (BenchCluster cluster = new BenchCluster(directory.resolve("failover"), nodes, jvm)) {
-      new Meter(cluster, warmup, seconds, bar::stepBy).prewarm(prewarm);
-      return new FailOver(cluster).run(failovers);
+      new WorkloadRunner(cluster, warmup, seconds, bar::stepBy).prewarm(prewarm);
+      return new FailoverBenchmark(cluster).run(failovers);
     }
   }
 

@@ -4,7 +4,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.lab.Authority;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -32,7 +32,7 @@ final class BenchNode {
   private BenchNode() {}
 
   /** Returns the JVM flag that enables TLS on a server. */
-  static String tlsFlag(Authority authority) {
+  static String tlsFlag(OpenSslCa authority) {
     return "-D" + CERTIFICATES + "=" + authority.directory();
   }
 
@@ -41,7 +41,7 @@ final class BenchNode {
     GrpcTransport.Builder builder = GrpcTransport.builder().listen(self.address());
     return (certificates == null
             ? builder.plaintext()
-            : builder.tls(Authority.tls(Path.of(certificates, "node", self.id().value()))))
+            : builder.tls(OpenSslCa.tls(Path.of(certificates, "node", self.id().value()))))
         .build();
   }
 
@@ -54,7 +54,7 @@ final class BenchNode {
     int number = Integer.parseInt(args[0]);
     Path directory = Path.of(args[1]);
     List<String> addresses = List.of(args).subList(2, args.length);
-    CountingDisk disk = new CountingDisk(Stalls.watchedIfAsked(new FileDisk()));
+    CountingDisk disk = new CountingDisk(StallMonitor.monitorIfEnabled(new FileDisk()));
     GrpcTransport transport = transport(member(number, addresses));
     try (RaftHost host =
         RaftHost.builder()
@@ -64,8 +64,8 @@ final class BenchNode {
             .disk(disk)
             .open()) {
       RaftNode<byte[], Long> node =
-          host.group(GROUP, new Tally())
-              .commands(Tally.OPAQUE)
+          host.group(GROUP, new CommandCounter())
+              .commands(CommandCounter.OPAQUE)
               .replies(Codec.int64())
               .directory(directory)
               .bootstrapOrResume(membership(addresses));
@@ -75,7 +75,7 @@ final class BenchNode {
               switch (question) {
                 case "snapshot" -> node.snapshot().join().toString();
                 case "memory" ->
-                    "live=" + Garbage.liveHeapBytes() + " direct=" + Garbage.directBytes();
+                    "live=" + GcStats.liveHeapBytes() + " direct=" + GcStats.directBytes();
                 default -> report(node.status().join(), disk);
               });
     }
@@ -109,14 +109,14 @@ final class BenchNode {
         + " applied="
         + status.lastApplied()
         + " forces="
-        + disk.forces()
+        + disk.fsyncs()
         + " bytes="
         + disk.bytesWritten()
         + " zeros="
         + disk.zerosWritten()
         + " allocated="
-        + Garbage.allocatedBytes()
+        + GcStats.allocatedBytes()
         + " heap="
-        + Garbage.heapBytesAfterCollection();
+        + GcStats.heapBytesAfterCollection();
   }
 }

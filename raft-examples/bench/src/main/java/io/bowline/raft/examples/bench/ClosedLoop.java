@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClosedLoop {
   private static final long RETRY_MILLIS = 10;
-  private static final long HIGHEST_NANOS = TimeUnit.MINUTES.toNanos(2);
+  private static final long MAX_LATENCY_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   private final Supplier<CompletableFuture<Outcome<Long>>> call;
   private final AtomicInteger inFlight = new AtomicInteger();
-  private final Recorder latency = new Recorder(HIGHEST_NANOS, 3);
+  private final Recorder latency = new Recorder(MAX_LATENCY_NANOS, 3);
   final LongAdder committed = new LongAdder();
   final LongAdder notCommitted = new LongAdder();
   final LongAdder unknown = new LongAdder();
@@ -92,14 +92,14 @@ final class ClosedLoop {
       return;
     }
     long begin = System.nanoTime();
-    var unused = call.get().whenComplete((outcome, failure) -> settle(begin, outcome));
+    var unused = call.get().whenComplete((outcome, failure) -> onCompletion(begin, outcome));
   }
 
-  private void settle(long begin, @Nullable Outcome<Long> outcome) {
+  private void onCompletion(long begin, @Nullable Outcome<Long> outcome) {
     long now = System.nanoTime();
     if (count(outcome, now)) {
       if (measuring) {
-        latency.recordValue(Math.min(now - begin, HIGHEST_NANOS));
+        latency.recordValue(Math.min(now - begin, MAX_LATENCY_NANOS));
       }
       next();
     } else {

@@ -15,7 +15,7 @@ final class CountingDisk extends ForwardingDisk {
 
   private final LongAdder bytes = new LongAdder();
   private final LongAdder zeros = new LongAdder();
-  private final LongAdder forces = new LongAdder();
+  private final LongAdder fsyncs = new LongAdder();
 
   CountingDisk(Disk disk) {
     super(disk);
@@ -30,8 +30,8 @@ final class CountingDisk extends ForwardingDisk {
     return zeros.sum();
   }
 
-  long forces() {
-    return forces.sum();
+  long fsyncs() {
+    return fsyncs.sum();
   }
 
   @Override
@@ -61,13 +61,13 @@ final class CountingDisk extends ForwardingDisk {
 
     @Override
     public void force() throws IOException {
-      forces.increment();
+      fsyncs.increment();
       super.force();
     }
 
     @Override
     public void force(Completion done) {
-      forces.increment();
+      fsyncs.increment();
       super.force(done);
     }
   }

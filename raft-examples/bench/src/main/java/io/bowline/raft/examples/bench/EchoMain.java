@@ -14,8 +14,8 @@ final class EchoMain {
     Server server =
         Grpc.newServerBuilderForPort(Integer.parseInt(args[0]), InsecureServerCredentials.create())
             .directExecutor()
-            .maxInboundMessageSize(EchoLimit.MAX_MESSAGE_BYTES)
-            .addService(Echo.service())
+            .maxInboundMessageSize(GrpcBaseline.MAX_MESSAGE_BYTES)
+            .addService(EchoService.service())
             .build()
             .start();
     ParentLink.serve(question -> "listening");

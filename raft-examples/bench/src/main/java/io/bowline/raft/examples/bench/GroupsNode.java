@@ -35,11 +35,11 @@ final class GroupsNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
 
   private final RaftHost host;
-  private final SerialDisk disk;
+  private final SerialFsyncDisk disk;
   private final Set<GroupId> serving = ConcurrentHashMap.newKeySet();
   private final AtomicLong elections = new AtomicLong();
 
-  private GroupsNode(RaftHost host, SerialDisk disk) {
+  private GroupsNode(RaftHost host, SerialFsyncDisk disk) {
     this.host = host;
     this.disk = disk;
   }
@@ -55,7 +55,7 @@ final class GroupsNode {
             .mapToObj(i -> Member.voter(NodeId.of("n" + (i + 1)), addresses.get(i)))
             .toArray(Member[]::new);
     Member self = members[Integer.parseInt(args[0])];
-    SerialDisk disk = new SerialDisk(new FileDisk());
+    SerialFsyncDisk disk = new SerialFsyncDisk(new FileDisk());
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(ClusterId.of("bench"))
@@ -68,7 +68,7 @@ final class GroupsNode {
       IntStream.range(0, Integer.parseInt(args[2]))
           .forEach(number -> groups.put(group(number), Membership.of(members)));
       node.open(Path.of(args[1]), groups, args[3].equals("shared"));
-      ParentLink.serve(node::answer);
+      ParentLink.serve(node::handleCommand);
     }
   }
 
@@ -76,22 +76,22 @@ final class GroupsNode {
       throws RaftException {
     if (isShared) {
       var unused =
-          host.directory(data, StorageOptions.defaults(), (on, group) -> describe(group))
+          host.directory(data, StorageOptions.defaults(), (on, group) -> groupBuilder(group))
               .bootstrapOrResumeAll(groups, count -> {})
               .thenAccept(
                   outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
     }
     for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
-      describe(group.getKey())
+      groupBuilder(group.getKey())
           .directory(data.resolve(group.getKey().value()))
           .bootstrapOrResume(group.getValue());
     }
   }
 
-  private GroupBuilder<byte[], Long> describe(GroupId group) {
-    return host.group(group, new Tally())
-        .commands(Tally.OPAQUE)
+  private GroupBuilder<byte[], Long> groupBuilder(GroupId group) {
+    return host.group(group, new CommandCounter())
+        .commands(CommandCounter.OPAQUE)
         .replies(Codec.int64())
         .snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES))
         .listener(
@@ -108,11 +108,11 @@ final class GroupsNode {
             });
   }
 
-  private String answer(String question) {
+  private String handleCommand(String question) {
     switch (question) {
-      case "slow", "fast" -> disk.slow(question.equals("slow"));
+      case "slow", "fast" -> disk.setSlow(question.equals("slow"));
       case "heap" -> {
-        return "heap=" + Garbage.liveHeapBytes();
+        return "heap=" + GcStats.liveHeapBytes();
       }
       case "close" -> {
         return "closed=" + (host.close(Duration.ofSeconds(30)) ? 1 : 0);

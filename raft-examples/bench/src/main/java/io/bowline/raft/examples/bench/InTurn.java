@@ -31,11 +31,11 @@ final class InTurn {
       System.out.println(System.getProperty("java.class.path"));
       return;
     }
-    BufferedReader questions =
+    BufferedReader commands =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     try (BenchCluster cluster = new BenchCluster(Path.of(args[0]), NODES, List.of("-Xmx1g"))) {
       System.out.println("ready");
-      for (String line = questions.readLine(); line != null; line = questions.readLine()) {
+      for (String line = commands.readLine(); line != null; line = commands.readLine()) {
         String[] words = line.split(" ", -1);
         Cell cell =
             new Cell(
@@ -51,10 +51,10 @@ final class InTurn {
       throws IOException {
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());
     loop.start(cell.outstanding());
-    pass(LEAD_IN_SECONDS);
+    sleepSeconds(LEAD_IN_SECONDS);
     long before = loop.committed.sum();
     long begin = System.nanoTime();
-    pass(seconds);
+    sleepSeconds(seconds);
     double rate = (loop.committed.sum() - before) * 1e9 / (System.nanoTime() - begin);
     if (!loop.drain(DRAIN_SECONDS)) {
       throw new IOException("calls of " + cell + " hang: look at the servers' logs");
@@ -62,7 +62,7 @@ final class InTurn {
     return rate;
   }
 
-  private static void pass(double seconds) {
+  private static void sleepSeconds(double seconds) {
     long end = System.nanoTime() + (long) (seconds * 1e9);
     for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
       LockSupport.parkNanos(left);

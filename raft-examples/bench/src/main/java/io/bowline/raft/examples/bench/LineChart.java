@@ -27,15 +27,15 @@ final class LineChart<T> {
             .yAxisTitle(unit)
             .build();
     this.samples = samples;
-    this.seconds = figures(seconds);
+    this.seconds = values(seconds);
   }
 
-  private double[] figures(ToDoubleFunction<T> figure) {
-    return samples.stream().mapToDouble(figure).toArray();
+  private double[] values(ToDoubleFunction<T> metric) {
+    return samples.stream().mapToDouble(metric).toArray();
   }
 
-  LineChart<T> line(String name, ToDoubleFunction<T> figure) {
-    chart.addSeries(name, seconds, figures(figure)).setMarker(SeriesMarkers.NONE);
+  LineChart<T> line(String name, ToDoubleFunction<T> metric) {
+    chart.addSeries(name, seconds, values(metric)).setMarker(SeriesMarkers.NONE);
     return this;
   }
 

@@ -1,8 +1,8 @@
 package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.Gaps;
-import io.bowline.raft.examples.lab.Pace;
+import io.bowline.raft.examples.lab.AckGapTracker;
+import io.bowline.raft.examples.lab.OpenLoopDriver;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -26,17 +26,18 @@ final class OpenLoop implements AutoCloseable {
   /** Matches the number of replies that a session caches. */
   private static final int IN_FLIGHT = 4_096;
 
-  final Gaps gaps = new Gaps();
+  final AckGapTracker gaps = new AckGapTracker();
   private final BenchCluster cluster;
   private final byte[] payload = new byte[32];
   private final GrpcClientTransport transport;
-  private final Pace pace;
+  private final OpenLoopDriver pace;
   private final List<RaftClient<byte[], Long>> clients = new ArrayList<>();
   private final Recorder latency = new Recorder(3);
   private final LongAdder sent = new LongAdder();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final BitSet told = new BitSet(); // Guarded by itself. Bit 0 is this load's first reply.
+  private final BitSet seenReplies =
+      new BitSet(); // Guarded by itself. Bit 0 is this load's first reply.
   private final long countBefore;
   private volatile String lastFailure = "";
 
@@ -44,12 +45,12 @@ final class OpenLoop implements AutoCloseable {
   OpenLoop(BenchCluster cluster, boolean standby) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.transport = cluster.transport();
-    this.pace = new Pace(transport);
+    this.pace = new OpenLoopDriver(transport);
     this.countBefore = count(cluster.client);
     for (int i = 0; i < CLIENTS; i++) {
       clients.add(
           cluster
-              .clients()
+              .clientBuilder()
               .transport(pace.transport())
               .callbackExecutor(Runnable::run)
               .standby(standby)
@@ -72,16 +73,16 @@ final class OpenLoop implements AutoCloseable {
   private void write(RaftClient<byte[], Long> client) {
     long begin = System.nanoTime();
     sent.increment();
-    var unused = client.submit(payload).thenAccept(outcome -> ended(begin, outcome));
+    var unused = client.submit(payload).thenAccept(outcome -> onCompletion(begin, outcome));
   }
 
-  private void ended(long beginNanos, Outcome<Long> outcome) {
+  private void onCompletion(long beginNanos, Outcome<Long> outcome) {
     if (outcome instanceof Outcome.Committed<Long> done) {
       long now = System.nanoTime();
       gaps.acknowledged(now);
       latency.recordValue(now - beginNanos);
-      synchronized (told) {
-        told.set(Math.toIntExact(done.reply() - countBefore - 1));
+      synchronized (seenReplies) {
+        seenReplies.set(Math.toIntExact(done.reply() - countBefore - 1));
       }
       acknowledged.increment();
     } else {
@@ -108,18 +109,18 @@ final class OpenLoop implements AutoCloseable {
   }
 
   /** Stops the load and checks that no call failed, was lost or was applied twice. */
-  void end(Bounds bounds) throws IOException, InterruptedException {
+  void stopAndVerify(TargetChecker bounds) throws IOException, InterruptedException {
     pace.close();
     awaitBacklog();
     long applied = count(cluster.client) - countBefore;
     int distinct;
-    synchronized (told) {
-      distinct = told.cardinality();
+    synchronized (seenReplies) {
+      distinct = seenReplies.cardinality();
     }
-    bounds.hold(
+    bounds.check(
         failed.sum() == 0, failed.sum() + " of " + sent.sum() + " calls failed" + lastFailure);
     // A failed call may still have been applied.
-    bounds.hold(
+    bounds.check(
         distinct == acknowledged.sum() && applied >= distinct && applied <= sent.sum(),
         "nothing is lost or doubled: "
             + acknowledged.sum()

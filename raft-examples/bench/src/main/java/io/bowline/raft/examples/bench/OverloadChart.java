@@ -5,23 +5,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Charts memory use and call outcomes for {@link Overload}. */
+/** Charts memory use and call outcomes for {@link OverloadBenchmark}. */
 final class OverloadChart {
   private OverloadChart() {}
 
-  static void save(Path directory, String slow, List<Sample> samples) throws IOException {
+  static void save(Path directory, String slow, List<OverloadSample> samples) throws IOException {
     if (samples.isEmpty()) {
       return;
     }
     String title = "a slow " + slow.toLowerCase(Locale.ROOT);
-    new LineChart<>(title, "MiB", samples, Sample::seconds)
-        .line("heap after a collection", Sample::heapMebibytes)
-        .line("waiting bytes", Sample::waitingMebibytes)
+    new LineChart<>(title, "MiB", samples, OverloadSample::seconds)
+        .line("heap after a collection", OverloadSample::heapMebibytes)
+        .line("waiting bytes", OverloadSample::waitingMebibytes)
         .save(directory, slow + "-memory");
-    new LineChart<>(title, "calls/s", samples, Sample::seconds)
-        .line("committed", Sample::committed)
-        .line("refused", Sample::refused)
-        .line("unknown", Sample::unknown)
+    new LineChart<>(title, "calls/s", samples, OverloadSample::seconds)
+        .line("committed", OverloadSample::committed)
+        .line("refused", OverloadSample::refused)
+        .line("unknown", OverloadSample::unknown)
         .save(directory, slow + "-calls");
   }
 }

@@ -24,7 +24,7 @@ final class SlowDisk extends ForwardingDisk {
   }
 
   private final class SlowFile extends ForwardingDiskFile {
-    private long unforced;
+    private long unsyncedBytes;
 
     SlowFile(DiskFile file) {
       super(file);
@@ -32,7 +32,7 @@ final class SlowDisk extends ForwardingDisk {
 
     @Override
     public void write(ByteBuffer bytes, long position) throws IOException {
-      unforced += isZeros(bytes) ? 0 : bytes.remaining(); // Preallocation does not count.
+      unsyncedBytes += isZeros(bytes) ? 0 : bytes.remaining(); // Preallocation does not count.
       super.write(bytes, position);
     }
 
@@ -58,8 +58,8 @@ final class SlowDisk extends ForwardingDisk {
     }
 
     private void await() {
-      long end = System.nanoTime() + (long) (1e9 * unforced / bytesPerSecond);
-      unforced = 0;
+      long end = System.nanoTime() + (long) (1e9 * unsyncedBytes / bytesPerSecond);
+      unsyncedBytes = 0;
       for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
         LockSupport.parkNanos(left);
       }

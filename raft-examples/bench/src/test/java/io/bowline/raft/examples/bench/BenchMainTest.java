@@ -7,9 +7,10 @@ import org.junit.jupiter.api.Test;
 class BenchMainTest {
   @Test
   void splitsOnlyASingleArgument() {
-    assertThat(BenchMain.words("--jvm", "-Xmx1g -Xms1g")).containsExactly("--jvm", "-Xmx1g -Xms1g");
-    assertThat(BenchMain.words("endurance  --minutes 10"))
+    assertThat(BenchMain.splitArguments("--jvm", "-Xmx1g -Xms1g"))
+        .containsExactly("--jvm", "-Xmx1g -Xms1g");
+    assertThat(BenchMain.splitArguments("endurance  --minutes 10"))
         .containsExactly("endurance", "--minutes", "10");
-    assertThat(BenchMain.words("")).isEmpty();
+    assertThat(BenchMain.splitArguments("")).isEmpty();
   }
 }

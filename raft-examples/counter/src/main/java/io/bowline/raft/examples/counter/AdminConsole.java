@@ -41,7 +41,7 @@ final class AdminConsole {
   }
 
   /** Runs a command line. The future yields the text to print, including for errors. */
-  CompletableFuture<String> answer(String line) {
+  CompletableFuture<String> execute(String line) {
     CompletableFuture<String> answer;
     try {
       answer = run(line);
@@ -56,7 +56,7 @@ final class AdminConsole {
   }
 
   private CompletableFuture<String> run(String line) {
-    RaftAdmin admin = node.admin().onProgress(eachSecond());
+    RaftAdmin admin = node.admin().onProgress(throttledProgressListener());
     List<String> words = new ArrayList<>();
     for (String word : line.trim().split("\\s+", -1)) {
       if (word.startsWith("--")) {
@@ -68,7 +68,7 @@ final class AdminConsole {
     if (words.equals(List.of("help"))) {
       return completedFuture(HELP);
     } else if (words.equals(List.of("members"))) {
-      return node.status().thenApply(MemberLines::of);
+      return node.status().thenApply(MembershipFormatter::format);
     } else if (words.equals(List.of("cancel"))) {
       admin.cancel();
       return completedFuture("cancelled this node's pending membership change, if any");
@@ -78,18 +78,18 @@ final class AdminConsole {
     }
     if (!words.isEmpty() && words.get(0).equals("transfer") && words.size() <= 2) {
       return (words.size() == 1 ? admin.transfer() : admin.transfer(id(words, 1)))
-          .thenApply(AdminConsole::told);
+          .thenApply(AdminConsole::formatTransfer);
     }
-    return wish(admin, words).thenApply(AdminConsole::text);
+    return changeMembership(admin, words).thenApply(AdminConsole::format);
   }
 
   /** Prints catch-up progress at most once per second; the leader reports it on every heartbeat. */
-  private Consumer<CatchUp> eachSecond() {
-    AtomicLong told = new AtomicLong(System.nanoTime());
+  private Consumer<CatchUp> throttledProgressListener() {
+    AtomicLong lastPrintedNanos = new AtomicLong(System.nanoTime());
     return now -> {
-      if (System.nanoTime() - told.get() >= TimeUnit.SECONDS.toNanos(1)) {
-        told.set(System.nanoTime());
-        progress.accept(MemberLines.of(now));
+      if (System.nanoTime() - lastPrintedNanos.get() >= TimeUnit.SECONDS.toNanos(1)) {
+        lastPrintedNanos.set(System.nanoTime());
+        progress.accept(MembershipFormatter.format(now));
       }
     };
   }
@@ -105,25 +105,28 @@ final class AdminConsole {
     };
   }
 
-  private static CompletableFuture<MembershipOutcome> wish(RaftAdmin admin, List<String> w) {
-    String name = w.isEmpty() ? "" : w.get(0);
-    if (name.equals("describe") && w.size() > 2) {
-      return admin.describe(id(w, 1), Integer.parseInt(w.get(2)), w.subList(3, w.size()));
+  private static CompletableFuture<MembershipOutcome> changeMembership(
+      RaftAdmin admin, List<String> words) {
+    String name = words.isEmpty() ? "" : words.get(0);
+    if (name.equals("describe") && words.size() > 2) {
+      return admin.describe(
+          id(words, 1), Integer.parseInt(words.get(2)), words.subList(3, words.size()));
     }
-    return switch (name + "/" + (w.size() - 1)) {
-      case "add/2" -> admin.add(id(w, 1), w.get(2));
-      case "add-learner/2" -> admin.addLearner(id(w, 1), w.get(2));
-      case "replace/3" -> admin.replace(id(w, 1), id(w, 2), w.get(3));
-      case "move/2" -> admin.move(id(w, 1), w.get(2));
-      case "promote/1" -> admin.promote(id(w, 1));
-      case "demote/1" -> admin.demote(id(w, 1));
-      case "remove/1" -> admin.remove(id(w, 1));
-      case "remove-learner/1" -> admin.removeLearner(id(w, 1));
-      case "set/2" -> set(admin, w.get(1), Long.parseLong(w.get(2)));
-      case "raise-feature-level/1" -> admin.raiseFeatureLevel(Integer.parseInt(w.get(1)));
-      case "raise-application-level/1" -> admin.raiseApplicationLevel(Integer.parseInt(w.get(1)));
+    return switch (name + "/" + (words.size() - 1)) {
+      case "add/2" -> admin.add(id(words, 1), words.get(2));
+      case "add-learner/2" -> admin.addLearner(id(words, 1), words.get(2));
+      case "replace/3" -> admin.replace(id(words, 1), id(words, 2), words.get(3));
+      case "move/2" -> admin.move(id(words, 1), words.get(2));
+      case "promote/1" -> admin.promote(id(words, 1));
+      case "demote/1" -> admin.demote(id(words, 1));
+      case "remove/1" -> admin.remove(id(words, 1));
+      case "remove-learner/1" -> admin.removeLearner(id(words, 1));
+      case "set/2" -> set(admin, words.get(1), Long.parseLong(words.get(2)));
+      case "raise-feature-level/1" -> admin.raiseFeatureLevel(Integer.parseInt(words.get(1)));
+      case "raise-application-level/1" ->
+          admin.raiseApplicationLevel(Integer.parseInt(words.get(1)));
       default ->
-          throw new IllegalArgumentException("invalid command '" + String.join(" ", w) + "'");
+          throw new IllegalArgumentException("invalid command '" + String.join(" ", words) + "'");
     };
   }
 
@@ -160,7 +163,7 @@ final class AdminConsole {
         lifetime, sessions, replies, bytes, lease, old.featureLevel(), old.applicationLevel());
   }
 
-  private static String told(TransferOutcome outcome) {
+  private static String formatTransfer(TransferOutcome outcome) {
     if (outcome instanceof TransferOutcome.Done done) {
       return "done: " + done.leader() + " leads in term " + done.term();
     } else if (outcome instanceof TransferOutcome.Refused refused) {
@@ -169,11 +172,11 @@ final class AdminConsole {
     return "unknown: " + ((TransferOutcome.Unknown) outcome).reason();
   }
 
-  private static String text(MembershipOutcome outcome) {
+  private static String format(MembershipOutcome outcome) {
     if (outcome instanceof MembershipOutcome.Done done) {
-      return "done at index " + done.index() + ": " + text(done.membership());
+      return "done at index " + done.index() + ": " + format(done.membership());
     } else if (outcome instanceof MembershipOutcome.Conflict other) {
-      return "conflict with index " + other.index() + ": " + text(other.membership());
+      return "conflict with index " + other.index() + ": " + format(other.membership());
     } else if (outcome instanceof MembershipOutcome.Refused refused) {
       return "refused " + refused.reason() + ": " + refused.message();
     }
@@ -184,7 +187,7 @@ final class AdminConsole {
         + unknown.readIndex();
   }
 
-  private static String text(Membership members) {
+  private static String format(Membership members) {
     return members.members().stream().map(m -> m.id() + " " + m.role()).collect(joining(", "));
   }
 }

@@ -21,14 +21,14 @@ final class BackupFile {
           FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
       return admin
           .backup(Channels.newOutputStream(out))
-          .thenApplyAsync(outcome -> end(outcome, out, file));
+          .thenApplyAsync(outcome -> finish(outcome, out, file));
     } catch (IOException e) {
       return CompletableFuture.completedFuture(
           "refused: " + e + "; choose a writable path that does not exist yet");
     }
   }
 
-  private static String end(BackupOutcome outcome, FileChannel out, Path file) {
+  private static String finish(BackupOutcome outcome, FileChannel out, Path file) {
     try (out) {
       if (outcome instanceof BackupOutcome.Written written) {
         out.force(true);

@@ -29,12 +29,13 @@ abstract class ClientCommands {
   /** Shared by all clients in this process and never closed. */
   static final GrpcClientTransport TRANSPORT = GrpcClientTransport.plaintext();
 
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /** A blocking client call. */
   @FunctionalInterface
-  private interface Question {
-    Outcome<List<Count>> ask(RaftClient<Command, List<Count>> client) throws InterruptedException;
+  private interface ClientCall {
+    Outcome<List<Count>> execute(RaftClient<Command, List<Count>> client)
+        throws InterruptedException;
   }
 
   @Option(
@@ -79,35 +80,35 @@ abstract class ClientCommands {
   public int add(
       @Parameters(paramLabel = "NAME") String name, @Parameters(paramLabel = "N") long number)
       throws InterruptedException {
-    return ask(client -> client.submitAndWait(new Command(name, number)));
+    return execute(client -> client.submitAndWait(new Command(name, number)));
   }
 
   @CommandLine.Command(description = "Prints a counter.")
   public int get(@Parameters(paramLabel = "NAME") String name) throws InterruptedException {
-    return ask(client -> client.queryAndWait(new Command(name, 0)));
+    return execute(client -> client.queryAndWait(new Command(name, 0)));
   }
 
   @CommandLine.Command(description = "Prints the highest counters.")
   public int top(@Option(names = "--limit", defaultValue = "10") long limit)
       throws InterruptedException {
-    return ask(client -> client.queryAndWait(new Command("", limit)));
+    return execute(client -> client.queryAndWait(new Command("", limit)));
   }
 
   @CommandLine.Command(description = "Prints the status of each node.")
   public int status() {
-    boolean served = false;
+    boolean hasLeader = false;
     for (Map.Entry<String, String> node : nodes.entrySet()) {
-      String said = said(node.getValue());
-      served |= said.startsWith("leads");
+      String nodeStatus = probeStatus(node.getValue());
+      hasLeader |= nodeStatus.startsWith("leads");
       System.out.println(
-          node.getKey() + " " + node.getValue() + " " + ControlCharacters.escape(said));
+          node.getKey() + " " + node.getValue() + " " + ControlCharacters.escape(nodeStatus));
     }
-    return served ? 0 : 1;
+    return hasLeader ? 0 : 1;
   }
 
-  private int ask(Question question) throws InterruptedException {
+  private int execute(ClientCall call) throws InterruptedException {
     try (RaftClient<Command, List<Count>> client = client(nodes.values())) {
-      Outcome<List<Count>> outcome = question.ask(client);
+      Outcome<List<Count>> outcome = call.execute(client);
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
         done.reply()
             .forEach(
@@ -122,9 +123,12 @@ abstract class ClientCommands {
   }
 
   /** Finds a node's role by sending it a query: a leader answers, and a follower redirects. */
-  private static String said(String address) {
-    try (DirectLine line = DirectLine.to(address, PATIENCE)) {
-      ClientReply reply = line.query("", PATIENCE).get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+  private static String probeStatus(String address) {
+    try (SingleNodeClient connection = SingleNodeClient.connect(address, STATUS_TIMEOUT)) {
+      ClientReply reply =
+          connection
+              .query("", STATUS_TIMEOUT)
+              .get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       if (reply instanceof ClientReply.Done done) {
         return "leads, applied " + done.index();
       } else if (reply instanceof ClientReply.Refused refused) {

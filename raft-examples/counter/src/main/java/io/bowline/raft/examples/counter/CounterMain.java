@@ -24,7 +24,7 @@ final class CounterMain extends ClientCommands {
   void serve(
       @Parameters(paramLabel = "ID", description = "This node's ID in --nodes.") String id,
       @Option(names = "--data", required = true, description = "The data directory.") Path data,
-      @CommandLine.Mixin Start start,
+      @CommandLine.Mixin StartOptions start,
       @Option(names = "--child", hidden = true) boolean child)
       throws Exception {
     Counters counters = new Counters();
@@ -34,7 +34,7 @@ final class CounterMain extends ClientCommands {
       transport.serveAdmin(host);
       var group = host.group(GROUP, counters).directory(data);
       group.commands(Counters.COMMANDS).replies(Counters.COUNTS);
-      NodeReports.serve(host, start.open(group, membership()), counters, child);
+      NodeTerminal.serve(host, start.open(group, membership()), counters, child);
     }
   }
 }

@@ -3,8 +3,8 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Operator;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -33,13 +33,13 @@ import picocli.CommandLine.Parameters;
     description =
         "Counts the words of files on three nodes, kills the leader, adds and replaces a node.")
 final class Demo implements Callable<Integer> {
-  private static final int FOUNDERS = 3;
-  private static final int ADDED = 3;
-  private static final int SUCCESSOR = 4;
+  private static final int INITIAL_MEMBERS = 3;
+  private static final int ADDED_NODE = 3;
+  private static final int REPLACEMENT_NODE = 4;
   private static final long MAX_BYTES = 1 << 20;
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_NANOS = 20_000_000;
-  private static final List<String> FAST_START =
+  private static final List<String> FAST_START_FLAGS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx256m");
 
   @Parameters(
@@ -61,13 +61,14 @@ final class Demo implements Callable<Integer> {
             ? Words.read(Words.projectFiles(), MAX_BYTES)
             : Words.read(files, Long.MAX_VALUE);
     LocalCluster.wipe(directory);
-    try (LocalCluster cluster = new LocalCluster(directory, SUCCESSOR + 1, Demo::command)) {
+    try (LocalCluster cluster = new LocalCluster(directory, REPLACEMENT_NODE + 1, Demo::command)) {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
       cluster.startAll(); // the last two nodes stay idle until they are added
-      cluster.awaitLeader(PATIENCE);
-      try (WordLoad load = new WordLoad(words.words(), cluster.addresses().subList(0, FOUNDERS))) {
+      cluster.awaitLeader(TIMEOUT);
+      try (WordLoad load =
+          new WordLoad(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
         return run(cluster, words, load);
       }
     }
@@ -77,7 +78,7 @@ final class Demo implements Callable<Integer> {
   private static List<String> command(LocalCluster cluster, int number) {
     List<String> nodes = new ArrayList<>();
     for (int i = 0; i < cluster.size(); i++) {
-      if (number < FOUNDERS ? i < FOUNDERS : i == number) {
+      if (number < INITIAL_MEMBERS ? i < INITIAL_MEMBERS : i == number) {
         nodes.add(cluster.name(i) + "=" + cluster.addresses().get(i));
       }
     }
@@ -85,12 +86,12 @@ final class Demo implements Callable<Integer> {
     arguments.add("serve");
     arguments.add("--child");
     if (!cluster.wasStarted(number)) {
-      arguments.add(number < FOUNDERS ? "--first" : "--join");
+      arguments.add(number < INITIAL_MEMBERS ? "--first" : "--join");
     }
     arguments.add("--nodes=" + String.join(",", nodes));
     arguments.add("--data=" + cluster.data(number));
     arguments.add(cluster.name(number));
-    return LocalCluster.java(FAST_START, CounterMain.class.getName(), arguments);
+    return LocalCluster.java(FAST_START_FLAGS, CounterMain.class.getName(), arguments);
   }
 
   private int run(LocalCluster cluster, Words words, WordLoad load) throws Exception {
@@ -99,49 +100,52 @@ final class Demo implements Callable<Integer> {
     List<String> changes = new ArrayList<>();
     try (ProgressBar bar = progress(words.words().size())) {
       load.start();
-      follow(load, words.words().size() / 4, bar);
+      showProgressUntil(load, words.words().size() / 4, bar);
       takeSnapshots(cluster);
-      follow(load, words.words().size() / 3, bar);
-      killed = cluster.awaitLeader(PATIENCE);
+      showProgressUntil(load, words.words().size() / 3, bar);
+      killed = cluster.awaitLeader(TIMEOUT);
       killedNanos = System.nanoTime();
       cluster.process(killed).kill();
-      load.ease();
+      load.throttle();
       bar.setExtraMessage("killed leader " + cluster.name(killed));
-      cluster.awaitLeader(PATIENCE); // the survivors must elect a leader on their own
+      cluster.awaitLeader(TIMEOUT); // the survivors must elect a leader on their own
       cluster.start(killed);
       bar.setExtraMessage("restarted " + cluster.name(killed));
-      for (String wish : wishes(cluster, killed)) {
-        String answer = Operator.wish(cluster, wish, PATIENCE);
+      for (String adminCommand : membershipCommands(cluster, killed)) {
+        String answer = AdminCommandRunner.runOnLeader(cluster, adminCommand, TIMEOUT);
         changes.add(
-            String.format(Locale.ROOT, "%s, at word %,d: %s", wish, load.settled(), answer));
-        bar.setExtraMessage(wish);
+            String.format(
+                Locale.ROOT, "%s, at word %,d: %s", adminCommand, load.completed(), answer));
+        bar.setExtraMessage(adminCommand);
       }
-      load.hurry();
-      follow(load, words.words().size(), bar);
+      load.unthrottle();
+      showProgressUntil(load, words.words().size(), bar);
     }
-    Report back = awaitEqual(cluster, killed);
-    awaitEqual(cluster, ADDED);
-    awaitEqual(cluster, SUCCESSOR);
+    Report nodeReport = awaitCaughtUp(cluster, killed);
+    awaitCaughtUp(cluster, ADDED_NODE);
+    awaitCaughtUp(cluster, REPLACEMENT_NODE);
     Map<String, Long> counted = countsOf(cluster);
-    print(load, killedNanos, cluster.name(killed), back);
+    print(load, killedNanos, cluster.name(killed), nodeReport);
     changes.forEach(change -> print("members", "%s", change));
-    return verdict(words, counted, load);
+    return verifyCounts(words, counted, load);
   }
 
   /** Returns console commands that add a fourth member and replace one of the surviving nodes. */
-  private static List<String> wishes(LocalCluster cluster, int killed) {
-    String old = cluster.name((killed + 1) % FOUNDERS);
-    return List.of("add " + at(cluster, ADDED), "replace " + old + " " + at(cluster, SUCCESSOR));
+  private static List<String> membershipCommands(LocalCluster cluster, int killed) {
+    String old = cluster.name((killed + 1) % INITIAL_MEMBERS);
+    return List.of(
+        "add " + idAndAddress(cluster, ADDED_NODE),
+        "replace " + old + " " + idAndAddress(cluster, REPLACEMENT_NODE));
   }
 
-  private static String at(LocalCluster cluster, int number) {
+  private static String idAndAddress(LocalCluster cluster, int number) {
     return cluster.name(number) + " " + cluster.addresses().get(number);
   }
 
   /** Requests snapshots under load, because the log is too short to trigger them automatically. */
   private static void takeSnapshots(LocalCluster cluster) throws IOException {
-    for (int number = 0; number < FOUNDERS; number++) {
-      String answer = cluster.process(number).ask("snapshot", PATIENCE).orElse("no answer");
+    for (int number = 0; number < INITIAL_MEMBERS; number++) {
+      String answer = cluster.process(number).ask("snapshot", TIMEOUT).orElse("no answer");
       if (!answer.startsWith("Taken")) {
         throw new IOException(cluster.name(number) + " failed to take a snapshot: " + answer);
       }
@@ -158,25 +162,25 @@ final class Demo implements Callable<Integer> {
         .build();
   }
 
-  private static void follow(WordLoad load, int until, ProgressBar bar) {
-    while (load.settled() < until) {
-      bar.stepTo(load.settled());
+  private static void showProgressUntil(WordLoad load, int until, ProgressBar bar) {
+    while (load.completed() < until) {
+      bar.stepTo(load.completed());
       LockSupport.parkNanos(POLL_NANOS);
     }
-    bar.stepTo(load.settled());
+    bar.stepTo(load.completed());
   }
 
   /** Waits until the node has the same applied index and counters as the leader. */
-  private static Report awaitEqual(LocalCluster cluster, int node) throws IOException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+  private static Report awaitCaughtUp(LocalCluster cluster, int node) throws IOException {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (System.nanoTime() < deadline) {
-      Optional<Report> leader = cluster.report(cluster.awaitLeader(PATIENCE));
-      Optional<Report> back = cluster.report(node);
+      Optional<Report> leader = cluster.report(cluster.awaitLeader(TIMEOUT));
+      Optional<Report> nodeReport = cluster.report(node);
       if (leader.isPresent()
-          && back.isPresent()
-          && sameState(leader.get(), back.get())
-          && (node >= FOUNDERS || back.get().number("snapshot") > 0)) {
-        return back.get();
+          && nodeReport.isPresent()
+          && sameState(leader.get(), nodeReport.get())
+          && (node >= INITIAL_MEMBERS || nodeReport.get().number("snapshot") > 0)) {
+        return nodeReport.get();
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
@@ -201,7 +205,7 @@ final class Demo implements Callable<Integer> {
     }
   }
 
-  private static void print(WordLoad load, long killedNanos, String killed, Report back) {
+  private static void print(WordLoad load, long killedNanos, String killed, Report nodeReport) {
     print("acknowledged", "%,d", load.acknowledged());
     print("retried", "%,d", load.retried());
     print("fail-over gap", "%d ms, after kill -9 of %s", ms(load.gapAfter(killedNanos)), killed);
@@ -210,9 +214,9 @@ final class Demo implements Callable<Integer> {
     print(
         killed,
         "back from its snapshot at %d as %s: applied %d, as the leader",
-        back.number("snapshot"),
-        back.text("role"),
-        back.number("applied"));
+        nodeReport.number("snapshot"),
+        nodeReport.text("role"),
+        nodeReport.number("applied"));
   }
 
   private static void print(String name, String format, Object... values) {
@@ -229,7 +233,7 @@ final class Demo implements Callable<Integer> {
     return duration.toMillis();
   }
 
-  private static int verdict(Words words, Map<String, Long> counted, WordLoad load) {
+  private static int verifyCounts(Words words, Map<String, Long> counted, WordLoad load) {
     Map<String, Long> expected = words.counts();
     StringBuilder top = new StringBuilder();
     counted.entrySet().stream()
@@ -253,7 +257,7 @@ final class Demo implements Callable<Integer> {
                     word, counted.get(word), expected.get(word)));
     System.out.printf(
         "WRONG: %,d of %,d increments acknowledged; last error: %s%n",
-        load.acknowledged(), words.words().size(), load.lastProblem());
+        load.acknowledged(), words.words().size(), load.lastError());
     return 1;
   }
 }

@@ -77,42 +77,43 @@ final class PersistentMap<V> {
         : tree.with(tree.left, right);
   }
 
-  V getOrDefault(String name, V otherwise) {
+  V getOrDefault(String name, V defaultValue) {
     Tree<V> at = root;
     while (at != null && !at.name.equals(name)) {
       at = at.name.compareTo(name) > 0 ? at.left : at.right;
     }
-    return at == null ? otherwise : at.value;
+    return at == null ? defaultValue : at.value;
   }
 
   /** Returns the values, sorted by name. */
   Stream<V> values() {
     return StreamSupport.stream(
-        Spliterators.spliteratorUnknownSize(new InOrder<>(root), Spliterator.ORDERED), false);
+        Spliterators.spliteratorUnknownSize(new InOrderIterator<>(root), Spliterator.ORDERED),
+        false);
   }
 
-  private static final class InOrder<V> implements Iterator<V> {
+  private static final class InOrderIterator<V> implements Iterator<V> {
     /** Nodes whose value and right subtree are still to be visited; the next node is on top. */
-    private final Deque<Tree<V>> open = new ArrayDeque<>();
+    private final Deque<Tree<V>> stack = new ArrayDeque<>();
 
-    InOrder(@Nullable Tree<V> root) {
+    InOrderIterator(@Nullable Tree<V> root) {
       descend(root);
     }
 
     private void descend(@Nullable Tree<V> from) {
       for (Tree<V> at = from; at != null; at = at.left) {
-        open.push(at);
+        stack.push(at);
       }
     }
 
     @Override
     public boolean hasNext() {
-      return !open.isEmpty();
+      return !stack.isEmpty();
     }
 
     @Override
     public V next() {
-      Tree<V> next = open.pop();
+      Tree<V> next = stack.pop();
       descend(next.right);
       return next.value;
     }

@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
 final class WordLoad implements AutoCloseable {
   private static final int CLIENTS = 4;
   private static final int IN_FLIGHT = 256;
-  private static final int EASED_IN_FLIGHT = 4;
+  private static final int THROTTLED_IN_FLIGHT = 4;
   private static final long RETRY_MILLIS = 10;
 
   private final List<String> words;
   private final List<RaftClient<Command, List<Count>>> clients = new ArrayList<>();
   private final AtomicInteger next = new AtomicInteger();
-  private final AtomicInteger settled = new AtomicInteger();
+  private final AtomicInteger completed = new AtomicInteger();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder refusals = new LongAdder();
   private final long[] sentNanos;
   private final long[] doneNanos;
 
   /** One element per call slot suspended by throttling. Guarded by {@code this}. */
-  private final List<RaftClient<Command, List<Count>>> resting = new ArrayList<>();
+  private final List<RaftClient<Command, List<Count>>> suspendedSlots = new ArrayList<>();
 
-  private boolean eased;
-  private volatile String lastProblem = "none";
+  private boolean throttled;
+  private volatile String lastError = "none";
 
   WordLoad(List<String> words, List<String> addresses) {
     this.words = words;
@@ -69,10 +69,10 @@ final class WordLoad implements AutoCloseable {
     var unused =
         client
             .submit(new Command(words.get(word), 1))
-            .whenComplete((outcome, failure) -> settle(client, word, outcome, failure));
+            .whenComplete((outcome, failure) -> onOutcome(client, word, outcome, failure));
   }
 
-  private void settle(
+  private void onOutcome(
       RaftClient<Command, List<Count>> client,
       int word,
       @Nullable Outcome<List<Count>> outcome,
@@ -87,37 +87,39 @@ final class WordLoad implements AutoCloseable {
           .execute(() -> send(client, word));
       return;
     } else {
-      lastProblem = failure == null ? String.valueOf(outcome) : failure.toString();
+      lastError = failure == null ? String.valueOf(outcome) : failure.toString();
     }
-    settled.incrementAndGet();
-    if (!rests(client)) {
+    completed.incrementAndGet();
+    if (!suspendIfThrottled(client)) {
       sendNext(client);
     }
   }
 
-  private synchronized boolean rests(RaftClient<Command, List<Count>> client) {
-    return eased && resting.size() < CLIENTS * IN_FLIGHT - EASED_IN_FLIGHT && resting.add(client);
+  private synchronized boolean suspendIfThrottled(RaftClient<Command, List<Count>> client) {
+    return throttled
+        && suspendedSlots.size() < CLIENTS * IN_FLIGHT - THROTTLED_IN_FLIGHT
+        && suspendedSlots.add(client);
   }
 
   /** Reduces the calls in flight, so that the workload lasts through the membership changes. */
-  synchronized void ease() {
-    eased = true;
+  synchronized void throttle() {
+    throttled = true;
   }
 
-  /** Restores full concurrency after {@link #ease}. */
-  void hurry() {
+  /** Restores full concurrency after {@link #throttle}. */
+  void unthrottle() {
     List<RaftClient<Command, List<Count>>> woken;
     synchronized (this) {
-      eased = false;
-      woken = List.copyOf(resting);
-      resting.clear();
+      throttled = false;
+      woken = List.copyOf(suspendedSlots);
+      suspendedSlots.clear();
     }
     woken.forEach(this::sendNext);
   }
 
   /** Returns the number of words with a final outcome, successful or not. */
-  int settled() {
-    return settled.get();
+  int completed() {
+    return completed.get();
   }
 
   long acknowledged() {
@@ -130,8 +132,8 @@ final class WordLoad implements AutoCloseable {
   }
 
   /** Describes the most recent failure that could not be retried safely. */
-  String lastProblem() {
-    return lastProblem;
+  String lastError() {
+    return lastError;
   }
 
   /** Acknowledgements per second, from the first call to the last answer. */
@@ -142,7 +144,7 @@ final class WordLoad implements AutoCloseable {
   }
 
   /** Returns the latency of acknowledged calls at the given quantile, from 0 to 1. */
-  Duration latency(double part) {
+  Duration latency(double quantile) {
     long[] nanos = new long[words.size()];
     int count = 0;
     for (int word = 0; word < nanos.length; word++) {
@@ -151,7 +153,7 @@ final class WordLoad implements AutoCloseable {
       }
     }
     Arrays.sort(nanos, 0, count);
-    return Duration.ofNanos(count == 0 ? 0 : nanos[(int) (part * (count - 1))]);
+    return Duration.ofNanos(count == 0 ? 0 : nanos[(int) (quantile * (count - 1))]);
   }
 
   /** Returns the longest gap between acknowledgements that ended after the given time. */

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
 /** The words of some text files, in order. */
 record Words(int files, long bytes, List<String> words) {
   private static final Pattern WORD = Pattern.compile("[\\p{L}\\p{N}]+");
-  private static final Set<String> TEXT =
+  private static final Set<String> TEXT_EXTENSIONS =
       Set.of("java", "md", "xml", "proto", "properties", "scenario", "yml", "txt", "sh");
-  private static final Set<String> SKIPPED = Set.of("target", ".git");
+  private static final Set<String> SKIPPED_DIRECTORIES = Set.of("target", ".git");
 
   /** Reads the files in order, skipping any that would take the total above {@code maxBytes}. */
   static Words read(List<Path> files, long maxBytes) throws IOException {
@@ -59,12 +59,12 @@ record Words(int files, long bytes, List<String> words) {
 
   private static boolean isText(Path path) {
     for (Path part : path) {
-      if (SKIPPED.contains(part.toString())) {
+      if (SKIPPED_DIRECTORIES.contains(part.toString())) {
         return false;
       }
     }
     String name = path.toString();
-    return TEXT.contains(name.substring(name.lastIndexOf('.') + 1));
+    return TEXT_EXTENSIONS.contains(name.substring(name.lastIndexOf('.') + 1));
   }
 
   private static void collect(Path file, List<String> words) throws IOException {

@@ -28,7 +28,7 @@ public final class LocalCluster implements AutoCloseable {
     List<String> command(LocalCluster cluster, int number);
   }
 
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final long POLL_NANOS = 5_000_000;
 
   private final Path directory;
@@ -137,7 +137,7 @@ public final class LocalCluster implements AutoCloseable {
   /** Returns the node's status, or empty if it does not respond within two seconds. */
   public Optional<Report> report(int number) {
     return wasStarted(number)
-        ? process(number).ask("status", PATIENCE).map(Report::parse)
+        ? process(number).ask("status", STATUS_TIMEOUT).map(Report::parse)
         : Optional.empty();
   }
 
@@ -147,7 +147,7 @@ public final class LocalCluster implements AutoCloseable {
     long bestTerm = -1;
     for (int number = 0; number < size(); number++) {
       Optional<Report> report = report(number);
-      if (report.isPresent() && report.get().leads() && report.get().number("term") > bestTerm) {
+      if (report.isPresent() && report.get().isLeader() && report.get().number("term") > bestTerm) {
         best = number;
         bestTerm = report.get().number("term");
       }
@@ -160,8 +160,8 @@ public final class LocalCluster implements AutoCloseable {
    *
    * @throws IllegalStateException if a node exits unexpectedly or the timeout expires
    */
-  public int awaitLeader(Duration patience) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  public int awaitLeader(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (System.nanoTime() < deadline) {
       for (int number = 0; number < size(); number++) {
         NodeProcess process = processes[number];
@@ -176,12 +176,12 @@ public final class LocalCluster implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IllegalStateException("no leader within " + patience + ": see " + log(0));
+    throw new IllegalStateException("no leader within " + timeout + ": see " + log(0));
   }
 
   /** Waits until the node accepts connections and returns {@link System#nanoTime} at that point. */
-  public long awaitListening(int number, Duration patience) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  public long awaitListening(int number, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     String address = addresses.get(number);
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon);

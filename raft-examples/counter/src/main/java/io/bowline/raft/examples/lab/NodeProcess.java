@@ -63,13 +63,13 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Sends a request line and returns the reply, or empty if the process is dead or times out. */
-  public synchronized Optional<String> ask(String question, Duration patience) {
+  public synchronized Optional<String> ask(String request, Duration timeout) {
     answers.clear(); // discard late replies to requests that timed out
     try {
       OutputStream stdin = process.getOutputStream();
-      stdin.write((question + "\n").getBytes(StandardCharsets.UTF_8));
+      stdin.write((request + "\n").getBytes(StandardCharsets.UTF_8));
       stdin.flush();
-      return Optional.ofNullable(answers.poll(patience.toNanos(), TimeUnit.NANOSECONDS));
+      return Optional.ofNullable(answers.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (IOException e) {
       return Optional.empty(); // the process has exited
     } catch (InterruptedException e) {

@@ -12,12 +12,12 @@ public final class ParentLink {
   private ParentLink() {}
 
   /** Replies on stdout to each line on stdin, until the parent closes the pipe or exits. */
-  public static void serve(UnaryOperator<String> answers) throws IOException {
+  public static void serve(UnaryOperator<String> handler) throws IOException {
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
-      out.println(answers.apply(line));
+      out.println(handler.apply(line));
     }
   }
 }

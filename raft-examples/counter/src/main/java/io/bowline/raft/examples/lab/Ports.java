@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /** Finds free loopback ports for servers that need each other's addresses before they start. */
 public final class Ports {
   // Below Linux's ephemeral range, so no outgoing connection takes a stopped server's port.
-  private static final int LOWEST = 20_000;
+  private static final int FIRST_PORT = 20_000;
   private static final int COUNT = 12_000;
 
   private Ports() {}
@@ -20,7 +20,7 @@ public final class Ports {
   public static List<Integer> free(int count) {
     List<Integer> ports = new ArrayList<>();
     while (ports.size() < count) {
-      int port = LOWEST + ThreadLocalRandom.current().nextInt(COUNT);
+      int port = FIRST_PORT + ThreadLocalRandom.current().nextInt(COUNT);
       if (!ports.contains(port) && isFree(port)) {
         ports.add(port);
       }

@@ -34,7 +34,7 @@ public record Report(Map<String, String> values) {
   }
 
   /** Returns whether the node reports itself as leader. */
-  public boolean leads() {
+  public boolean isLeader() {
     return text("role").equals("LEADER");
   }
 }

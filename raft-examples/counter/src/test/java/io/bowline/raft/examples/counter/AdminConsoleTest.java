@@ -58,11 +58,11 @@ class AdminConsoleTest {
   }
 
   private String type(String line) {
-    return console.answer(line).join();
+    return console.execute(line).join();
   }
 
   @Test
-  void aSecondNodeComesAndGoes() throws RaftException {
+  void addsPromotesDemotesAndRemovesNode() throws RaftException {
     group(second).join();
 
     assertThat(type("add-learner n2 " + second.address())).endsWith("n1 VOTER, n2 LEARNER");
@@ -79,7 +79,7 @@ class AdminConsoleTest {
   }
 
   @Test
-  void leadershipGoesWhereItIsTold() throws RaftException {
+  void transfersLeadershipToNamedNode() throws RaftException {
     group(second).join();
     assertThat(type("add n2 " + second.address())).startsWith("done");
 
@@ -89,20 +89,20 @@ class AdminConsoleTest {
   }
 
   @Test
-  void aSettingChangesAloneAndAWishThatWaitsIsCancelled() {
+  void setPreservesOtherSettingsAndCancelAbortsPendingChange() {
     assertThat(type("set sessions 77")).startsWith("done");
     assertThat(type("set session-seconds 5")).startsWith("done");
-    CompletableFuture<String> waits = console.answer("add n2 " + second.address());
+    CompletableFuture<String> pendingAdd = console.execute("add n2 " + second.address());
     type("cancel");
 
-    assertThat(waits.join()).startsWith("refused CANCELLED");
+    assertThat(pendingAdd.join()).startsWith("refused CANCELLED");
     assertThat(node.status().join().membership().settings())
         .extracting("maxSessions", "sessionLifetimeNanos", "maxRepliesPerSession")
         .containsExactly(77, 5_000_000_000L, 4_096);
   }
 
   @Test
-  void whatIsNotUnderstoodIsSaidSo() {
+  void reportsInvalidCommandsSettingsAndOptions() {
     assertThat(type("add n2")).isEqualTo("error: invalid command 'add n2'; type help for usage");
     assertThat(type("set colour 3")).contains("error: unknown setting colour");
     assertThat(type("remove n1 --quickly")).contains("unknown option --quickly");

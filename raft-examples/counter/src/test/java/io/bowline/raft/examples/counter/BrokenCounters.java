@@ -15,28 +15,28 @@ final class BrokenCounters implements StateMachine<Command, List<Count>> {
   /** The bug to inject. */
   enum Bug {
     /** Every seventh increment is acknowledged but not stored. */
-    LOSES,
+    LOST_INCREMENT,
     /** Every seventh increment is applied twice. */
-    DOUBLES,
+    DUPLICATE_INCREMENT,
     /** Some replicas store a counter that the others lack. */
-    DIFFERS,
+    DIVERGENT_REPLICA,
     /** Reads use a stale copy that is refreshed only periodically. */
-    READS_A_COPY,
+    STALE_READ,
     /** Two increments get the same answer. */
-    ANSWERS_TWICE
+    DUPLICATE_REPLY
   }
 
-  private static final int NOW_AND_THEN = 7;
+  private static final int BUG_INTERVAL = 7;
 
   private final Map<String, Long> counts = new TreeMap<>();
   private final Bug bug;
-  private final int number;
+  private final int instanceNumber;
   private Map<String, Long> copy = new TreeMap<>();
   private long applied;
 
-  private BrokenCounters(Bug bug, int number) {
+  private BrokenCounters(Bug bug, int instanceNumber) {
     this.bug = bug;
-    this.number = number;
+    this.instanceNumber = instanceNumber;
   }
 
   /** Returns a state machine factory for one cluster. */
@@ -49,25 +49,26 @@ final class BrokenCounters implements StateMachine<Command, List<Count>> {
   public void apply(CommittedBatch<Command, List<Count>> batch) {
     while (batch.next()) {
       Command add = batch.command();
-      boolean now = ++applied % NOW_AND_THEN == 0;
+      boolean triggered = ++applied % BUG_INTERVAL == 0;
       long before = counts.getOrDefault(add.name(), 0L);
-      long after = before + (now && bug == Bug.DOUBLES ? 2 : 1) * add.number();
-      if (!now || bug != Bug.LOSES) {
+      long after = before + (triggered && bug == Bug.DUPLICATE_INCREMENT ? 2 : 1) * add.number();
+      if (!triggered || bug != Bug.LOST_INCREMENT) {
         counts.put(add.name(), after);
       }
-      if (now && bug == Bug.DIFFERS && number % 2 == 0) {
+      if (triggered && bug == Bug.DIVERGENT_REPLICA && instanceNumber % 2 == 0) {
         counts.put("written by the second one only", applied);
       }
-      if (now) {
+      if (triggered) {
         copy = new TreeMap<>(counts);
       }
-      batch.reply(List.of(new Count(add.name(), now && bug == Bug.ANSWERS_TWICE ? before : after)));
+      batch.reply(
+          List.of(new Count(add.name(), triggered && bug == Bug.DUPLICATE_REPLY ? before : after)));
     }
   }
 
   @Override
   public List<Count> query(Command query) {
-    Map<String, Long> read = bug == Bug.READS_A_COPY ? copy : counts;
+    Map<String, Long> read = bug == Bug.STALE_READ ? copy : counts;
     return query.name().isEmpty()
         ? counts.entrySet().stream().map(e -> new Count(e.getKey(), e.getValue())).toList()
         : List.of(new Count(query.name(), read.getOrDefault(query.name(), 0L)));

@@ -12,19 +12,21 @@ class ClientFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
+  /**
+   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty
-  void anIncrementOfADeadClientCountsOnceOrNever(
+  void crashedClientsIncrementIsAppliedAtMostOnce(
       @ForAll("clientCrashes") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsDoubled);
+    run.check(seed, faults, CounterChecks::assertNoDuplicateIncrements);
   }
 
   @FaultProperty
-  void nothingIsLostWhenClientsAndNodesComeAndGo(
+  void acknowledgedIncrementsSurviveClientAndNodeRestarts(
       @ForAll("restarts") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsLost);
+    run.check(seed, faults, CounterChecks::assertNoLostIncrements);
   }
 
   @Provide

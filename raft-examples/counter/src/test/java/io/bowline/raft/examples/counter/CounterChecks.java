@@ -20,7 +20,7 @@ final class CounterChecks {
   private CounterChecks() {}
 
   /** Asserts that every replica includes all acknowledged increments. */
-  static void noneIsLost(RunEnd<Command, List<Count>> end) {
+  static void assertNoLostIncrements(RunEnd<Command, List<Count>> end) {
     Map<String, Long> acknowledged = sums(end.acknowledged());
     for (Map<String, Long> replica : replicas(end)) {
       acknowledged.forEach(
@@ -32,22 +32,22 @@ final class CounterChecks {
   }
 
   /** Asserts that no counter exceeds the sum of its submitted increments, despite retries. */
-  static void noneIsDoubled(RunEnd<Command, List<Count>> end) {
-    Map<String, Long> asked = sums(end.acknowledged());
-    sums(end.unknown()).forEach((name, sum) -> asked.merge(name, sum, Long::sum));
+  static void assertNoDuplicateIncrements(RunEnd<Command, List<Count>> end) {
+    Map<String, Long> submitted = sums(end.acknowledged());
+    sums(end.unknown()).forEach((name, sum) -> submitted.merge(name, sum, Long::sum));
     for (Map<String, Long> replica : replicas(end)) {
       replica.forEach(
           (name, sum) ->
               assertThat(sum)
                   .as(
                       "counter %s, with %d submitted increments",
-                      name, asked.getOrDefault(name, 0L))
-                  .isLessThanOrEqualTo(asked.getOrDefault(name, 0L)));
+                      name, submitted.getOrDefault(name, 0L))
+                  .isLessThanOrEqualTo(submitted.getOrDefault(name, 0L)));
     }
   }
 
   /** Asserts that no refused increment was applied. */
-  static void noRefusedOneCounts(RunEnd<Command, List<Count>> end) {
+  static void assertRefusedNotApplied(RunEnd<Command, List<Count>> end) {
     for (Map<String, Long> replica : replicas(end)) {
       for (Command refused : end.refused()) {
         if (!refused.name().equals("visits")) {
@@ -60,13 +60,13 @@ final class CounterChecks {
   }
 
   /** Asserts that all replicas have the same counters. */
-  static void replicasAgree(RunEnd<Command, List<Count>> end) {
+  static void assertReplicasAgree(RunEnd<Command, List<Count>> end) {
     List<Map<String, Long>> replicas = replicas(end);
     assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.get(0)));
   }
 
   /** Asserts that no call returns less than a call that completed before it started. */
-  static void noReadGoesBack(RunEnd<Command, List<Count>> end) {
+  static void assertNoStaleReads(RunEnd<Command, List<Count>> end) {
     List<ClientCall<Command, List<Count>>> answers = visits(end);
     for (ClientCall<Command, List<Count>> read : answers) {
       long before =
@@ -80,7 +80,7 @@ final class CounterChecks {
   }
 
   /** Asserts that the replies to increments strictly increase in log order. */
-  static void answersCountUp(RunEnd<Command, List<Count>> end) {
+  static void assertRepliesIncrease(RunEnd<Command, List<Count>> end) {
     List<Long> values =
         visits(end).stream()
             .filter(call -> !call.request().query())
@@ -91,54 +91,60 @@ final class CounterChecks {
   }
 
   /** Asserts that a node acknowledges no call while it is isolated. */
-  static void nothingIsAcknowledgedWhereItIsCutOff(RunEnd<Command, List<Count>> end) {
-    for (Strike cut : cuts(end)) {
-      assertThat(asked(end, cut))
+  static void assertIsolatedNodeAcknowledgesNothing(RunEnd<Command, List<Count>> end) {
+    for (Strike isolation : isolations(end)) {
+      assertThat(callsDuringIsolation(end, isolation))
           .filteredOn(call -> call.ending() == Ending.ACKNOWLEDGED)
-          .as("acknowledged during %s", cut)
-          .allSatisfy(call -> assertThat(call.endedNanos()).isGreaterThan(healed(cut)));
+          .as("acknowledged during %s", isolation)
+          .allSatisfy(
+              call -> assertThat(call.endedNanos()).isGreaterThan(healedAtNanos(isolation)));
     }
   }
 
   /**
    * Returns whether any call was made on an isolated node; if not, the isolation check is vacuous.
    */
-  static boolean someoneAsksWhereItIsCutOff(RunEnd<Command, List<Count>> end) {
-    return cuts(end).stream().anyMatch(cut -> !asked(end, cut).isEmpty());
+  static boolean hasCallOnIsolatedNode(RunEnd<Command, List<Count>> end) {
+    return isolations(end).stream()
+        .anyMatch(isolation -> !callsDuringIsolation(end, isolation).isEmpty());
   }
 
-  private static List<Strike> cuts(RunEnd<Command, List<Count>> end) {
+  private static List<Strike> isolations(RunEnd<Command, List<Count>> end) {
     return end.faults().strikes().stream()
         .filter(strike -> strike.fault() instanceof NetworkFault.Isolate)
         .toList();
   }
 
   /** Returns the local calls made on a node while it was isolated. */
-  private static List<ClientCall<Command, List<Count>>> asked(
-      RunEnd<Command, List<Count>> end, Strike cut) {
-    String node = ((NetworkFault.Isolate) cut.fault()).node().value();
+  private static List<ClientCall<Command, List<Count>>> callsDuringIsolation(
+      RunEnd<Command, List<Count>> end, Strike isolation) {
+    String node = ((NetworkFault.Isolate) isolation.fault()).node().value();
     int machine = Integer.parseInt(node.substring(1)) - 1;
     return end.calls().stream()
         .filter(call -> call.machine() == machine)
-        .filter(call -> call.askedNanos() > cut.atNanos() && call.askedNanos() < healed(cut))
+        .filter(
+            call ->
+                call.askedNanos() > isolation.atNanos()
+                    && call.askedNanos() < healedAtNanos(isolation))
         .toList();
   }
 
-  private static long over(Strike strike) {
+  private static long endNanos(Strike strike) {
     return strike.atNanos() + strike.lengthNanos();
   }
 
   /** Returns when the isolation ends, which is no later than the end of the run. */
-  private static long healed(Strike cut) {
-    return Math.min(over(cut), CounterRun.LENGTH.toNanos());
+  private static long healedAtNanos(Strike isolation) {
+    return Math.min(endNanos(isolation), CounterRun.LENGTH.toNanos());
   }
 
   /** Asserts that an increment submitted after the last fault ended was acknowledged. */
-  static void itServesAgain(RunEnd<Command, List<Count>> end) {
-    long over = end.faults().strikes().stream().mapToLong(CounterChecks::over).max().orElse(0);
+  static void assertServiceRecovers(RunEnd<Command, List<Count>> end) {
+    long lastFaultEndNanos =
+        end.faults().strikes().stream().mapToLong(CounterChecks::endNanos).max().orElse(0);
     assertThat(end.calls())
-        .as("acknowledged after %.3f s", over / 1e9)
-        .anyMatch(call -> call.isAcknowledgedCommand() && call.askedNanos() > over);
+        .as("acknowledged after %.3f s", lastFaultEndNanos / 1e9)
+        .anyMatch(call -> call.isAcknowledgedCommand() && call.askedNanos() > lastFaultEndNanos);
   }
 
   private static List<ClientCall<Command, List<Count>>> visits(RunEnd<Command, List<Count>> end) {

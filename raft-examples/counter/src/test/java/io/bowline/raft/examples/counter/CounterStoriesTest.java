@@ -27,7 +27,7 @@ class CounterStoriesTest {
   }
 
   @Test
-  void allCountTheSameWhenALeaderThatWasCutOffIsBack() {
+  void replicasAgreeAfterIsolatedLeaderRejoins() {
     counters.write(ONE_VISIT);
     NodeId old = cluster.leader();
 
@@ -40,7 +40,7 @@ class CounterStoriesTest {
   }
 
   @Test
-  void noVisitIsLostWhenThePowerFailsEverywhere() {
+  void incrementSurvivesPowerFailureOnAllNodes() {
     counters.write(ONE_VISIT);
 
     cluster.strike(new NodeFault.PowerCutOfAll(0)); // all unsynced writes are lost
@@ -50,7 +50,7 @@ class CounterStoriesTest {
   }
 
   @Test
-  void aVisitCountsOnceAlthoughItsLeaderDies() {
+  void incrementIsAppliedOnceWhenLeaderCrashes() {
     cluster.settle();
 
     var call = counters.submit(ONE_VISIT);

@@ -27,7 +27,7 @@ import net.jqwik.api.domains.DomainContext;
 @Domain(DomainContext.Global.class)
 class CountersProperties {
   @Property(tries = 8, seed = "11", edgeCases = EdgeCasesMode.NONE)
-  void eachAnswerIsTheSumOfAllThatWasAddedBefore(
+  void everyReplyEqualsTheRunningTotal(
       @ForAll FaultSchedule faults,
       @ForAll("increments") List<Command> increments,
       @ForAll("seeds") long seed) {

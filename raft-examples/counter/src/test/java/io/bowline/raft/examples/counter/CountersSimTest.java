@@ -10,7 +10,7 @@ import java.util.List;
 /** Runs the counter state machine under simulated crashes, network faults and disk faults. */
 class CountersSimTest {
   @SimTest(seeds = 10)
-  void eachAnswerIsTheSumOfAllThatWasAddedBefore(SimCluster cluster) {
+  void everyReplyEqualsTheRunningTotal(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Counters::new, Counters.COMMANDS, Counters.COUNTS)
             .asking(random -> new Command("visits", random.nextInt(1, 10)))

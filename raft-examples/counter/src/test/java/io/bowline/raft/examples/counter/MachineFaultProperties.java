@@ -13,49 +13,51 @@ class MachineFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
+  /**
+   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty
-  void acknowledgedIncrementsOutliveCrashes(
+  void acknowledgedIncrementsSurviveCrashes(
       @ForAll("crashes") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsLost);
+    run.check(seed, faults, CounterChecks::assertNoLostIncrements);
   }
 
   @FaultProperty
-  void acknowledgedIncrementsOutliveEveryPowerCut(
+  void acknowledgedIncrementsSurvivePowerCuts(
       @ForAll("powerCuts") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsLost);
+    run.check(seed, faults, CounterChecks::assertNoLostIncrements);
   }
 
   @FaultProperty
-  void replicasAgreeWhateverPartOfAWriteSurvives(
+  void replicasAgreeAfterTornWrites(
       @ForAll("powerCuts") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::replicasAgree);
+    run.check(seed, faults, CounterChecks::assertReplicasAgree);
   }
 
   @FaultProperty
-  void noReadGoesBackWhenALeaderWakesUp(
+  void readsAreNotStaleAfterProcessPauses(
       @ForAll("pauses") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noReadGoesBack);
+    run.check(seed, faults, CounterChecks::assertNoStaleReads);
   }
 
   @FaultProperty
-  void itServesAgainWhenItsDisksDo(
+  void serviceRecoversAfterDiskFaultsEnd(
       @ForAll("slowDisks") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::itServesAgain);
+    run.check(seed, faults, CounterChecks::assertServiceRecovers);
   }
 
   @FaultProperty
-  void whatADiskRefusedWasNotAcknowledged(
+  void acknowledgedIncrementsSurviveDiskErrors(
       @ForAll("failingDisks") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsLost);
+    run.check(seed, faults, CounterChecks::assertNoLostIncrements);
   }
 
   @FaultProperty
-  void answersCountUpWhateverTheClocksSay(
+  void repliesIncreaseDespiteClockFaults(
       @ForAll("clocks") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::answersCountUp);
+    run.check(seed, faults, CounterChecks::assertRepliesIncrease);
   }
 
   @Provide

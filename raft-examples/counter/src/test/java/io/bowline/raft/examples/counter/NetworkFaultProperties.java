@@ -18,59 +18,61 @@ class NetworkFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /** Uses the real state machine, unless {@link PropertiesSeeTest} substitutes a buggy one. */
+  /**
+   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   */
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty
   void noAcknowledgedIncrementIsLostInAPartition(
       @ForAll("partitions") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsLost);
+    run.check(seed, faults, CounterChecks::assertNoLostIncrements);
   }
 
   @FaultProperty
   @StatisticsReport(StatisticsReportMode.OFF)
-  void aNodeCutOffAcknowledgesNothing(
+  void isolatedNodeAcknowledgesNothing(
       @ForAll("isolations") FaultSchedule faults, @ForAll("seeds") long seed) {
     run.check(
         seed,
         faults,
         end -> {
-          CounterChecks.nothingIsAcknowledgedWhereItIsCutOff(end);
-          Statistics.collect(CounterChecks.someoneAsksWhereItIsCutOff(end));
+          CounterChecks.assertIsolatedNodeAcknowledgesNothing(end);
+          Statistics.collect(CounterChecks.hasCallOnIsolatedNode(end));
         });
     Statistics.coverage(asked -> asked.check(true).percentage(tries -> tries >= 25));
   }
 
   @FaultProperty
-  void replicasAgreeBehindBridgesAndFlappingPaths(
+  void replicasAgreeAfterPartialPartitionsAndFlappingLinks(
       @ForAll("bridges") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::replicasAgree);
+    run.check(seed, faults, CounterChecks::assertReplicasAgree);
   }
 
   @FaultProperty
   @StatisticsReport(StatisticsReportMode.OFF)
-  void aRefusedIncrementNeverCountsWhateverIsLost(
+  void refusedIncrementIsNeverAppliedUnderMessageLoss(
       @ForAll("losses") FaultSchedule faults, @ForAll("seeds") long seed) {
     run.check(
         seed,
         faults,
         end -> {
-          CounterChecks.noRefusedOneCounts(end);
+          CounterChecks.assertRefusedNotApplied(end);
           Statistics.collect(!end.refused().isEmpty());
         });
     Statistics.coverage(refused -> refused.check(true).percentage(tries -> tries >= 25));
   }
 
   @FaultProperty
-  void noIncrementCountsTwiceHoweverOftenItComes(
+  void duplicatedMessagesDoNotDuplicateIncrements(
       @ForAll("repetitions") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noneIsDoubled);
+    run.check(seed, faults, CounterChecks::assertNoDuplicateIncrements);
   }
 
   @FaultProperty
-  void noReadGoesBackWhereMessagesAreLate(
+  void readsAreNotStaleWhenMessagesAreDelayed(
       @ForAll("delays") FaultSchedule faults, @ForAll("seeds") long seed) {
-    run.check(seed, faults, CounterChecks::noReadGoesBack);
+    run.check(seed, faults, CounterChecks::assertNoStaleReads);
   }
 
   @Provide

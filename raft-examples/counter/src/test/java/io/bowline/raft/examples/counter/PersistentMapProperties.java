@@ -11,24 +11,24 @@ import net.jqwik.api.constraints.Size;
 /** Checks {@link PersistentMap} against a {@link TreeMap} as the reference model. */
 class PersistentMapProperties {
   @Property(tries = 200)
-  void itHoldsWhatASortedMapDoesAndWhatWasKeptStays(@ForAll @Size(max = 200) List<Byte> names) {
+  void matchesTreeMapAndPreservesOldVersions(@ForAll @Size(max = 200) List<Byte> names) {
     PersistentMap<Integer> map = PersistentMap.empty();
     TreeMap<String, Integer> expected = new TreeMap<>();
-    PersistentMap<Integer> kept = map;
-    List<Integer> then = List.of();
+    PersistentMap<Integer> oldVersion = map;
+    List<Integer> oldValues = List.of();
     for (int i = 0; i < names.size(); i++) {
       String name = names.get(i).toString();
       map = map.with(name, i);
       expected.put(name, i);
       assertThat(map.getOrDefault(name, -1)).isEqualTo(i);
       if (i == names.size() / 2) {
-        kept = map;
-        then = List.copyOf(expected.values());
+        oldVersion = map;
+        oldValues = List.copyOf(expected.values());
       }
     }
 
     assertThat(map.values()).containsExactlyElementsOf(expected.values());
-    assertThat(kept.values()).containsExactlyElementsOf(then);
+    assertThat(oldVersion.values()).containsExactlyElementsOf(oldValues);
     assertThat(map.getOrDefault("no such name", -1)).isEqualTo(-1);
   }
 }

@@ -19,20 +19,21 @@ class FileTree extends TextMachine<FileTree.State> {
   }
 
   @Override
-  String execute(Words command, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest command, long nowMillis) throws TextRequest.InvalidRequestException {
     return switch (command.verb()) {
       case "mkdir" -> create(path(command, 1), DIRECTORY);
-      case "link" -> link(path(command, 1), command.word(2));
+      case "link" -> link(path(command, 1), command.argument(2));
       case "move" -> move(path(command, 1), path(command, 2));
       case "remove" -> remove(path(command, 1));
       default -> throw command.unknown("mkdir PATH, link PATH BLOB, move FROM TO, remove PATH");
     };
   }
 
-  private static String path(Words words, int at) throws Words.Unfit {
-    String path = words.word(at);
+  private static String path(TextRequest words, int at) throws TextRequest.InvalidRequestException {
+    String path = words.argument(at);
     if (!path.startsWith("/") || path.endsWith("/") || path.contains("//")) {
-      throw new Words.Unfit("'" + path + "' is not an absolute path such as /a/b");
+      throw new TextRequest.InvalidRequestException(
+          "'" + path + "' is not an absolute path such as /a/b");
     }
     return path;
   }
@@ -43,7 +44,7 @@ class FileTree extends TextMachine<FileTree.State> {
   }
 
   /** Returns all descendants of a directory. The range ends at '0', the character after '/'. */
-  SortedMap<String, String> below(String path) {
+  SortedMap<String, String> descendants(String path) {
     return state.blobs.subMap(path + "/", path + "0");
   }
 
@@ -79,7 +80,7 @@ class FileTree extends TextMachine<FileTree.State> {
     String created = create(to, blob);
     if (created.equals("ok")) {
       state.blobs.remove(from);
-      for (String path : List.copyOf(below(from).keySet())) {
+      for (String path : List.copyOf(descendants(from).keySet())) {
         state.blobs.put(to + path.substring(from.length()), state.blobs.remove(path));
       }
     }
@@ -87,7 +88,7 @@ class FileTree extends TextMachine<FileTree.State> {
   }
 
   String remove(String path) {
-    if (!below(path).isEmpty()) {
+    if (!descendants(path).isEmpty()) {
       return "not empty";
     }
     String before = state.blobs.remove(path);
@@ -95,11 +96,11 @@ class FileTree extends TextMachine<FileTree.State> {
   }
 
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     if (!query.verb().equals("list")) {
       throw query.unknown("list PATH");
     }
-    return below(query.word(1).equals("/") ? "" : path(query, 1)).toString();
+    return descendants(query.argument(1).equals("/") ? "" : path(query, 1)).toString();
   }
 
   public static void main(String[] args) throws Exception {

@@ -24,17 +24,17 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
   }
 
   @Override
-  String execute(Words command, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest command, long nowMillis) throws TextRequest.InvalidRequestException {
     return switch (command.verb()) {
-      case "put" -> put(command.word(1), command.word(2));
-      case "cas" -> compareAndSet(command.word(1), command.number(2), command.word(3));
-      case "delete" -> delete(command.word(1));
+      case "put" -> put(command.argument(1), command.argument(2));
+      case "cas" -> compareAndSet(command.argument(1), command.number(2), command.argument(3));
+      case "delete" -> delete(command.argument(1));
       default -> throw command.unknown("put KEY VALUE, cas KEY REVISION VALUE, delete KEY");
     };
   }
 
   private String put(String key, String text) {
-    long revision = changed(key + "=" + text);
+    long revision = recordChange(key + "=" + text);
     state.values.put(key, new Value(revision, text));
     return "ok " + revision;
   }
@@ -50,23 +50,23 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
   }
 
   private String delete(String key) {
-    return state.values.remove(key) == null ? "absent" : "ok " + changed(key + " deleted");
+    return state.values.remove(key) == null ? "absent" : "ok " + recordChange(key + " deleted");
   }
 
-  private long changed(String what) {
+  private long recordChange(String what) {
     state.changes.put(++state.revision, what);
     state.changes.remove(state.revision - CHANGES_KEPT);
     return state.revision;
   }
 
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     return switch (query.verb()) {
       case "get" -> {
-        Value value = state.values.get(query.word(1));
+        Value value = state.values.get(query.argument(1));
         yield value == null ? "absent" : value.revision() + " " + value.text();
       }
-      case "changes" -> changesBehind(query.number(1));
+      case "changes" -> changesAfter(query.number(1));
       default -> throw query.unknown("get KEY, changes REVISION");
     };
   }
@@ -75,7 +75,7 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
    * Returns the changes after a revision. If some were discarded, the reply says so, and the
    * watcher must reread the state.
    */
-  private String changesBehind(long revision) {
+  private String changesAfter(long revision) {
     return revision < state.revision - CHANGES_KEPT
         ? "forgotten " + state.revision
         : state.changes.tailMap(revision, false).toString();

@@ -8,7 +8,7 @@ class Ledger extends TextMachine<Ledger.State> {
   static final String WORLD = "world";
 
   /** Limits the money in circulation, so that no balance overflows. */
-  private static final long MOST_CENTS = 1_000_000_000_000_000L;
+  private static final long MAX_CENTS = 1_000_000_000_000_000L;
 
   static final class State {
     long lastBooking;
@@ -20,16 +20,16 @@ class Ledger extends TextMachine<Ledger.State> {
   }
 
   @Override
-  String execute(Words command, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest command, long nowMillis) throws TextRequest.InvalidRequestException {
     if (!command.verb().equals("transfer")) {
       throw command.unknown("transfer FROM TO CENTS");
     }
-    String from = command.word(1);
-    String to = command.word(2);
+    String from = command.argument(1);
+    String to = command.argument(2);
     long amount = command.number(3);
     // Check the balance during apply, because a balance that the client read earlier may be stale.
-    long least = from.equals(WORLD) ? -MOST_CENTS : 0;
-    if (balance(from) - amount < least) {
+    long minBalance = from.equals(WORLD) ? -MAX_CENTS : 0;
+    if (balance(from) - amount < minBalance) {
       return "uncovered: " + from + " has " + balance(from);
     }
     book(from, to, amount);
@@ -51,9 +51,9 @@ class Ledger extends TextMachine<Ledger.State> {
   }
 
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     return switch (query.verb()) {
-      case "balance" -> Long.toString(balance(query.word(1)));
+      case "balance" -> Long.toString(balance(query.argument(1)));
       case "audit" -> state.lastBooking + " bookings, sum " + sum();
       default -> throw query.unknown("balance ACCOUNT, audit");
     };

@@ -82,11 +82,11 @@ final class LocalGroup implements AutoCloseable {
   }
 
   /** Waits for that call, and prints it with its reply. */
-  Outcome.Committed<String> show(String asked, CompletableFuture<Outcome<String>> call) {
+  Outcome.Committed<String> show(String request, CompletableFuture<Outcome<String>> call) {
     if (!(call.join() instanceof Outcome.Committed<String> done)) {
-      throw new IllegalStateException("'" + asked + "' ended with " + call.join());
+      throw new IllegalStateException("'" + request + "' ended with " + call.join());
     }
-    System.out.printf("%-34s -> %s%n", asked, done.reply());
+    System.out.printf("%-34s -> %s%n", request, done.reply());
     return done;
   }
 

@@ -19,7 +19,7 @@ class Locks extends TextMachine<Locks.State> {
    * A resource protected by a lock. It checks tokens itself, because a holder can pause between
    * checking its lock and writing.
    */
-  static final class Fenced {
+  static final class FencedResource {
     private long highest;
 
     synchronized boolean admits(long token) {
@@ -33,10 +33,10 @@ class Locks extends TextMachine<Locks.State> {
   }
 
   @Override
-  String execute(Words in, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest in, long nowMillis) throws TextRequest.InvalidRequestException {
     return switch (in.verb()) {
-      case "acquire" -> acquire(in.word(1), in.word(2), in.number(3), nowMillis);
-      case "release" -> release(in.word(1), in.number(2));
+      case "acquire" -> acquire(in.argument(1), in.argument(2), in.number(3), nowMillis);
+      case "release" -> release(in.argument(1), in.number(2));
       default -> throw in.unknown("acquire LOCK OWNER MILLIS, release LOCK TOKEN");
     };
   }
@@ -77,11 +77,11 @@ class Locks extends TextMachine<Locks.State> {
    * time.
    */
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     if (!query.verb().equals("holder")) {
       throw query.unknown("holder LOCK");
     }
-    Hold hold = state.holds.get(query.word(1));
+    Hold hold = state.holds.get(query.argument(1));
     return hold == null ? "nobody" : hold.owner() + " " + hold.token();
   }
 
@@ -96,7 +96,7 @@ class Locks extends TextMachine<Locks.State> {
       locks.write("acquire leader ann 60000");
       locks.read("holder leader");
 
-      Fenced disk = new Fenced();
+      FencedResource disk = new FencedResource();
       System.out.println("bob may write: " + disk.admits(bob));
       System.out.println("ann may write: " + disk.admits(ann));
     }

@@ -8,7 +8,7 @@ import java.util.TreeSet;
 /** A partitioned message queue with consumer groups (docs/cookbook/README.md). */
 class MessageQueue extends TextMachine<MessageQueue.State> {
   static final int PARTITIONS = 4;
-  static final int MOST_MESSAGES = 10_000;
+  static final int MAX_MESSAGES = 10_000;
 
   static final class Partition {
     long end;
@@ -39,20 +39,21 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
   }
 
   @Override
-  String execute(Words in, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest in, long nowMillis) throws TextRequest.InvalidRequestException {
     return switch (in.verb()) {
-      case "send" -> send(in.word(1), in.word(2));
-      case "join" -> join(in.word(1), in.word(2));
-      case "leave" -> group(in).consumers.remove(in.word(2)) ? "ok" : "absent";
-      case "commit" -> commit(group(in), in.word(2), in.number(3), in.number(4));
+      case "send" -> send(in.argument(1), in.argument(2));
+      case "join" -> join(in.argument(1), in.argument(2));
+      case "leave" -> group(in).consumers.remove(in.argument(2)) ? "ok" : "absent";
+      case "commit" -> commit(group(in), in.argument(2), in.number(3), in.number(4));
       default -> throw in.unknown("send KEY TEXT; join, leave or commit GROUP CONSUMER ...");
     };
   }
 
-  private Group group(Words words) throws Words.Unfit {
-    Group group = state.groups.get(words.word(1));
+  private Group group(TextRequest words) throws TextRequest.InvalidRequestException {
+    Group group = state.groups.get(words.argument(1));
     if (group == null) {
-      throw new Words.Unfit("nobody has joined the group '" + words.word(1) + "'");
+      throw new TextRequest.InvalidRequestException(
+          "nobody has joined the group '" + words.argument(1) + "'");
     }
     return group;
   }
@@ -64,7 +65,7 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
   private String send(String key, String text) {
     int number = Math.floorMod(key.hashCode(), PARTITIONS);
     Partition partition = state.partitions.get(number);
-    if (partition.messages.size() >= MOST_MESSAGES) {
+    if (partition.messages.size() >= MAX_MESSAGES) {
       return "full";
     }
     partition.messages.put(partition.end, text);
@@ -90,19 +91,19 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
       return "not next";
     }
     group.offsets[at]++;
-    if (isDoneByAll(at, offset)) {
+    if (isCommittedByAllGroups(at, offset)) {
       state.partitions.get(at).messages.remove(offset);
     }
     return "committed";
   }
 
-  boolean isDoneByAll(int partition, long offset) {
+  boolean isCommittedByAllGroups(int partition, long offset) {
     return state.groups.values().stream().allMatch(group -> group.offsets[partition] > offset);
   }
 
   /** Returns the next message of each partition that the consumer owns, without consuming it. */
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     if (!query.verb().equals("poll")) {
       throw query.unknown("poll GROUP CONSUMER");
     }
@@ -110,7 +111,7 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
     List<String> next = new ArrayList<>();
     for (int i = 0; i < PARTITIONS; i++) {
       String text = state.partitions.get(i).messages.get(group.offsets[i]);
-      if (text != null && group.owns(query.word(2), i)) {
+      if (text != null && group.owns(query.argument(2), i)) {
         next.add(i + " " + group.offsets[i] + " " + text);
       }
     }

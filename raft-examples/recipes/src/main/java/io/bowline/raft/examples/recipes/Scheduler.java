@@ -5,7 +5,7 @@ import java.util.TreeMap;
 
 /** A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md). */
 class Scheduler extends TextMachine<Scheduler.State> {
-  static final int MOST_JOBS = 10_000;
+  static final int MAX_JOBS = 10_000;
 
   /**
    * A job that has been assigned {@code attempt} times. The latest assignment expires at {@code
@@ -23,9 +23,9 @@ class Scheduler extends TextMachine<Scheduler.State> {
   }
 
   @Override
-  String execute(Words command, long nowMillis) throws Words.Unfit {
+  String execute(TextRequest command, long nowMillis) throws TextRequest.InvalidRequestException {
     return switch (command.verb()) {
-      case "submit" -> submit(command.word(1));
+      case "submit" -> submit(command.argument(1));
       case "take" -> take(command.number(1), nowMillis);
       case "done" -> done(command.number(1), command.number(2));
       default -> throw command.unknown("submit TASK, take MILLIS, done JOB ATTEMPT");
@@ -33,7 +33,7 @@ class Scheduler extends TextMachine<Scheduler.State> {
   }
 
   private String submit(String task) {
-    if (state.open.size() >= MOST_JOBS) {
+    if (state.open.size() >= MAX_JOBS) {
       return "full";
     }
     state.open.put(++state.lastId, new Job(task, 0, 0));
@@ -69,7 +69,7 @@ class Scheduler extends TextMachine<Scheduler.State> {
   }
 
   @Override
-  String answer(Words query) throws Words.Unfit {
+  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
     if (!query.verb().equals("open")) {
       throw query.unknown("open");
     }

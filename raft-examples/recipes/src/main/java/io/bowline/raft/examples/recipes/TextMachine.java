@@ -29,10 +29,11 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
   }
 
   /** Changes the state; {@code nowMillis} is the replicated time, the same on all replicas. */
-  abstract String execute(Words command, long nowMillis) throws Words.Unfit;
+  abstract String execute(TextRequest command, long nowMillis)
+      throws TextRequest.InvalidRequestException;
 
   /** Answers a query. Must not modify the state. */
-  abstract String answer(Words query) throws Words.Unfit;
+  abstract String answer(TextRequest query) throws TextRequest.InvalidRequestException;
 
   /** Replies to an invalid command with an error, because an exception would halt every replica. */
   @Override
@@ -44,8 +45,8 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
 
   final String execute(String command, long nowMillis) {
     try {
-      return execute(Words.of(command), nowMillis);
-    } catch (Words.Unfit e) {
+      return execute(TextRequest.of(command), nowMillis);
+    } catch (TextRequest.InvalidRequestException e) {
       return "invalid: " + e.getMessage();
     }
   }
@@ -53,8 +54,8 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
   @Override
   public final String query(String query) {
     try {
-      return answer(Words.of(query));
-    } catch (Words.Unfit e) {
+      return answer(TextRequest.of(query));
+    } catch (TextRequest.InvalidRequestException e) {
       return "invalid: " + e.getMessage();
     }
   }

@@ -42,7 +42,7 @@ class CookbookTest {
     "transfer, is missing argument 1",
     "transfer a b 1e3, is not a number"
   })
-  void aBadCommandGetsAReplyAndChangesNothing(String command, String why) {
+  void invalidCommandReturnsErrorAndKeepsState(String command, String why) {
     Ledger ledger = new Ledger();
 
     assertThat(ledger.execute(command, 0)).startsWith("invalid: ").contains(why);

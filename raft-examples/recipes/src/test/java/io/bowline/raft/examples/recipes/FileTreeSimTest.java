@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 /** Simulates clients that create, move and remove a few nested paths. */
 class FileTreeSimTest {
   private static String path(RandomGenerator random) {
-    return Recipes.any(random, "/a", "/a", "/b", "/a/a", "/a/b", "/b/a", "/a/a/b");
+    return RecipeSimulations.any(random, "/a", "/a", "/b", "/a/a", "/a/b", "/b/a", "/a/a/b");
   }
 
   private static ServiceUnderTest<String, String, FileTree> service(Supplier<FileTree> files) {
-    return Recipes.service(files)
+    return RecipeSimulations.service(files)
         .asking(
             random ->
-                Recipes.any(
+                RecipeSimulations.any(
                     random,
                     "mkdir " + path(random),
                     "mkdir " + path(random),
@@ -32,13 +32,13 @@ class FileTreeSimTest {
                 assertThat(tree.state.blobs.keySet()).allMatch(tree::hasParent, "in a directory"));
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
-  void eachNameLiesInADirectory(SimCluster cluster) {
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  void everyPathHasParentDirectory(SimCluster cluster) {
     cluster.run(service(FileTree::new));
   }
 
   @Test
-  void theRemovalOfADirectoryThatIsNotEmptyIsFound() {
+  void detectsRemovalOfNonEmptyDirectory() {
     class Broken extends FileTree {
       @Override
       String remove(String path) {
@@ -46,6 +46,6 @@ class FileTreeSimTest {
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).startsWith("INVARIANT");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("INVARIANT");
   }
 }

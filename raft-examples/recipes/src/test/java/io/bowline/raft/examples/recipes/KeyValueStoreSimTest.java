@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Simulates clients that race for one key, and checks their replies against a sequential model. */
 class KeyValueStoreSimTest {
   /** {@code set} is the revision of the value, 0 if there is none. */
-  private record Key(long revision, long set, String text, String told) {
+  private record Key(long revision, long set, String text, String lastReply) {
     Key after(String command) {
       String[] words = command.split(" ", -1);
       long next = revision + 1;
@@ -23,9 +23,9 @@ class KeyValueStoreSimTest {
           : new Key(next, next, words[words.length - 1], "ok " + next);
     }
 
-    String answer(String asked) {
-      if (!asked.startsWith("get")) {
-        return told;
+    String answer(String request) {
+      if (!request.startsWith("get")) {
+        return lastReply;
       }
       return set == 0 ? "absent" : set + " " + text;
     }
@@ -33,10 +33,10 @@ class KeyValueStoreSimTest {
 
   private static ServiceUnderTest<String, String, KeyValueStore> service(
       Supplier<KeyValueStore> store) {
-    return Recipes.service(store)
+    return RecipeSimulations.service(store)
         .asking(
             (random, serial) ->
-                Recipes.any(
+                RecipeSimulations.any(
                     random,
                     "put k v" + serial,
                     "delete k",
@@ -46,13 +46,13 @@ class KeyValueStoreSimTest {
         .explainedBy(new Key(0, 0, "", ""), Key::after, Key::answer);
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
-  void eachReplyIsThatOfOneCopyAskedInTurn(SimCluster cluster) {
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  void repliesMatchSequentialModel(SimCluster cluster) {
     cluster.run(service(KeyValueStore::new));
   }
 
   @Test
-  void aCompareAndSetThatTakesZeroForAnyRevisionIsFound() {
+  void detectsCompareAndSetThatTreatsZeroAsWildcard() {
     class Broken extends KeyValueStore {
       @Override
       String compareAndSet(String key, long expected, String text) {
@@ -62,11 +62,11 @@ class KeyValueStoreSimTest {
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).startsWith("MODEL");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("MODEL");
   }
 
   @Test
-  void aWatcherThatIsTooLateIsToldSo() {
+  void laggingWatcherLearnsThatChangesWereDiscarded() {
     KeyValueStore store = new KeyValueStore();
     for (int i = 0; i <= KeyValueStore.CHANGES_KEPT; i++) {
       store.execute("put k v", 0);

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 /** Simulates transfers among a few accounts, including self-transfers and attempted overdrafts. */
 class LedgerSimTest {
   private static String account(RandomGenerator random) {
-    return Recipes.any(random, Ledger.WORLD, "ann", "bob");
+    return RecipeSimulations.any(random, Ledger.WORLD, "ann", "bob");
   }
 
   private static ServiceUnderTest<String, String, Ledger> service(Supplier<Ledger> ledger) {
-    return Recipes.service(ledger)
+    return RecipeSimulations.service(ledger)
         .asking(
             random ->
                 "transfer " + account(random) + " " + account(random) + " " + random.nextInt(100))
@@ -26,16 +26,17 @@ class LedgerSimTest {
               assertThat(books.sum()).as("the sum").isZero();
               assertThat(Math.min(books.balance("ann"), books.balance("bob"))).isNotNegative();
             })
-        .endingWith(end -> assertThat(Recipes.replies(end, "booking")).doesNotHaveDuplicates());
+        .endingWith(
+            end -> assertThat(RecipeSimulations.replies(end, "booking")).doesNotHaveDuplicates());
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
   void theSumNeverChangesAndNobodyIsOverdrawn(SimCluster cluster) {
     cluster.run(service(Ledger::new));
   }
 
   @Test
-  void aTransferToOneselfThatMakesMoneyIsFound() {
+  void detectsSelfTransferThatCreatesMoney() {
     class Broken extends Ledger {
       @Override
       void book(String from, String to, long amount) {
@@ -45,6 +46,8 @@ class LedgerSimTest {
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).startsWith("INVARIANT").contains("the sum");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new)))
+        .startsWith("INVARIANT")
+        .contains("the sum");
   }
 }

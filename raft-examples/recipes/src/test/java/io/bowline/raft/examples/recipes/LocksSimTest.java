@@ -20,19 +20,20 @@ import org.junit.jupiter.api.Test;
  */
 class LocksSimTest {
   private static ServiceUnderTest<String, String, Locks> service(Supplier<Locks> locks) {
-    return Recipes.service(locks)
+    return RecipeSimulations.service(locks)
         .asking(
             (random, serial) ->
                 random.nextInt(3) == 0
                     ? "release leader " + random.nextLong(1 + serial / 8)
                     : "acquire leader "
-                        + Recipes.any(random, "ann", "bob", "eve")
+                        + RecipeSimulations.any(random, "ann", "bob", "eve")
                         + " "
                         + random.nextInt(300))
         .querying(random -> "holder leader")
         .endingWith(
             end -> {
-              assertThat(Recipes.replies(end, "token").stream().map(Locks::token).toList())
+              assertThat(
+                      RecipeSimulations.replies(end, "token").stream().map(Locks::token).toList())
                   .as("tokens")
                   .isSorted();
               assertThat(ownersByToken(end).values())
@@ -54,13 +55,13 @@ class LocksSimTest {
     return owners;
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
-  void tokensNeverFallAndEachHasOneOwner(SimCluster cluster) {
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  void tokensNeverDecreaseAndHaveOneOwner(SimCluster cluster) {
     cluster.run(service(Locks::new));
   }
 
   @Test
-  void tokensThatBeginAnewBehindAReleaseAreFound() {
+  void detectsTokenReuseAfterRelease() {
     class Broken extends Locks {
       @Override
       long nextToken() {
@@ -68,6 +69,6 @@ class LocksSimTest {
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).contains("[tokens]");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).contains("[tokens]");
   }
 }

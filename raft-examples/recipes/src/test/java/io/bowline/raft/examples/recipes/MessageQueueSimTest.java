@@ -14,18 +14,18 @@ import org.junit.jupiter.api.Test;
  * they do not own.
  */
 class MessageQueueSimTest {
-  private static String who(RandomGenerator random) {
-    return Recipes.any(random, "billing ann", "billing ann", "billing bob", "audit eve");
+  private static String randomConsumer(RandomGenerator random) {
+    return RecipeSimulations.any(random, "billing ann", "billing ann", "billing bob", "audit eve");
   }
 
   private static String command(RandomGenerator random, long serial) {
     return switch (random.nextInt(12)) {
-      case 0, 1 -> "join " + who(random);
+      case 0, 1 -> "join " + randomConsumer(random);
       case 2 -> "leave billing bob";
-      case 3, 4 -> "send " + Recipes.any(random, "a", "b") + " m" + serial;
+      case 3, 4 -> "send " + RecipeSimulations.any(random, "a", "b") + " m" + serial;
       default ->
           "commit "
-              + who(random)
+              + randomConsumer(random)
               + " "
               + random.nextInt(1, 3)
               + " "
@@ -33,7 +33,7 @@ class MessageQueueSimTest {
     };
   }
 
-  private static void keepsWhatIsOwed(MessageQueue queue) {
+  private static void assertUncommittedMessagesRetained(MessageQueue queue) {
     for (MessageQueue.Group group : queue.state.groups.values()) {
       for (int i = 0; i < MessageQueue.PARTITIONS; i++) {
         MessageQueue.Partition partition = queue.state.partitions.get(i);
@@ -46,27 +46,28 @@ class MessageQueueSimTest {
 
   private static ServiceUnderTest<String, String, MessageQueue> service(
       Supplier<MessageQueue> queue) {
-    return Recipes.service(queue)
+    return RecipeSimulations.service(queue)
         .asking(MessageQueueSimTest::command)
-        .querying(random -> "poll " + who(random))
-        .holding(MessageQueueSimTest::keepsWhatIsOwed)
-        .endingWith(end -> assertThat(Recipes.replies(end, "sent")).doesNotHaveDuplicates());
+        .querying(random -> "poll " + randomConsumer(random))
+        .holding(MessageQueueSimTest::assertUncommittedMessagesRetained)
+        .endingWith(
+            end -> assertThat(RecipeSimulations.replies(end, "sent")).doesNotHaveDuplicates());
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
-  void noMessageGoesBeforeEachGroupHasCommittedIt(SimCluster cluster) {
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  void retainsMessageUntilAllGroupsCommit(SimCluster cluster) {
     cluster.run(service(MessageQueue::new));
   }
 
   @Test
-  void aMessageThatGoesWithTheFirstCommitIsFound() {
+  void detectsMessageDeletedAtFirstCommit() {
     class Broken extends MessageQueue {
       @Override
-      boolean isDoneByAll(int partition, long offset) {
+      boolean isCommittedByAllGroups(int partition, long offset) {
         return true;
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).startsWith("INVARIANT");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("INVARIANT");
   }
 }

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 /** Simulates workers that take jobs, miss deadlines and report stale attempts. */
 class SchedulerSimTest {
   private static ServiceUnderTest<String, String, Scheduler> service(Supplier<Scheduler> jobs) {
-    return Recipes.service(jobs)
+    return RecipeSimulations.service(jobs)
         .asking(
             (random, serial) ->
-                Recipes.any(
+                RecipeSimulations.any(
                     random,
                     "submit task",
                     "take " + random.nextInt(500),
@@ -22,18 +22,20 @@ class SchedulerSimTest {
         .querying(random -> "open")
         .endingWith(
             end -> {
-              assertThat(Recipes.replies(end, "take")).as("hand-outs").doesNotHaveDuplicates();
-              assertThat(Recipes.replies(end, "done")).as("ends").doesNotHaveDuplicates();
+              assertThat(RecipeSimulations.replies(end, "take"))
+                  .as("hand-outs")
+                  .doesNotHaveDuplicates();
+              assertThat(RecipeSimulations.replies(end, "done")).as("ends").doesNotHaveDuplicates();
             });
   }
 
-  @SimTest(seeds = Recipes.SEEDS, seconds = Recipes.SECONDS)
-  void noAttemptIsHandedOutTwiceAndNoJobEndsTwice(SimCluster cluster) {
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  void attemptsAreAssignedOnceAndJobsCompleteOnce(SimCluster cluster) {
     cluster.run(service(Scheduler::new));
   }
 
   @Test
-  void aHandOutThatIsNotCountedIsFound() {
+  void detectsUncountedAssignment() {
     class Broken extends Scheduler {
       @Override
       String take(long millis, long nowMillis) {
@@ -43,6 +45,6 @@ class SchedulerSimTest {
       }
     }
 
-    assertThat(Recipes.finding(service(Broken::new))).contains("hand-outs");
+    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).contains("hand-outs");
   }
 }

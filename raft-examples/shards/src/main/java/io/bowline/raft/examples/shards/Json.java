@@ -28,7 +28,7 @@ final class Json {
     return GSON.fromJson(new String(in.readAllBytes(), UTF_8), type);
   }
 
-  static StateSnapshot snapshot(Object unchanging) {
-    return out -> out.write(GSON.toJson(unchanging).getBytes(UTF_8));
+  static StateSnapshot snapshot(Object immutableState) {
+    return out -> out.write(GSON.toJson(immutableState).getBytes(UTF_8));
   }
 }

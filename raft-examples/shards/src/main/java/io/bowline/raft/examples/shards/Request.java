@@ -35,8 +35,8 @@ record Request(Op op, int slot, String caller, long number, String key, String v
   }
 
   /** An applied write and its reply, kept to deduplicate retries. */
-  record Done(String caller, long number, String reply) {
-    Done {
+  record AppliedWrite(String caller, long number, String reply) {
+    AppliedWrite {
       Objects.requireNonNull(caller);
       Objects.requireNonNull(reply);
     }
@@ -46,7 +46,7 @@ record Request(Op op, int slot, String caller, long number, String key, String v
    * A chunk of a slot being moved. The final page has no entries and carries each caller's latest
    * write.
    */
-  record Page(Map<String, String> entries, List<Done> done) {
+  record Page(Map<String, String> entries, List<AppliedWrite> done) {
     static final Page NONE = new Page(Map.of(), List.of());
 
     Page {

@@ -47,7 +47,7 @@ final class Shard implements StateMachine<Request, Reply>, Snapshottable {
     long epoch = request.number();
     Slot next = slot;
     if (request.op() == Request.Op.FREEZE && epoch > slot.epoch) {
-      next = slot.as(epoch, Slot.State.FROZEN);
+      next = slot.withState(epoch, Slot.State.FROZEN);
     } else if (request.op() == Request.Op.DROP
         && epoch == slot.epoch
         && slot.state == Slot.State.FROZEN) {
@@ -56,7 +56,7 @@ final class Shard implements StateMachine<Request, Reply>, Snapshottable {
       next = epoch > slot.epoch ? new Slot(epoch, Slot.State.ARRIVING) : slot;
       if (next.epoch == epoch && next.state == Slot.State.ARRIVING) {
         next.add(request.page());
-        next = request.op() == Request.Op.OWN ? next.as(epoch, Slot.State.SERVED) : next;
+        next = request.op() == Request.Op.OWN ? next.withState(epoch, Slot.State.SERVED) : next;
       }
     }
     return next;

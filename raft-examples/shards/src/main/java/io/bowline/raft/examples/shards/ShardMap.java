@@ -16,16 +16,18 @@ import java.util.TreeMap;
  * @param shards host IDs by shard ID
  * @param slots assignments by slot number
  */
-record ShardMap(Map<String, String> hosts, Map<String, List<String>> shards, List<Place> slots) {
+record ShardMap(
+    Map<String, String> hosts, Map<String, List<String>> shards, List<Assignment> slots) {
   static final Codec<ShardMap> CODEC = Json.codec(ShardMap.class);
   static final ShardMap EMPTY =
-      new ShardMap(Map.of(), Map.of(), Collections.nCopies(Request.SLOTS, new Place("", 0, "")));
+      new ShardMap(
+          Map.of(), Map.of(), Collections.nCopies(Request.SLOTS, new Assignment("", 0, "")));
 
   /**
    * A slot's owner ({@code shard}, empty if unassigned) and move target ({@code next}, empty unless
    * moving).
    */
-  record Place(String shard, long epoch, String next) {}
+  record Assignment(String shard, long epoch, String next) {}
 
   List<String> addressesOf(String shard) {
     return shards.getOrDefault(shard, List.of()).stream()
@@ -39,8 +41,8 @@ record ShardMap(Map<String, String> hosts, Map<String, List<String>> shards, Lis
         .anyMatch(place -> place.shard().equals(shard) || place.next().equals(shard));
   }
 
-  ShardMap with(int slot, Place place) {
-    List<Place> next = new ArrayList<>(slots);
+  ShardMap with(int slot, Assignment place) {
+    List<Assignment> next = new ArrayList<>(slots);
     next.set(slot, place);
     return new ShardMap(hosts, shards, next);
   }

@@ -55,18 +55,20 @@ final class ShardServer implements AutoCloseable {
     try {
       directory =
           resume
-              ? host.resumeDirectory(data, StorageOptions.defaults(), ShardServer::describe)
-              : host.directory(data, StorageOptions.defaults(), ShardServer::describe);
+              ? host.resumeDirectory(data, StorageOptions.defaults(), ShardServer::groupBuilder)
+              : host.directory(data, StorageOptions.defaults(), ShardServer::groupBuilder);
     } catch (RaftException e) {
       host.close();
       throw e;
     }
   }
 
-  private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
+  private static GroupBuilder<?, ?> groupBuilder(RaftHost host, GroupId group) {
     GroupBuilder<?, ?> builder =
-        group.equals(Atlas.GROUP)
-            ? host.group(group, new Atlas()).commands(Atlas.Change.CODEC).replies(ShardMap.CODEC)
+        group.equals(ShardMapStateMachine.GROUP)
+            ? host.group(group, new ShardMapStateMachine())
+                .commands(ShardMapStateMachine.Change.CODEC)
+                .replies(ShardMap.CODEC)
             : host.group(group, new Shard()).commands(Request.CODEC).replies(Reply.CODEC);
     return builder.snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES));
   }
@@ -75,18 +77,20 @@ final class ShardServer implements AutoCloseable {
    * Resumes the stored groups. On the first start, an initial host bootstraps the map group and any
    * other host joins it.
    *
-   * @param founders addresses of the initial hosts, by ID
+   * @param initialHosts addresses of the initial hosts, by ID
    * @return the API for creating and destroying groups
    */
-  GroupAdmin open(Map<String, String> founders, IntConsumer progress)
+  GroupAdmin open(Map<String, String> initialHosts, IntConsumer progress)
       throws RaftException, IOException {
     if (directory.groups().isEmpty()) {
-      GroupBuilder<?, ?> map = describe(host, Atlas.GROUP).storage(directory.place(Atlas.GROUP));
+      GroupBuilder<?, ?> map =
+          groupBuilder(host, ShardMapStateMachine.GROUP)
+              .storage(directory.place(ShardMapStateMachine.GROUP));
       Member[] members =
-          founders.entrySet().stream()
+          initialHosts.entrySet().stream()
               .map(one -> Member.voter(NodeId.of(one.getKey()), one.getValue()))
               .toArray(Member[]::new);
-      return (founders.containsKey(host.node().value())
+      return (initialHosts.containsKey(host.node().value())
               ? map.bootstrap(Membership.of(members))
               : map.join())
           .admin()
@@ -96,7 +100,7 @@ final class ShardServer implements AutoCloseable {
     if (!resumed.isDone()) {
       throw new IOException("groups cannot be opened: " + resumed.problems());
     }
-    return Objects.requireNonNull(host.groups().get(Atlas.GROUP)).admin().groups();
+    return Objects.requireNonNull(host.groups().get(ShardMapStateMachine.GROUP)).admin().groups();
   }
 
   @Override

@@ -18,24 +18,24 @@ import org.jspecify.annotations.Nullable;
  * block.
  */
 public final class Shards implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long PAUSE_MILLIS = 10;
 
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
-  private final RaftClient<Atlas.Change, ShardMap> atlas;
+  private final RaftClient<ShardMapStateMachine.Change, ShardMap> mapClient;
   private final Map<String, RaftClient<Request, Reply>> clients = new ConcurrentHashMap<>();
   private volatile ShardMap map = ShardMap.EMPTY;
 
   /** Creates a client from the addresses of one or more hosts. */
   public Shards(List<String> addresses) {
-    atlas =
+    mapClient =
         RaftClient.builder()
-            .group(Atlas.GROUP)
-            .commands(Atlas.Change.CODEC)
+            .group(ShardMapStateMachine.GROUP)
+            .commands(ShardMapStateMachine.Change.CODEC)
             .replies(ShardMap.CODEC)
             .addresses(addresses)
             .transport(transport)
-            .timeout(PATIENCE)
+            .timeout(TIMEOUT)
             .open();
   }
 
@@ -57,8 +57,8 @@ public final class Shards implements AutoCloseable {
     }
 
     /** Adds to a key's value and returns the sum. A missing or non-numeric value counts as 0. */
-    public long add(String key, long more) throws IOException, InterruptedException {
-      return Long.parseLong(call(next(key, Request.Op.ADD, String.valueOf(more))));
+    public long add(String key, long delta) throws IOException, InterruptedException {
+      return Long.parseLong(call(next(key, Request.Op.ADD, String.valueOf(delta))));
     }
 
     /** Removes a key, which then reads as the empty string. */
@@ -89,12 +89,12 @@ public final class Shards implements AutoCloseable {
     if (request.key().isEmpty()) {
       throw new IllegalArgumentException("the key must not be empty");
     }
-    for (long end = System.nanoTime() + PATIENCE.toNanos(); System.nanoTime() - end < 0; ) {
+    for (long end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() - end < 0; ) {
       String shard = shardOf(request.key());
       Outcome.Committed<Reply> done = attempt(shard, request);
       if (done != null && done.reply().isHere()) {
         return done.reply().value();
-      } else if (look().slots().get(request.slot()).shard().equals(shard)) {
+      } else if (refreshMap().slots().get(request.slot()).shard().equals(shard)) {
         Thread.sleep(PAUSE_MILLIS); // The slot may be moving.
       }
     }
@@ -102,23 +102,25 @@ public final class Shards implements AutoCloseable {
         "slot "
             + request.slot()
             + " was not served for "
-            + PATIENCE
+            + TIMEOUT
             + ": it is at "
             + map.slots().get(request.slot()));
   }
 
   /** Sends a step of a slot move directly to the given shard. */
   Reply step(String shard, Request request) throws IOException, InterruptedException {
-    return insist(shard, request).reply();
+    return callWithRetries(shard, request).reply();
   }
 
-  FoundingId founding(String shard) throws IOException, InterruptedException {
-    return insist(shard, Request.on("any", Request.Op.GET, "", "", 0)).founding();
+  FoundingId bootstrapId(String shard) throws IOException, InterruptedException {
+    return callWithRetries(shard, Request.on("any", Request.Op.GET, "", "", 0)).founding();
   }
 
-  private Outcome.Committed<Reply> insist(String shard, Request request)
+  private Outcome.Committed<Reply> callWithRetries(String shard, Request request)
       throws IOException, InterruptedException {
-    for (long end = System.nanoTime() + PATIENCE.toNanos(); System.nanoTime() - end < 0; look()) {
+    for (long end = System.nanoTime() + TIMEOUT.toNanos();
+        System.nanoTime() - end < 0;
+        refreshMap()) {
       Outcome.Committed<Reply> done = attempt(shard, request);
       if (done != null) {
         return done;
@@ -165,16 +167,18 @@ public final class Shards implements AutoCloseable {
     return map.slots().get(Request.slotOf(key)).shard();
   }
 
-  ShardMap look() throws IOException, InterruptedException {
-    return know(atlas.queryAndWait(Atlas.Change.LOOK));
+  ShardMap refreshMap() throws IOException, InterruptedException {
+    return cacheMap(mapClient.queryAndWait(ShardMapStateMachine.Change.LOOK));
   }
 
-  ShardMap change(Atlas.Kind kind, String name, List<String> values, int slot, long epoch)
+  ShardMap change(
+      ShardMapStateMachine.Kind kind, String name, List<String> values, int slot, long epoch)
       throws IOException, InterruptedException {
-    return know(atlas.submitAndWait(new Atlas.Change(kind, name, values, slot, epoch)));
+    return cacheMap(
+        mapClient.submitAndWait(new ShardMapStateMachine.Change(kind, name, values, slot, epoch)));
   }
 
-  private ShardMap know(Outcome<ShardMap> outcome) throws IOException {
+  private ShardMap cacheMap(Outcome<ShardMap> outcome) throws IOException {
     if (outcome instanceof Outcome.Committed<ShardMap> done) {
       map = done.reply();
       return done.reply();
@@ -185,7 +189,7 @@ public final class Shards implements AutoCloseable {
   @Override
   public void close() {
     clients.values().forEach(RaftClient::close);
-    atlas.close();
+    mapClient.close();
     transport.close();
   }
 }

@@ -56,15 +56,15 @@ public final class ShardsMain implements Callable<Integer> {
   public Integer call() throws RaftException, IOException, InterruptedException {
     try (ShardServer server = new ShardServer(id, address, data, resume);
         Shards shards = new Shards(List.copyOf(founders.values()));
-        Operator operator =
-            new Operator(
+        ShardAdmin operator =
+            new ShardAdmin(
                 shards,
                 server.open(founders, count -> System.out.println(count + " groups are open")))) {
       Runtime.getRuntime().addShutdownHook(new Thread(server::close, "stop"));
       if (founders.containsKey(id)) {
         operator.announce(id, address);
       }
-      try (HttpFace http = new HttpFace(server, shards, operator, port)) {
+      try (HttpApi http = new HttpApi(server, shards, operator, port)) {
         System.out.println(id + " serves at http://127.0.0.1:" + http.port());
         new CountDownLatch(1).await();
       }

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 /** The keys of one hash slot, and each caller's latest write for deduplication. */
 final class Slot {
   /** Number of recent callers remembered. A retry from an evicted caller would be applied twice. */
-  static final int MOST_CALLERS = 1_024;
+  static final int MAX_CALLERS = 1_024;
 
   private static final int PAGE_CHARS = 64 << 10;
 
@@ -28,7 +28,7 @@ final class Slot {
 
   final State state;
   private final NavigableMap<String, String> entries;
-  private final Map<String, Request.Done> done;
+  private final Map<String, Request.AppliedWrite> lastWrites;
 
   Slot(long epoch, State state) {
     this(epoch, state, new TreeMap<>(), new LinkedHashMap<>());
@@ -38,11 +38,11 @@ final class Slot {
       long epoch,
       State state,
       NavigableMap<String, String> entries,
-      Map<String, Request.Done> done) {
+      Map<String, Request.AppliedWrite> lastWrites) {
     this.epoch = epoch;
     this.state = state;
     this.entries = entries;
-    this.done = done;
+    this.lastWrites = lastWrites;
   }
 
   static Slot of(Image image) {
@@ -52,11 +52,11 @@ final class Slot {
   }
 
   Image image() {
-    return new Image(epoch, state, new Request.Page(entries, List.copyOf(done.values())));
+    return new Image(epoch, state, new Request.Page(entries, List.copyOf(lastWrites.values())));
   }
 
-  Slot as(long nextEpoch, State next) {
-    return new Slot(nextEpoch, next, entries, done);
+  Slot withState(long nextEpoch, State next) {
+    return new Slot(nextEpoch, next, entries, lastWrites);
   }
 
   String get(String key) {
@@ -68,7 +68,7 @@ final class Slot {
    * shard.
    */
   String write(Request request) {
-    Request.Done before = done.get(request.caller());
+    Request.AppliedWrite before = lastWrites.get(request.caller());
     if (before != null && before.number() >= request.number()) {
       return before.reply();
     }
@@ -82,7 +82,7 @@ final class Slot {
       entries.put(request.key(), value);
     }
     String reply = request.op() == Request.Op.ADD ? value : "";
-    keep(new Request.Done(request.caller(), request.number(), reply));
+    rememberWrite(new Request.AppliedWrite(request.caller(), request.number(), reply));
     return reply;
   }
 
@@ -90,11 +90,11 @@ final class Slot {
     return text.matches("-?[0-9]{1,18}") ? Long.parseLong(text) : 0;
   }
 
-  private void keep(Request.Done write) {
-    done.remove(write.caller());
-    done.put(write.caller(), write);
-    if (done.size() > MOST_CALLERS) {
-      done.remove(done.keySet().iterator().next());
+  private void rememberWrite(Request.AppliedWrite write) {
+    lastWrites.remove(write.caller());
+    lastWrites.put(write.caller(), write);
+    if (lastWrites.size() > MAX_CALLERS) {
+      lastWrites.remove(lastWrites.keySet().iterator().next());
     }
   }
 
@@ -111,11 +111,11 @@ final class Slot {
         break;
       }
     }
-    return new Request.Page(page, page.isEmpty() ? List.copyOf(done.values()) : List.of());
+    return new Request.Page(page, page.isEmpty() ? List.copyOf(lastWrites.values()) : List.of());
   }
 
   void add(Request.Page page) {
     entries.putAll(page.entries());
-    page.done().forEach(this::keep);
+    page.done().forEach(this::rememberWrite);
   }
 }

@@ -16,10 +16,10 @@ record SlotMover(Shards shards) {
    */
   void move(int slot, String to) throws IOException, InterruptedException {
     while (true) {
-      ShardMap.Place place =
-          shards.change(Atlas.Kind.BEGIN, to, List.of(), slot, 0).slots().get(slot);
+      ShardMap.Assignment place =
+          shards.change(ShardMapStateMachine.Kind.BEGIN, to, List.of(), slot, 0).slots().get(slot);
       if (!place.next().isEmpty()) {
-        carryOut(slot, place);
+        completeMove(slot, place);
       } else if (!place.shard().equals(to)) {
         throw new IllegalArgumentException("there is no shard '" + to + "': make it first");
       }
@@ -29,7 +29,8 @@ record SlotMover(Shards shards) {
     }
   }
 
-  private void carryOut(int slot, ShardMap.Place move) throws IOException, InterruptedException {
+  private void completeMove(int slot, ShardMap.Assignment move)
+      throws IOException, InterruptedException {
     if (!move.shard().isEmpty()) {
       step(move.shard(), Request.Op.FREEZE, slot, move, Request.Page.NONE);
       copy(slot, move);
@@ -37,14 +38,14 @@ record SlotMover(Shards shards) {
     } else {
       step(move.next(), Request.Op.OWN, slot, move, Request.Page.NONE);
     }
-    shards.change(Atlas.Kind.END, "", List.of(), slot, move.epoch());
+    shards.change(ShardMapStateMachine.Kind.END, "", List.of(), slot, move.epoch());
   }
 
   /**
    * Copies a frozen slot page by page. If it is no longer frozen, another mover has already
    * finished the copy.
    */
-  private void copy(int slot, ShardMap.Place move) throws IOException, InterruptedException {
+  private void copy(int slot, ShardMap.Assignment move) throws IOException, InterruptedException {
     for (String after = ""; ; ) {
       Reply exported =
           shards.step(
@@ -61,7 +62,8 @@ record SlotMover(Shards shards) {
     }
   }
 
-  private void step(String shard, Request.Op op, int slot, ShardMap.Place move, Request.Page page)
+  private void step(
+      String shard, Request.Op op, int slot, ShardMap.Assignment move, Request.Page page)
       throws IOException, InterruptedException {
     shards.step(shard, Request.step(op, slot, move.epoch(), "", page));
   }
@@ -70,22 +72,24 @@ record SlotMover(Shards shards) {
    * Balances the slots across the shards with as few moves as possible. Returns the number of
    * moves.
    */
-  int spread() throws IOException, InterruptedException {
+  int rebalance() throws IOException, InterruptedException {
     for (int moves = 0; ; moves++) {
-      ShardMap map = shards.look();
-      List<String> owners = map.slots().stream().map(ShardMap.Place::shard).toList();
+      ShardMap map = shards.refreshMap();
+      List<String> owners = map.slots().stream().map(ShardMap.Assignment::shard).toList();
       Comparator<String> bySlots =
           Comparator.comparingInt(shard -> Collections.frequency(owners, shard));
-      String least =
+      String leastLoaded =
           map.shards().keySet().stream()
               .min(bySlots)
               .orElseThrow(() -> new IllegalArgumentException("there is no shard: make one first"));
-      String most = owners.contains("") ? "" : Collections.max(map.shards().keySet(), bySlots);
-      if (!most.isEmpty()
-          && Collections.frequency(owners, most) - Collections.frequency(owners, least) < 2) {
+      String mostLoaded =
+          owners.contains("") ? "" : Collections.max(map.shards().keySet(), bySlots);
+      if (!mostLoaded.isEmpty()
+          && Collections.frequency(owners, mostLoaded) - Collections.frequency(owners, leastLoaded)
+              < 2) {
         return moves;
       }
-      move(owners.indexOf(most), least);
+      move(owners.indexOf(mostLoaded), leastLoaded);
     }
   }
 }

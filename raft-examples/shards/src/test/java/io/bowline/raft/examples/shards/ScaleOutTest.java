@@ -54,11 +54,11 @@ class ScaleOutTest {
   @TempDir Path directory;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private final Map<String, ShardServer> servers = new TreeMap<>();
-  private final Map<String, String> founders = new TreeMap<>();
+  private final Map<String, String> initialHosts = new TreeMap<>();
   private final HistoryRecorder<Call, String> history = new HistoryRecorder<>();
   private final Map<String, Long> added = new ConcurrentHashMap<>();
   private final AtomicInteger calls = new AtomicInteger();
-  private final AtomicInteger retriesBehindAMove = new AtomicInteger();
+  private final AtomicInteger retriesAfterMove = new AtomicInteger();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final HttpClient http = HttpClient.newHttpClient();
   private volatile boolean stopped;
@@ -73,35 +73,37 @@ class ScaleOutTest {
     }
   }
 
-  private <T extends AutoCloseable> T keep(T one) {
+  private <T extends AutoCloseable> T closeAfterTest(T one) {
     open.push(one);
     return one;
   }
 
   private ShardServer listen(String id) throws RaftException {
-    ShardServer server = keep(new ShardServer(id, "127.0.0.1:0", directory.resolve(id), false));
+    ShardServer server =
+        closeAfterTest(new ShardServer(id, "127.0.0.1:0", directory.resolve(id), false));
     servers.put(id, server);
     return server;
   }
 
-  private Shards found() throws Exception {
+  private Shards bootstrap() throws Exception {
     for (String id : List.of("n1", "n2", "n3")) {
-      founders.put(id, listen(id).host.address());
+      initialHosts.put(id, listen(id).host.address());
     }
     List<GroupAdmin> admins = new ArrayList<>();
     for (ShardServer server : servers.values()) {
-      admins.add(server.open(founders, count -> {}));
+      admins.add(server.open(initialHosts, count -> {}));
     }
-    Shards shards = keep(new Shards(List.copyOf(founders.values())));
-    Operator operator = keep(new Operator(shards, admins.get(0)));
-    for (Map.Entry<String, String> founder : founders.entrySet()) {
+    Shards shards = closeAfterTest(new Shards(List.copyOf(initialHosts.values())));
+    ShardAdmin operator = closeAfterTest(new ShardAdmin(shards, admins.get(0)));
+    for (Map.Entry<String, String> founder : initialHosts.entrySet()) {
       operator.announce(founder.getKey(), founder.getValue());
     }
-    port = keep(new HttpFace(servers.values().iterator().next(), shards, operator, 0)).port();
+    port =
+        closeAfterTest(new HttpApi(servers.values().iterator().next(), shards, operator, 0)).port();
     return shards;
   }
 
-  private String ask(String method, String path, String body) throws Exception {
+  private String sendHttp(String method, String path, String body) throws Exception {
     HttpResponse<String> response =
         http.send(
             HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
@@ -113,21 +115,21 @@ class ScaleOutTest {
 
   private void operate(String method, String path, String body) throws Exception {
     int before = calls.get();
-    assertThat(ask(method, path, body)).isEqualTo("200 done");
+    assertThat(sendHttp(method, path, body)).isEqualTo("200 done");
     await().pollInterval(Duration.ofMillis(5)).until(() -> calls.get() > before + 20);
   }
 
   @Test
   void slotsMoveAndHostsAreAddedUnderLoad() throws Exception {
-    Shards shards = found();
+    Shards shards = bootstrap();
     for (String shard : List.of("a", "b", "c")) {
-      assertThat(ask("PUT", "/shards/" + shard, "n1 n2 n3")).isEqualTo("200 done");
+      assertThat(sendHttp("PUT", "/shards/" + shard, "n1 n2 n3")).isEqualTo("200 done");
     }
-    assertThat(ask("POST", "/slots", "")).isEqualTo("200 256 moved");
+    assertThat(sendHttp("POST", "/slots", "")).isEqualTo("200 256 moved");
     List<Future<?>> callers = new ArrayList<>();
     for (int number = 0; number < CALLERS; number++) {
       int caller = number;
-      Shards own = keep(new Shards(List.copyOf(founders.values())));
+      Shards own = closeAfterTest(new Shards(List.copyOf(initialHosts.values())));
       callers.add(threads.submit(() -> call(own, caller)));
     }
 
@@ -147,19 +149,19 @@ class ScaleOutTest {
     for (String key : KEYS) {
       assertThat(shards.get(key)).as(key).isEqualTo(String.valueOf(added.get(key)));
     }
-    assertThat(retriesBehindAMove).hasPositiveValue();
+    assertThat(retriesAfterMove).hasPositiveValue();
     assertThat(servers.values().stream().map(server -> server.host.groups().keySet().toString()))
         .containsExactly(
             "[b, c, d, map]", "[a, c, map]", "[a, b, c, map]", "[a, d, map]", "[b, d, map]");
     System.out.printf(
         "%,d calls, linearizable in %,d steps; %d retries after a move got the " + "cached reply%n",
-        calls.get(), steps, retriesBehindAMove.get());
+        calls.get(), steps, retriesAfterMove.get());
   }
 
   private void scaleOut() throws Exception {
     for (String id : List.of("n4", "n5")) {
       ShardServer server = listen(id);
-      server.open(founders, count -> {});
+      server.open(initialHosts, count -> {});
       operate("PUT", "/hosts/" + id, server.host.address());
     }
     operate("POST", "/shards/a", "n1 n4");
@@ -184,7 +186,7 @@ class ScaleOutTest {
       Last before = last.get(key);
       if (before != null) {
         assertThat(shards.call(before.request())).isEqualTo(before.reply());
-        retriesBehindAMove.addAndGet(before.shard().equals(shards.shardOf(key)) ? 0 : 1);
+        retriesAfterMove.addAndGet(before.shard().equals(shards.shardOf(key)) ? 0 : 1);
       }
       Request request =
           writers.computeIfAbsent(key, any -> shards.writer()).next(key, Request.Op.ADD, "1");
@@ -198,8 +200,8 @@ class ScaleOutTest {
   }
 
   @Test
-  void aShardIsDestroyedWhenItHasNoSlotAndItsIdIsUsedAnew() throws Exception {
-    found();
+  void emptyShardCanBeDestroyedAndItsIdReused() throws Exception {
+    bootstrap();
     String slot = "/slots/" + Request.slotOf("colour");
     for (List<String> step :
         List.of(
@@ -207,28 +209,28 @@ class ScaleOutTest {
             List.of("/shards/b", "n1 n2 n3"),
             List.of(slot, "a"),
             List.of("/keys/colour", "red"))) {
-      assertThat(ask("PUT", step.get(0), step.get(1))).isEqualTo("200 done");
+      assertThat(sendHttp("PUT", step.get(0), step.get(1))).isEqualTo("200 done");
     }
 
-    assertThat(ask("DELETE", "/shards/a", ""))
+    assertThat(sendHttp("DELETE", "/shards/a", ""))
         .isEqualTo("400 shard 'a' has slots: move them first");
     assertThat(
             List.of(
-                ask("PUT", slot, "b"),
-                ask("DELETE", "/shards/a", ""),
-                ask("PUT", "/shards/a", "n2"),
-                ask("PUT", slot, "a")))
+                sendHttp("PUT", slot, "b"),
+                sendHttp("DELETE", "/shards/a", ""),
+                sendHttp("PUT", "/shards/a", "n2"),
+                sendHttp("PUT", slot, "a")))
         .containsOnly("200 done");
-    assertThat(ask("GET", "/keys/colour", "")).isEqualTo("200 red");
-    assertThat(ask("DELETE", "/keys/colour", "")).isEqualTo("200 done");
-    assertThat(ask("POST", "/keys/colour", "7")).isEqualTo("200 7");
-    assertThat(ask("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
-    assertThat(ask("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
+    assertThat(sendHttp("GET", "/keys/colour", "")).isEqualTo("200 red");
+    assertThat(sendHttp("DELETE", "/keys/colour", "")).isEqualTo("200 done");
+    assertThat(sendHttp("POST", "/keys/colour", "7")).isEqualTo("200 7");
+    assertThat(sendHttp("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
+    assertThat(sendHttp("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
   }
 
   @Test
   void rejectsRequestsFromWebPages() throws Exception {
-    found();
+    bootstrap();
 
     assertThat(statusLine("POST /slots", "Host: localhost\r\nOrigin: http://site.example"))
         .contains("403");

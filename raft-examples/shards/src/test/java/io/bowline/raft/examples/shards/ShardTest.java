@@ -50,14 +50,14 @@ class ShardTest {
   }
 
   @Test
-  void aRetryBehindTheMoveGetsTheReplyThatWasKept() {
+  void retryAfterMoveGetsCachedReply() {
     move(from, to, 2);
 
     assertThat(List.of(add(to, 1).value(), add(to, 2).value())).containsExactly("5", "10");
   }
 
   @Test
-  void stepsThatComeLateChangeNothing() {
+  void lateMoveStepsAreIgnored() {
     Request.Page old = move(from, to, 2);
     add(to, 2);
     step(to, Request.Op.IMPORT, 2, "", old);

@@ -26,7 +26,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests a group of two Spring Boot members and one plain Java member over HTTP. */
 class VisitsServiceTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<AutoCloseable> running = new ArrayList<>();
@@ -54,7 +54,7 @@ class VisitsServiceTest {
   }
 
   @AfterEach
-  void end() throws Exception {
+  void closeServices() throws Exception {
     for (AutoCloseable service : running) {
       service.close();
     }
@@ -82,7 +82,7 @@ class VisitsServiceTest {
     return context;
   }
 
-  private String ask(int number, String method, String path) throws Exception {
+  private String sendHttp(int number, String method, String path) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + ports.get(number + 2) + path);
     HttpResponse<String> response =
         http.send(
@@ -103,43 +103,43 @@ class VisitsServiceTest {
 
   private void awaitReady(int number) {
     await()
-        .atMost(PATIENCE)
-        .until(() -> ask(number, "GET", "/actuator/health/readiness").startsWith("200"));
+        .atMost(TIMEOUT)
+        .until(() -> sendHttp(number, "GET", "/actuator/health/readiness").startsWith("200"));
   }
 
   @Test
-  void anyMemberTakesCallsAndOneThatIsShutDownResumes() throws Exception {
+  void everyMemberServesRequestsAndStoppedMemberResumes() throws Exception {
     ConfigurableApplicationContext first = boot(1, "bootstrap");
-    assertThat(ask(1, "GET", "/actuator/health/readiness"))
+    assertThat(sendHttp(1, "GET", "/actuator/health/readiness"))
         .startsWith("503")
         .contains("\"leader\":\"none\"");
-    assertThat(ask(1, "GET", "/actuator/health/liveness")).startsWith("200");
+    assertThat(sendHttp(1, "GET", "/actuator/health/liveness")).startsWith("200");
     boot(2, "bootstrap");
     Membership members = Membership.of(member(1), member(2), member(3));
     running.add(new PlainService(members, member(3), directory.resolve("n3"), ports.get(5), true));
     awaitReady(1);
     for (int number = 1; number <= 3; number++) {
       assertThat(postFromWebPage(number)).isBetween(400, 499);
-      assertThat(ask(number, "POST", "/visits/ann")).isEqualTo("200 " + number);
-      assertThat(ask(number % 3 + 1, "GET", "/visits/ann")).isEqualTo("200 " + number);
+      assertThat(sendHttp(number, "POST", "/visits/ann")).isEqualTo("200 " + number);
+      assertThat(sendHttp(number % 3 + 1, "GET", "/visits/ann")).isEqualTo("200 " + number);
     }
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
-                assertThat(ask(2, "GET", "/actuator/prometheus"))
+                assertThat(sendHttp(2, "GET", "/actuator/prometheus"))
                     .contains("bowline_apply_commands_total{group=\"main\",node=\"n2\"} 3"));
 
     first.close();
-    assertThat(ask(2, "POST", "/visits/ann")).isEqualTo("200 4");
+    assertThat(sendHttp(2, "POST", "/visits/ann")).isEqualTo("200 4");
     boot(1, "resume");
     awaitReady(1);
 
-    assertThat(ask(1, "GET", "/visits/ann")).isEqualTo("200 4");
+    assertThat(sendHttp(1, "GET", "/visits/ann")).isEqualTo("200 4");
   }
 
   @Test
-  void theServiceWithItsStateMachineIsShortAndItsPageShowsIt() throws IOException {
+  void serviceIsShortAndMatchesDocumentation() throws IOException {
     Path sources = Path.of("src/main/java/io/bowline/raft/examples/visits");
     String service = Files.readString(sources.resolve("BootService.java"));
 

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
     description = "Administers nodes and data directories, and runs the simulator.")
 final class ToolsMain {
   private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
-  private static final Pattern WORD = Pattern.compile("(?:" + QUOTED.pattern() + "|\\S)++");
+  private static final Pattern ARGUMENT = Pattern.compile("(?:" + QUOTED.pattern() + "|\\S)++");
 
   @Mixin OperatorCommands operatorCommands = new OperatorCommands();
   @Mixin TestkitCommands testkitCommands = new TestkitCommands();
@@ -25,7 +25,7 @@ final class ToolsMain {
   private ToolsMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(words(args)));
+    System.exit(commandLine().execute(splitArguments(args)));
   }
 
   static CommandLine commandLine() {
@@ -37,11 +37,12 @@ final class ToolsMain {
    * as with Maven's {@code -Dtools="simulate --minutes 10"}. That argument is split at whitespace
    * outside quotes.
    */
-  static String[] words(String[] args) {
+  static String[] splitArguments(String[] args) {
     if (args.length != 1) {
       return args;
     }
-    return WORD.matcher(args[0])
+    return ARGUMENT
+        .matcher(args[0])
         .results()
         .map(word -> QUOTED.matcher(word.group()).replaceAll("$1$2"))
         .toArray(String[]::new);

@@ -34,7 +34,7 @@ class ConsumerProjectTest {
 
   /** Runs in a clone, because the current build is using the checkout's files. */
   @Test
-  void withTheVersionsThatBowlineBringsTheOldestAndTheNewest() throws Exception {
+  void buildsWithDefaultOldestAndNewestDependencies() throws Exception {
     Path clone = work.resolve("clone");
     run("git", "clone", "-q", ROOT.toString(), clone.toString());
 

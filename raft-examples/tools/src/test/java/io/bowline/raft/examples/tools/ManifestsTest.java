@@ -71,7 +71,7 @@ class ManifestsTest {
   }
 
   @Test
-  void theCampaignHasAsManyPodsAsParts() throws IOException {
+  void campaignJobHasOnePodPerPart() throws IOException {
     Job campaign = (Job) read(text("campaign.yaml")).get(1);
 
     assertThat(campaign.getSpec().getCompletionMode()).isEqualTo("Indexed");
@@ -80,7 +80,7 @@ class ManifestsTest {
   }
 
   @Test
-  void theMergeReadsWhereThePartsWrite() throws IOException {
+  void mergeJobReadsCampaignSummaryDirectory() throws IOException {
     Job campaign = (Job) read(text("campaign.yaml")).get(1);
     Job merge = (Job) read(text("merge.yaml")).get(0);
 
@@ -92,7 +92,7 @@ class ManifestsTest {
   }
 
   @Test
-  void theMembersStartTogetherFindEachOtherBeforeTheyAreReadyAndHandOver() throws IOException {
+  void podsStartInParallelResolveBeforeReadyAndTransferLeadershipOnStop() throws IOException {
     List<Object> all = read(text(VISITS));
     Service peers = (Service) all.get(1);
     StatefulSet members = (StatefulSet) all.get(4);
@@ -125,7 +125,7 @@ class ManifestsTest {
   }
 
   @Test
-  void aFieldThatIsMisspeltFails() throws IOException {
+  void rejectsMisspelledField() throws IOException {
     assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
         .hasMessageContaining("beforeStop");
     String misspelt = text("campaign.yaml").replace("mountPath", "mountedAt");

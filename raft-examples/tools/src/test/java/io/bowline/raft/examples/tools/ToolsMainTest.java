@@ -11,14 +11,15 @@ class ToolsMainTest {
   void keepsArgumentsFromShellIntact() {
     String[] args = {"admin", "describe", "n2", "0", "rack=row 4", "", "'quoted'"};
 
-    assertThat(ToolsMain.words(args.clone())).containsExactly(args);
+    assertThat(ToolsMain.splitArguments(args.clone())).containsExactly(args);
   }
 
   @Test
   void splitsSingleArgumentOutsideQuotes() {
-    assertThat(ToolsMain.words(new String[] {"simulate --seeds  1..2"}))
+    assertThat(ToolsMain.splitArguments(new String[] {"simulate --seeds  1..2"}))
         .containsExactly("simulate", "--seeds", "1..2");
-    assertThat(ToolsMain.words(new String[] {" describe  \"rack=row 4\" zone='a $1' it's"}))
+    assertThat(
+            ToolsMain.splitArguments(new String[] {" describe  \"rack=row 4\" zone='a $1' it's"}))
         .containsExactly("describe", "rack=row 4", "zone=a $1", "it's");
   }
 

@@ -29,19 +29,19 @@ public final class Follower implements AutoCloseable {
    * Identifies an event stream. A stream covers only the groups that were open when it started, so
    * it is reopened when they change.
    */
-  private record Subject(String address, List<String> groups) {}
+  private record StreamKey(String address, List<String> groups) {}
 
   private final GrpcAdmin admin;
   private final String group;
   private final Supplier<Survey> surveys;
   private final Consumer<AdminEvent> events;
-  private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
+  private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService readers = Executors.newCachedThreadPool();
 
   /** Open event streams. Accessed only by the polling thread. */
-  private final Map<Subject, Future<?>> streams = new HashMap<>();
+  private final Map<StreamKey, Future<?>> streams = new HashMap<>();
 
-  private volatile Survey newest = new Survey(List.of());
+  private volatile Survey latestSurvey = new Survey(List.of());
 
   /**
    * Starts monitoring in the background.
@@ -55,21 +55,21 @@ public final class Follower implements AutoCloseable {
     this.group = group;
     this.surveys = surveys;
     this.events = events;
-    Future<?> unused = clock.scheduleWithFixedDelay(this::look, 0, 1, TimeUnit.SECONDS);
+    Future<?> unused = scheduler.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
   }
 
-  Survey newest() {
-    return newest;
+  Survey latestSurvey() {
+    return latestSurvey;
   }
 
-  private void look() {
+  private void poll() {
     Survey survey = surveys.get();
-    Set<Subject> wanted = new HashSet<>();
+    Set<StreamKey> wanted = new HashSet<>();
     for (Survey.Answer answer : survey.answers()) {
       HostView host = answer.host();
       if (host != null) {
         wanted.add(
-            new Subject(
+            new StreamKey(
                 answer.address(), host.getGroupsList().stream().map(GroupView::getGroup).toList()));
       }
     }
@@ -80,7 +80,7 @@ public final class Follower implements AutoCloseable {
                 open.getValue().isDone()
                     || (!wanted.contains(open.getKey()) && open.getValue().cancel(true)));
     AdminRequest request = AdminRequest.newBuilder().setGroup(group).setEvents(true).build();
-    for (Subject subject : wanted) {
+    for (StreamKey subject : wanted) {
       streams.computeIfAbsent(
           subject,
           any ->
@@ -92,12 +92,12 @@ public final class Follower implements AutoCloseable {
                           Duration.ofDays(365),
                           reply -> events.accept(reply.getEvent()))));
     }
-    newest = survey;
+    latestSurvey = survey;
   }
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    scheduler.shutdownNow();
     readers.shutdownNow();
   }
 }

@@ -32,10 +32,10 @@ import java.util.regex.Pattern;
  * accepts only GET.
  */
 public final class LiveView implements AutoCloseable {
-  private static final int MOST_EVENTS = 500;
+  private static final int MAX_EVENTS = 500;
   private static final JsonFormat.Printer JSON =
       JsonFormat.printer().alwaysPrintFieldsWithNoPresence();
-  private static final Map<String, String> TYPES =
+  private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "/index.html",
           "text/html",
@@ -50,7 +50,7 @@ public final class LiveView implements AutoCloseable {
    * Accepted Host headers. This blocks DNS rebinding, where another site resolves its name to this
    * machine.
    */
-  private static final Pattern OWN_HOST =
+  private static final Pattern LOOPBACK_HOST =
       Pattern.compile("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?");
 
   private final Deque<AdminEvent> events = new ArrayDeque<>();
@@ -68,8 +68,8 @@ public final class LiveView implements AutoCloseable {
       throws IOException {
     this.server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
-    this.follower = new Follower(admin, group, surveys, this::keep);
-    server.createContext("/", this::answer);
+    this.follower = new Follower(admin, group, surveys, this::recordEvent);
+    server.createContext("/", this::handleRequest);
     server.start();
   }
 
@@ -112,39 +112,41 @@ public final class LiveView implements AutoCloseable {
     }
   }
 
-  private synchronized void keep(AdminEvent event) {
+  private synchronized void recordEvent(AdminEvent event) {
     events.addFirst(event);
-    if (events.size() > MOST_EVENTS) {
+    if (events.size() > MAX_EVENTS) {
       events.removeLast();
     }
   }
 
   private synchronized byte[] state() {
-    JsonObject state = json(follower.newest());
+    JsonObject state = json(follower.latestSurvey());
     JsonArray newestFirst = new JsonArray();
     events.forEach(event -> newestFirst.add(json(event)));
     state.add("events", newestFirst);
     return state.toString().getBytes(UTF_8);
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handleRequest(HttpExchange exchange) throws IOException {
     try (exchange) {
       String path =
           exchange.getRequestURI().getPath().equals("/")
               ? "/index.html"
               : exchange.getRequestURI().getPath();
-      if (!OWN_HOST
+      if (!LOOPBACK_HOST
           .matcher(String.valueOf(exchange.getRequestHeaders().getFirst("Host")))
           .matches()) {
         exchange.sendResponseHeaders(403, -1);
       } else if (!exchange.getRequestMethod().equals("GET")) {
         exchange.getResponseHeaders().set("Allow", "GET");
         exchange.sendResponseHeaders(405, -1);
-      } else if (!TYPES.containsKey(path)) {
+      } else if (!CONTENT_TYPES.containsKey(path)) {
         exchange.sendResponseHeaders(404, -1);
       } else {
         byte[] body = path.equals("/state.json") ? state() : resource(path.substring(1));
-        exchange.getResponseHeaders().set("Content-Type", TYPES.get(path) + "; charset=utf-8");
+        exchange
+            .getResponseHeaders()
+            .set("Content-Type", CONTENT_TYPES.get(path) + "; charset=utf-8");
         exchange
             .getResponseHeaders()
             .set(

@@ -42,7 +42,7 @@ class LiveViewTest {
 
   @TempDir Path directory;
   private final GrpcAdmin admin = GrpcAdmin.plaintext();
-  private BusyHosts cluster;
+  private ClusterUnderLoad cluster;
   private LiveView view;
 
   @SuppressWarnings("NullAway.Init") // set only by the browser test
@@ -50,7 +50,7 @@ class LiveViewTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new BusyHosts(directory);
+    cluster = new ClusterUnderLoad(directory);
     List<String> two = cluster.hosts.stream().limit(2).map(RaftHost::address).toList();
     view = new LiveView(admin, "", () -> Survey.of(admin, two, "", Duration.ofSeconds(5)), 0);
   }
@@ -72,7 +72,7 @@ class LiveViewTest {
   }
 
   @Test
-  void itAnswersOnlyGetsOfItsOwnFilesUnderItsOwnName() throws IOException {
+  void rejectsOtherMethodsPathsAndHostHeaders() throws IOException {
     assertThat(status("GET /state.json", "localhost:1")).isEqualTo("200");
     assertThat(status("POST /state.json", "localhost")).isEqualTo("405");
     assertThat(status("GET /LiveView.class", "localhost")).isEqualTo("404");
@@ -81,7 +81,7 @@ class LiveViewTest {
 
   @Test
   @Tag("slow")
-  void aPersonWatchesALeaderChangeAndANodeGo() throws IOException {
+  void pageShowsLeaderChangeAndNodeFailure() throws IOException {
     assumeTrue(BROWSER.exists() && DRIVER.exists(), "needs Debian's chromium and chromium-driver");
     ChromeOptions options =
         new ChromeOptions()
@@ -92,23 +92,23 @@ class LiveViewTest {
         new ChromeDriver(
             new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options);
     try {
-      screen(1280, 760, "light");
+      emulateScreen(1280, 760, "light");
       browser.get(view.uri().toString());
-      seesItWork();
-      seesEvents();
-      picture("desktop-light", 1280, 830, "light");
-      picture("phone-light", 390, 1500, "light");
-      usesTheKeyboard();
+      checkLiveUpdates();
+      checkEvents();
+      screenshotAndCheckLayout("desktop-light", 1280, 830, "light");
+      screenshotAndCheckLayout("phone-light", 390, 1500, "light");
+      checkKeyboardNavigation();
       cluster.hosts.get(2).close();
-      shows("#summary", "2 of 3 nodes answer, 0 of 6 groups");
-      shows("#health", "n3 in trouble");
-      shows("#failures", "n3 at 127.0.0.1:");
-      shows("#facts", "May fail\n0");
-      picture("desktop-dark", 1280, 830, "dark");
-      picture("phone-dark", 390, 1500, "dark");
+      awaitText("#summary", "2 of 3 nodes answer, 0 of 6 groups");
+      awaitText("#health", "n3 in trouble");
+      awaitText("#failures", "n3 at 127.0.0.1:");
+      awaitText("#facts", "May fail\n0");
+      screenshotAndCheckLayout("desktop-dark", 1280, 830, "dark");
+      screenshotAndCheckLayout("phone-dark", 390, 1500, "dark");
       assertThat(browser.manage().logs().get("browser").getAll()).as("JavaScript errors").isEmpty();
       view.close();
-      shows("#summary", "this is its last picture");
+      awaitText("#summary", "this is its last picture");
     } finally {
       browser.quit();
     }
@@ -120,56 +120,56 @@ class LiveViewTest {
             "return document.querySelector(arguments[0])?.innerText ?? ''", selector));
   }
 
-  private void shows(String selector, String words) {
+  private void awaitText(String selector, String expected) {
     await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(() -> assertThat(text(selector)).contains(words));
+        .untilAsserted(() -> assertThat(text(selector)).contains(expected));
   }
 
-  private void seesItWork() {
-    shows("#summary", "3 of 3 nodes answer, 6 of 6 groups are healthy");
-    shows("#charts", " ms");
-    assertThat(text("#groups")).containsSubsequence(BusyHosts.GROUPS);
+  private void checkLiveUpdates() {
+    awaitText("#summary", "3 of 3 nodes answer, 6 of 6 groups are healthy");
+    awaitText("#charts", " ms");
+    assertThat(text("#groups")).containsSubsequence(ClusterUnderLoad.GROUPS);
     assertThat(text("#charts")).containsPattern("[1-9][\\d,.]* entries/s");
     String applied = text("#members td:nth-child(5)");
     await().until(() -> !text("#members td:nth-child(5)").equals(applied));
   }
 
-  private void seesEvents() {
+  private void checkEvents() {
     long half = Long.getLong("view.seconds", 0) * 500;
     await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
     cluster.leader().snapshot().join();
-    shows("#events", "snapshot: taken at index");
+    awaitText("#events", "snapshot: taken at index");
     TransferOutcome moved =
         await()
             .until(
                 () -> cluster.leader().admin().transfer().join(),
                 TransferOutcome.Done.class::isInstance);
-    shows("#members .leader", ((TransferOutcome.Done) moved).leader().value());
-    shows("#events", "starting leadership transfer");
+    awaitText("#members .leader", ((TransferOutcome.Done) moved).leader().value());
+    awaitText("#events", "starting leadership transfer");
     cluster.leader().admin().describe(NodeId.of("n1"), 0, List.of("zone a")).join();
-    shows("#events", "membership: index");
+    awaitText("#events", "membership: index");
     await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
   }
 
-  private void usesTheKeyboard() {
+  private void checkKeyboardNavigation() {
     new Actions(browser)
         .sendKeys(Keys.TAB, Keys.TAB, "orders", Keys.TAB, Keys.ARROW_DOWN)
         .perform();
-    shows("#group", "orders-2");
+    awaitText("#group", "orders-2");
     assertThat(text("#groups")).doesNotContain("carts");
     browser.executeScript("document.querySelector('figure').id = 'old'");
     await().until(() -> text("#old").isEmpty());
     assertThat(text(":focus-visible")).as("focus survives a refresh").startsWith("orders-2");
     browser.findElement(By.id("filter")).sendKeys(Keys.ESCAPE);
     new Actions(browser).sendKeys(Keys.TAB, Keys.ARROW_UP, Keys.ARROW_UP, Keys.ARROW_UP).perform();
-    shows("#group", "accounts");
+    awaitText("#group", "accounts");
     browser.findElement(By.id("pause")).sendKeys(Keys.SPACE);
-    shows("#pause", "Go on");
+    awaitText("#pause", "Go on");
     browser.findElement(By.id("pause")).sendKeys(Keys.ENTER);
   }
 
-  private void screen(int width, int height, String scheme) {
+  private void emulateScreen(int width, int height, String scheme) {
     browser.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
@@ -178,8 +178,9 @@ class LiveViewTest {
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
   }
 
-  private void picture(String name, int width, int height, String scheme) throws IOException {
-    screen(width, height, scheme);
+  private void screenshotAndCheckLayout(String name, int width, int height, String scheme)
+      throws IOException {
+    emulateScreen(width, height, scheme);
     Files.write(
         Files.createDirectories(Path.of("target")).resolve("live-view-" + name + ".png"),
         browser.getScreenshotAs(OutputType.BYTES));

@@ -20,7 +20,7 @@ final class AdminCodec {
   private AdminCodec() {}
 
   /** Decodes one step of a membership change. Throws IllegalArgumentException if it is invalid. */
-  static MemberChange of(WishStep step) {
+  static MemberChange fromProto(WishStep step) {
     return switch (step.getKind()) {
       case ADD -> new MemberChange.AddVoter(id(step), step.getAddress());
       case ADD_LEARNER -> new MemberChange.AddLearner(id(step), step.getAddress());
@@ -33,7 +33,7 @@ final class AdminCodec {
       case MOVE -> new MemberChange.Move(id(step), step.getAddress());
       case DESCRIBE ->
           new MemberChange.Describe(id(step), step.getPriority(), step.getAttributesList());
-      case SET -> new MemberChange.Settings(of(step.getSettings()));
+      case SET -> new MemberChange.Settings(fromProto(step.getSettings()));
       case RAISE_FEATURE_LEVEL -> new MemberChange.RaiseFeatureLevel(step.getLevel());
       case RAISE_APPLICATION_LEVEL -> new MemberChange.RaiseApplicationLevel(step.getLevel());
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
@@ -48,7 +48,7 @@ final class AdminCodec {
     return NodeId.of(step.getId());
   }
 
-  static GroupSettings of(SettingsView view) {
+  static GroupSettings fromProto(SettingsView view) {
     return new GroupSettings(
         view.getSessionLifetimeNanos(),
         view.getMaxSessions(),
@@ -59,7 +59,7 @@ final class AdminCodec {
         view.getApplicationLevel());
   }
 
-  static AdminOutcome.Builder told(MembershipOutcome outcome) {
+  static AdminOutcome.Builder toProto(MembershipOutcome outcome) {
     if (outcome instanceof MembershipOutcome.Done done) {
       return done("index " + done.index() + ": " + members(done.membership()))
           .setIndex(done.index());
@@ -74,7 +74,7 @@ final class AdminCodec {
           .setIndex(other.index());
     } else if (outcome instanceof MembershipOutcome.Refused refused) {
       return refused(refused.reason(), refused.message())
-          .setLeader(StatusCodec.text(refused.leader()));
+          .setLeader(StatusCodec.orEmpty(refused.leader()));
     }
     MembershipOutcome.Unknown unknown = (MembershipOutcome.Unknown) outcome;
     return unknown(unknown.reason()).setIndex(unknown.readIndex());
@@ -86,33 +86,33 @@ final class AdminCodec {
         .collect(Collectors.joining(", "));
   }
 
-  static AdminOutcome.Builder told(TransferOutcome outcome) {
+  static AdminOutcome.Builder toProto(TransferOutcome outcome) {
     if (outcome instanceof TransferOutcome.Done done) {
       return done(done.leader() + " leads in term " + done.term()).setLeader(done.leader().value());
     } else if (outcome instanceof TransferOutcome.Refused refused) {
       return refused(refused.reason(), refused.message())
-          .setLeader(StatusCodec.text(refused.leader()));
+          .setLeader(StatusCodec.orEmpty(refused.leader()));
     }
     return unknown(((TransferOutcome.Unknown) outcome).reason());
   }
 
-  static AdminOutcome.Builder told(SnapshotOutcome outcome) {
+  static AdminOutcome.Builder toProto(SnapshotOutcome outcome) {
     if (outcome instanceof SnapshotOutcome.NotTaken none) {
       return refused(none.reason(), none.detail());
     }
     SnapshotOutcome.Taken taken = (SnapshotOutcome.Taken) outcome;
-    return sized("snapshot", taken.index(), taken.bytes());
+    return doneWithSize("snapshot", taken.index(), taken.bytes());
   }
 
-  static AdminOutcome.Builder told(BackupOutcome outcome) {
+  static AdminOutcome.Builder toProto(BackupOutcome outcome) {
     if (outcome instanceof BackupOutcome.NotWritten none) {
       return refused(none.reason(), none.detail());
     }
     BackupOutcome.Written written = (BackupOutcome.Written) outcome;
-    return sized("backup", written.index(), written.bytes());
+    return doneWithSize("backup", written.index(), written.bytes());
   }
 
-  private static AdminOutcome.Builder sized(String what, long index, long bytes) {
+  private static AdminOutcome.Builder doneWithSize(String what, long index, long bytes) {
     return done("a " + what + " of " + bytes + " bytes, up to index " + index)
         .setIndex(index)
         .setBytes(bytes);
@@ -133,7 +133,7 @@ final class AdminCodec {
     return AdminOutcome.newBuilder().setKind(AdminOutcome.Kind.UNKNOWN).setMessage(message);
   }
 
-  static CatchUpView told(CatchUp now) {
+  static CatchUpView toProto(CatchUp now) {
     return CatchUpView.newBuilder()
         .setId(now.id().value())
         .setBytes(now.bytes())

@@ -20,49 +20,49 @@ import org.jspecify.annotations.Nullable;
 
 /** The server side of one admin call. Sends its replies through a bounded queue. Thread-safe. */
 final class AdminReplyStream extends ServerCall.Listener<byte[]>
-    implements StreamSendBuffer.Exit<AdminReply> {
-  private static final int MOST_BYTES = 1 << 20;
+    implements StreamSendBuffer.Sink<AdminReply> {
+  private static final int MAX_QUEUED_BYTES = 1 << 20;
 
   private final ServerCall<byte[], OutgoingMessage> call;
   private final BiConsumer<AdminReplyStream, byte[]> service;
-  private final StreamSendBuffer<AdminReply> outbox =
-      new StreamSendBuffer<>(MOST_BYTES, 0, AdminReply::getSerializedSize, this);
-  private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
+  private final StreamSendBuffer<AdminReply> sendBuffer =
+      new StreamSendBuffer<>(MAX_QUEUED_BYTES, 0, AdminReply::getSerializedSize, this);
+  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   /**
    * Released when the send queue has space again or the stream ends. Wakes a blocked backup writer.
    */
-  private final Semaphore room = new Semaphore(0);
+  private final Semaphore writable = new Semaphore(0);
 
   /** Backup data that the operator sends after a restore request. */
   final UploadInputStream upload;
 
-  private boolean wasAsked;
+  private boolean requestReceived;
 
   AdminReplyStream(
       ServerCall<byte[], OutgoingMessage> call, BiConsumer<AdminReplyStream, byte[]> service) {
     this.call = call;
     this.service = service;
     this.upload = new UploadInputStream(() -> call.request(1));
-    atEnd(room::release);
-    atEnd(() -> upload.end(false));
+    onEnd(writable::release);
+    onEnd(() -> upload.end(false));
   }
 
   /** Registers a task to run when the stream ends for any reason. */
-  void atEnd(Runnable task) {
-    CompletableFuture<?> unused = over.thenRun(task);
+  void onEnd(Runnable task) {
+    CompletableFuture<?> unused = ended.thenRun(task);
   }
 
   /** Queues a reply. Returns false and drops it if the queue is full or the stream has ended. */
   boolean offer(AdminReply.Builder reply) {
-    return outbox.offer(reply.build());
+    return sendBuffer.offer(reply.build());
   }
 
   /** Sends the final reply and closes the call. */
   void finish(AdminReply.Builder reply) {
-    outbox.add(List.of(reply.build()));
-    outbox.finish(() -> call.close(Status.OK, new Metadata()));
-    over.complete(null);
+    sendBuffer.add(List.of(reply.build()));
+    sendBuffer.finish(() -> call.close(Status.OK, new Metadata()));
+    ended.complete(null);
   }
 
   void finish(AdminOutcome.Builder outcome) {
@@ -70,15 +70,15 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   }
 
   /** Closes the call with an error status and discards the queued replies. */
-  void end(Status status, String reason) {
-    outbox.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
-    over.complete(null);
+  void abort(Status status, String reason) {
+    sendBuffer.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
+    ended.complete(null);
   }
 
   /**
    * Returns a stream that sends backup data to the operator. Writes block while the queue is full.
    */
-  OutputStream sink() {
+  OutputStream backupOutput() {
     return new OutputStream() {
       @Override
       public void write(int one) throws IOException {
@@ -90,18 +90,18 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
         AdminReply.Builder part =
             AdminReply.newBuilder().setPart(ByteString.copyFrom(bytes, offset, length));
         while (!offer(part)) {
-          if (over.isDone()) {
+          if (ended.isDone()) {
             throw new IOException("the operator's stream has ended");
           }
-          room.acquireUninterruptibly();
+          writable.acquireUninterruptibly();
         }
       }
     };
   }
 
   @Override
-  public void room() {
-    room.release();
+  public void onWritable() {
+    writable.release();
   }
 
   @Override
@@ -115,17 +115,17 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   }
 
   @Override
-  public void failed(Throwable why) {
-    over.complete(null);
-    call.close(Status.INTERNAL.withDescription(InputBounds.text(why)), new Metadata());
+  public void onFailure(Throwable why) {
+    ended.complete(null);
+    call.close(Status.INTERNAL.withDescription(InputBounds.sanitize(why)), new Metadata());
   }
 
   @Override
   public void onMessage(byte[] request) {
-    if (wasAsked) {
-      upload.came(request);
+    if (requestReceived) {
+      upload.onMessage(request);
     } else {
-      wasAsked = true;
+      requestReceived = true;
       service.accept(this, request);
     }
   }
@@ -137,13 +137,13 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
 
   @Override
   public void onReady() {
-    outbox.drain();
+    sendBuffer.drain();
   }
 
   @Override
   public void onCancel() {
-    outbox.close();
-    over.complete(null);
+    sendBuffer.close();
+    ended.complete(null);
   }
 
   @Override

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminService {
   private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
-  private static final int MOST_REQUEST_BYTES = 60 << 10;
+  private static final int MAX_REQUEST_BYTES = 60 << 10;
 
   private static final String VERSION = version();
 
@@ -60,13 +60,15 @@ public final class AdminService {
   public ServerServiceDefinition define(TransportContext context, StreamAdmission admission) {
     return ServerServiceDefinition.builder(RpcMethods.ADMIN)
         .addMethod(
-            RpcMethods.served(RpcMethods.ADMIN, RpcMethods.ASK),
+            RpcMethods.serverMethod(RpcMethods.ADMIN, RpcMethods.ASK),
             admission.guard(
-                AccessControl.Door.ADMIN,
+                AccessControl.Endpoint.ADMIN,
                 (call, headers, inbound) -> {
                   AdminReplyStream stream =
-                      new AdminReplyStream(call, (of, bytes) -> came(context, inbound, of, bytes));
-                  inbound.endsBy(reason -> stream.end(Status.FAILED_PRECONDITION, reason));
+                      new AdminReplyStream(
+                          call, (of, bytes) -> onRequest(context, inbound, of, bytes));
+                  inbound.setCloseHandler(
+                      reason -> stream.abort(Status.FAILED_PRECONDITION, reason));
                   call.sendHeaders(new Metadata());
                   call.request(1);
                   return stream;
@@ -74,38 +76,38 @@ public final class AdminService {
         .build();
   }
 
-  private void came(
+  private void onRequest(
       TransportContext context, AcceptedStream inbound, AdminReplyStream stream, byte[] bytes) {
     try {
-      InputBounds.atMost("request bytes", bytes.length, MOST_REQUEST_BYTES);
+      InputBounds.atMost("request bytes", bytes.length, MAX_REQUEST_BYTES);
       AdminRequest request = AdminRequest.parseFrom(bytes);
       RaftHost served = host;
-      if (!inbound.greeted()) {
+      if (!inbound.onHello()) {
         return;
       }
       if (served == null) {
-        stream.end(
+        stream.abort(
             Status.UNIMPLEMENTED,
             "the admin API is not enabled on "
                 + context.local.node()
                 + ": the application must call GrpcTransport.serveAdmin");
       } else {
-        thread.after(0, new Asked(context, served, inbound.caller, request, stream)::begin);
+        thread.after(0, new AdminCall(context, served, inbound.caller, request, stream)::begin);
       }
     } catch (IOException e) {
-      stream.end(Status.INVALID_ARGUMENT, InputBounds.text(e));
+      stream.abort(Status.INVALID_ARGUMENT, InputBounds.sanitize(e));
     }
   }
 
   /** Authorizes and executes one admin request. */
-  private final class Asked {
+  private final class AdminCall {
     private final TransportContext context;
     private final RaftHost served;
     private final Caller caller;
     private final AdminRequest request;
     private final AdminReplyStream stream;
 
-    Asked(
+    AdminCall(
         TransportContext context,
         RaftHost served,
         Caller caller,
@@ -120,21 +122,21 @@ public final class AdminService {
 
     void begin() {
       try {
-        boolean onlyLooks = request.hasStatus() || request.hasEvents();
+        boolean readOnly = request.hasStatus() || request.hasEvents();
         GroupId named =
-            onlyLooks && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
-        String forbidden = forbidden(named);
+            readOnly && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
+        String denialReason = denialReason(named);
         Map<GroupId, RaftNode<?, ?>> groups = served.groups();
         groups
             .keySet()
-            .removeIf(group -> named == null ? forbidden(group) != null : !group.equals(named));
-        if (forbidden != null) {
-          context.warnings.warnInSum("refused an operator", forbidden);
-          stream.finish(AdminCodec.refused("NOT_ALLOWED", forbidden));
+            .removeIf(group -> named == null ? denialReason(group) != null : !group.equals(named));
+        if (denialReason != null) {
+          context.warnings.warnUntrusted("refused an operator", denialReason);
+          stream.finish(AdminCodec.refused("NOT_ALLOWED", denialReason));
         } else if (request.hasStatus()) {
-          status(groups);
+          sendStatus(groups);
         } else if (request.hasRestore()) {
-          note(named);
+          logRequest(named);
           restores.begin(context.local.cluster(), served, request, stream);
         } else if (named != null && groups.isEmpty()) {
           stream.finish(
@@ -145,29 +147,32 @@ public final class AdminService {
                       + named
                       + "': use status to list its groups"));
         } else if (request.hasEvents()) {
-          groups.forEach(this::follow);
+          groups.forEach(this::subscribeToEvents);
         } else {
-          note(named);
-          act(groups.values().iterator().next().admin());
+          logRequest(named);
+          execute(groups.values().iterator().next().admin());
         }
       } catch (IllegalArgumentException e) {
-        stream.finish(AdminCodec.refused("INVALID", InputBounds.text(e)));
+        stream.finish(AdminCodec.refused("INVALID", InputBounds.sanitize(e)));
       } catch (RuntimeException e) {
-        stream.end(Status.INTERNAL, InputBounds.text(e));
+        stream.abort(Status.INTERNAL, InputBounds.sanitize(e));
       }
     }
 
-    private void note(@Nullable GroupId group) {
-      String words = InputBounds.text(request.toString().strip().replaceAll("\\s+", " "));
-      LOG.about(served.node(), group)
-          .info("admin request: " + words, "by", context.gate.isPlaintext() ? null : caller);
+    private void logRequest(@Nullable GroupId group) {
+      String summary = InputBounds.sanitize(request.toString().strip().replaceAll("\\s+", " "));
+      LOG.withContext(served.node(), group)
+          .info(
+              "admin request: " + summary,
+              "by",
+              context.accessControl.isPlaintext() ? null : caller);
     }
 
     /**
      * Returns why the request is denied, or null if it is allowed. A node certificate permits only
      * status and leadership transfer on that same node, which its pre-stop hook needs.
      */
-    private @Nullable String forbidden(@Nullable GroupId group) {
+    private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
           && !(caller.name().equals(served.node().value())
               && (request.hasStatus() || request.hasTransfer()))) {
@@ -175,24 +180,24 @@ public final class AdminService {
             + " may only request status and leadership transfer from its own node: use a "
             + "certificate for bowline://CLUSTER/admin/NAME";
       }
-      return group == null ? null : context.gate.forbids(caller, group);
+      return group == null ? null : context.accessControl.denialReason(caller, group);
     }
 
-    private void act(RaftAdmin plain) {
+    private void execute(RaftAdmin plain) {
       RaftAdmin admin =
           request.getWithinMillis() == 0
               ? plain
               : plain.within(Duration.ofMillis(request.getWithinMillis()));
       CompletableFuture<AdminOutcome.Builder> outcome =
           switch (request.getBodyCase()) {
-            case CHANGE -> change(admin, request.getChange()).thenApply(AdminCodec::told);
+            case CHANGE -> change(admin, request.getChange()).thenApply(AdminCodec::toProto);
             case TRANSFER ->
                 (request.getTransfer().isEmpty()
                         ? admin.transfer()
                         : admin.transfer(NodeId.of(request.getTransfer())))
-                    .thenApply(AdminCodec::told);
-            case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::told);
-            case BACKUP -> admin.backup(stream.sink()).thenApply(AdminCodec::told);
+                    .thenApply(AdminCodec::toProto);
+            case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::toProto);
+            case BACKUP -> admin.backup(stream.backupOutput()).thenApply(AdminCodec::toProto);
             case CANCEL -> {
               admin.cancel();
               yield CompletableFuture.completedFuture(
@@ -208,42 +213,47 @@ public final class AdminService {
       CompletableFuture<?> unused = outcome.thenAccept(stream::finish);
     }
 
-    private CompletableFuture<MembershipOutcome> change(RaftAdmin plain, Wish wish) {
+    private CompletableFuture<MembershipOutcome> change(RaftAdmin plain, Wish requestedChange) {
       RaftAdmin admin =
           plain.onProgress(
-              now -> stream.offer(AdminReply.newBuilder().setProgress(AdminCodec.told(now))));
-      admin = wish.hasAt() ? admin.at(wish.getAt()) : admin;
-      admin = wish.getForce() ? admin.forced() : admin;
-      admin = wish.getWithinBytes() == 0 ? admin : admin.withinBytes(wish.getWithinBytes());
-      return admin.change(wish.getStepsList().stream().map(AdminCodec::of).toList());
+              now -> stream.offer(AdminReply.newBuilder().setProgress(AdminCodec.toProto(now))));
+      admin = requestedChange.hasAt() ? admin.at(requestedChange.getAt()) : admin;
+      admin = requestedChange.getForce() ? admin.forced() : admin;
+      admin =
+          requestedChange.getWithinBytes() == 0
+              ? admin
+              : admin.withinBytes(requestedChange.getWithinBytes());
+      return admin.change(
+          requestedChange.getStepsList().stream().map(AdminCodec::fromProto).toList());
     }
 
-    private void follow(GroupId group, RaftNode<?, ?> node) {
-      stream.atEnd(
+    private void subscribeToEvents(GroupId group, RaftNode<?, ?> node) {
+      stream.onEnd(
           node.admin()
               .events(
                   event -> {
-                    AdminEvent.Builder told =
+                    AdminEvent.Builder encoded =
                         AdminEvent.newBuilder()
                             .setMillis(System.currentTimeMillis())
                             .setNode(served.node().value())
                             .setGroup(group.value())
                             .setKind(event.kind().name())
                             .setText(event.text());
-                    if (!stream.offer(AdminReply.newBuilder().setEvent(told))) {
-                      stream.end(
+                    if (!stream.offer(AdminReply.newBuilder().setEvent(encoded))) {
+                      stream.abort(
                           Status.ABORTED,
                           "the subscriber is not reading events fast enough: subscribe " + "again");
                     }
                   }));
     }
 
-    private void status(Map<GroupId, RaftNode<?, ?>> groups) {
+    private void sendStatus(Map<GroupId, RaftNode<?, ?>> groups) {
       List<CompletableFuture<GroupView>> views = new ArrayList<>();
       groups.forEach(
           (group, node) -> {
             long usable = node.admin().usableBytes();
-            views.add(node.status().thenApply(status -> StatusCodec.of(group, status, usable)));
+            views.add(
+                node.status().thenApply(status -> StatusCodec.toProto(group, status, usable)));
           });
       CompletableFuture<?> unused =
           CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
@@ -264,10 +274,12 @@ public final class AdminService {
               .setVersion(VERSION)
               .setFeatureLevel(context.local.featureLevel())
               .setClockMillis(System.currentTimeMillis())
-              .addAllTlsProblems(context.gate.tlsProblems())
+              .addAllTlsProblems(context.accessControl.tlsProblems())
               .setConnections(context.admission.clients.connections())
               .setStreams(context.admission.clients.streams());
-      return context.gate.isPlaintext() ? view : view.setCertificateDays(context.gate.daysLeft());
+      return context.accessControl.isPlaintext()
+          ? view
+          : view.setCertificateDays(context.accessControl.daysLeft());
     }
   }
 

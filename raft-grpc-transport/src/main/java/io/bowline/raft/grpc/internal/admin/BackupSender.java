@@ -16,9 +16,9 @@ import java.util.concurrent.Semaphore;
  * Sends a restore request followed by the backup data, under gRPC flow control. Used for one call.
  */
 public final class BackupSender extends ClientCall.Listener<AdminReply> {
-  private static final int PART_BYTES = 256 << 10;
+  private static final int CHUNK_BYTES = 256 << 10;
 
-  private final Semaphore news = new Semaphore(0);
+  private final Semaphore stateChanged = new Semaphore(0);
   private final CompletableFuture<AdminReply> outcome = new CompletableFuture<>();
 
   /**
@@ -31,11 +31,11 @@ public final class BackupSender extends ClientCall.Listener<AdminReply> {
     call.start(this, new Metadata());
     call.request(1);
     call.sendMessage(request);
-    for (byte[] part = backup.readNBytes(PART_BYTES);
+    for (byte[] part = backup.readNBytes(CHUNK_BYTES);
         part.length > 0 && !outcome.isDone();
-        part = backup.readNBytes(PART_BYTES)) {
+        part = backup.readNBytes(CHUNK_BYTES)) {
       while (!call.isReady() && !outcome.isDone()) {
-        news.acquireUninterruptibly();
+        stateChanged.acquireUninterruptibly();
       }
       call.sendMessage(AdminRequest.newBuilder().setPart(ByteString.copyFrom(part)).build());
     }
@@ -49,18 +49,18 @@ public final class BackupSender extends ClientCall.Listener<AdminReply> {
 
   @Override
   public void onReady() {
-    news.release();
+    stateChanged.release();
   }
 
   @Override
   public void onMessage(AdminReply reply) {
     outcome.complete(reply);
-    news.release();
+    stateChanged.release();
   }
 
   @Override
   public void onClose(Status status, Metadata trailers) {
     outcome.completeExceptionally(status.asRuntimeException());
-    news.release();
+    stateChanged.release();
   }
 }

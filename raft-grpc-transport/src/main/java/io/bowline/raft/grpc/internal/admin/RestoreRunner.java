@@ -18,9 +18,9 @@ public final class RestoreRunner {
   public volatile @Nullable Restorer restorer;
 
   void begin(ClusterId cluster, RaftHost host, AdminRequest request, AdminReplyStream stream) {
-    Restorer program = restorer;
+    Restorer callback = restorer;
     GroupId group = GroupId.of(request.getGroup());
-    if (program == null) {
+    if (callback == null) {
       stream.finish(
           AdminCodec.refused(
               "NOT_SUPPORTED",
@@ -52,9 +52,9 @@ public final class RestoreRunner {
               () ->
                   stream.finish(
                       run(
-                          program,
+                          callback,
                           group,
-                          AdminCodec.of(request.getRestore().getSettings()),
+                          AdminCodec.fromProto(request.getRestore().getSettings()),
                           stream.upload)),
               "bowline-restore");
       thread.setDaemon(true);
@@ -63,16 +63,16 @@ public final class RestoreRunner {
   }
 
   private AdminOutcome.Builder run(
-      Restorer program, GroupId group, GroupSettings settings, InputStream backup) {
+      Restorer callback, GroupId group, GroupSettings settings, InputStream backup) {
     try {
-      program.restore(group, settings, backup);
+      callback.restore(group, settings, backup);
       return AdminCodec.done(
           "group '"
               + group
               + "' was restored with this node as its only member: start the other nodes "
               + "with join, then add them");
     } catch (Exception | Error e) {
-      return AdminCodec.refused("NOT_RESTORED", InputBounds.text(e));
+      return AdminCodec.refused("NOT_RESTORED", InputBounds.sanitize(e));
     } finally {
       running.set(false);
     }

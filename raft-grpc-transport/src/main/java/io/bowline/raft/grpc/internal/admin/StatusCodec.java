@@ -24,37 +24,42 @@ import org.jspecify.annotations.Nullable;
 final class StatusCodec {
   private StatusCodec() {}
 
-  static GroupView of(GroupId group, NodeStatus status, long usableBytes) {
+  static GroupView toProto(GroupId group, NodeStatus status, long usableBytes) {
     GroupView.Builder view =
         GroupView.newBuilder()
             .setGroup(group.value())
             .setRole(status.role().name())
             .setTerm(status.term())
-            .setLeader(text(status.leader()))
+            .setLeader(orEmpty(status.leader()))
             .setLastIndex(status.lastIndex())
             .setCommitIndex(status.commitIndex())
             .setApplied(status.lastApplied())
-            .setTrouble(trouble(status))
-            .setIncarnation(text(status.incarnation()))
+            .setTrouble(describeProblem(status))
+            .setIncarnation(orEmpty(status.incarnation()))
             .setMembershipIndex(status.membershipIndex())
-            .setSettings(of(status.membership().settings()));
+            .setSettings(toProto(status.membership().settings()));
     if (status.founding().state() == Founding.State.COMPLETE) {
-      view.setFounding(text(status.founding().founding()));
+      view.setFounding(orEmpty(status.founding().founding()));
     }
     if (usableBytes != Long.MAX_VALUE) {
       view.setUsableBytes(usableBytes);
     }
     status.mayFail().ifPresent(view::setMayFail);
     if (status.members().isEmpty()) {
-      status.membership().members().forEach(member -> view.addMembers(of(member)));
+      status.membership().members().forEach(member -> view.addMembers(toProto(member)));
     }
-    status.members().forEach(seen -> view.addMembers(of(seen.member()).setReplication(of(seen))));
+    status
+        .members()
+        .forEach(
+            memberStatus ->
+                view.addMembers(
+                    toProto(memberStatus.member()).setReplication(toProto(memberStatus))));
     add(view, status.snapshots());
     add(view, status.service());
     return view.build();
   }
 
-  private static String trouble(NodeStatus status) {
+  private static String describeProblem(NodeStatus status) {
     if (status.haltedBecause() != null) {
       return "the node has halted: " + status.haltedBecause();
     }
@@ -69,7 +74,7 @@ final class StatusCodec {
     if (newest != null) {
       view.setSnapshotIndex(newest.index()).setSnapshotBytes(newest.bytes());
     }
-    snapshots.underWay().forEach(work -> view.addSnapshotWork(of(work)));
+    snapshots.underWay().forEach(work -> view.addSnapshotWork(toProto(work)));
   }
 
   private static void add(GroupView.Builder view, ServiceStatus service) {
@@ -82,7 +87,7 @@ final class StatusCodec {
           RefusedView.newBuilder()
               .setReason(sum.reason())
               .setCount(sum.count())
-              .setLast(InputBounds.text(sum.last().toString())));
+              .setLast(InputBounds.sanitize(sum.last().toString())));
     }
     for (RecordComponent setting : RaftConfig.class.getRecordComponents()) {
       try {
@@ -94,31 +99,31 @@ final class StatusCodec {
     }
   }
 
-  private static MemberView.Builder of(Member member) {
+  private static MemberView.Builder toProto(Member member) {
     return MemberView.newBuilder()
         .setId(member.id().value())
         .setAddress(member.address())
         .setRole(member.role().name())
-        .setIncarnation(text(member.incarnation()))
+        .setIncarnation(orEmpty(member.incarnation()))
         .setPriority(member.priority())
         .addAllAttributes(member.attributes());
   }
 
-  private static ReplicationView of(MemberStatus seen) {
+  private static ReplicationView toProto(MemberStatus memberStatus) {
     ReplicationView.Builder view =
         ReplicationView.newBuilder()
-            .setState(seen.replication().name())
-            .setAlive(seen.alive())
-            .setMatchIndex(seen.matchIndex())
-            .setApplied(seen.applied())
-            .setLagEntries(seen.lagEntries())
-            .setLagBytes(seen.lagBytes())
-            .setTrouble(seen.trouble().orElse(""));
-    seen.transfer().ifPresent(work -> view.setTransfer(of(work)));
+            .setState(memberStatus.replication().name())
+            .setAlive(memberStatus.alive())
+            .setMatchIndex(memberStatus.matchIndex())
+            .setApplied(memberStatus.applied())
+            .setLagEntries(memberStatus.lagEntries())
+            .setLagBytes(memberStatus.lagBytes())
+            .setTrouble(memberStatus.trouble().orElse(""));
+    memberStatus.transfer().ifPresent(work -> view.setTransfer(toProto(work)));
     return view.build();
   }
 
-  private static SnapshotWorkView of(SnapshotWork work) {
+  private static SnapshotWorkView toProto(SnapshotWork work) {
     return SnapshotWorkView.newBuilder()
         .setKind(work.kind().name())
         .setIndex(work.index())
@@ -127,7 +132,7 @@ final class StatusCodec {
         .build();
   }
 
-  private static SettingsView of(GroupSettings settings) {
+  private static SettingsView toProto(GroupSettings settings) {
     return SettingsView.newBuilder()
         .setSessionLifetimeNanos(settings.sessionLifetimeNanos())
         .setMaxSessions(settings.maxSessions())
@@ -139,7 +144,7 @@ final class StatusCodec {
         .build();
   }
 
-  static String text(@Nullable Object id) {
+  static String orEmpty(@Nullable Object id) {
     return id == null ? "" : id.toString();
   }
 }

@@ -13,31 +13,31 @@ import java.util.concurrent.LinkedBlockingQueue;
  * requests the next chunk from gRPC only after the previous one is consumed.
  */
 final class UploadInputStream extends InputStream {
-  private final Runnable ask;
+  private final Runnable requestNext;
   private final BlockingQueue<Optional<byte[]>> messages = new LinkedBlockingQueue<>();
-  private InputStream part = InputStream.nullInputStream();
-  private volatile boolean isWhole;
-  private boolean isOver;
+  private InputStream chunk = InputStream.nullInputStream();
+  private volatile boolean uploadComplete;
+  private boolean endOfInput;
 
-  UploadInputStream(Runnable ask) {
-    this.ask = ask;
+  UploadInputStream(Runnable requestNext) {
+    this.requestNext = requestNext;
   }
 
-  void came(byte[] message) {
+  void onMessage(byte[] message) {
     messages.add(Optional.of(message));
   }
 
   /** Signals the end of input: either the upload is complete, or the call has ended. */
-  void end(boolean whole) {
-    if (whole) {
-      isWhole = true;
+  void end(boolean complete) {
+    if (complete) {
+      uploadComplete = true;
     }
     messages.add(Optional.empty());
   }
 
   @Override
   public int read() throws IOException {
-    return hasMore() ? part.read() : -1;
+    return hasMore() ? chunk.read() : -1;
   }
 
   @Override
@@ -45,21 +45,21 @@ final class UploadInputStream extends InputStream {
     if (length == 0) {
       return 0;
     } // An exhausted chunk would return -1 for an empty read.
-    return hasMore() ? part.read(bytes, offset, length) : -1;
+    return hasMore() ? chunk.read(bytes, offset, length) : -1;
   }
 
   private boolean hasMore() throws IOException {
-    while (!isOver && part.available() == 0) {
-      ask.run();
+    while (!endOfInput && chunk.available() == 0) {
+      requestNext.run();
       Optional<byte[]> next = Uninterruptibles.takeUninterruptibly(messages);
-      isOver = next.isEmpty();
-      if (!isOver) {
-        part = AdminRequest.parseFrom(next.get()).getPart().newInput();
+      endOfInput = next.isEmpty();
+      if (!endOfInput) {
+        chunk = AdminRequest.parseFrom(next.get()).getPart().newInput();
       }
     }
-    if (isOver && !isWhole) {
+    if (endOfInput && !uploadComplete) {
       throw new IOException("the upload ended before the backup was complete");
     }
-    return !isOver;
+    return !endOfInput;
   }
 }

@@ -21,66 +21,67 @@ import org.jspecify.annotations.Nullable;
  * per client. The clients also share the reconnect backoff of an unreachable address. Thread-safe.
  */
 public final class ClientChannelPool {
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
    * Kept short, because a restarted node may soon be the leader and connection attempts fail during
    * the backoff.
    */
-  private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
    * Maximum number of failed addresses to remember, because leader hints can name any address. The
    * oldest is evicted first.
    */
-  private static final int MOST_FAILED = 1_024;
+  private static final int MAX_FAILED_ADDRESSES = 1_024;
 
   /**
    * Maximum streams per channel that await the node's hello. Stays below the node's flood limit.
    */
-  private static final int MOST_SILENT = AcceptedConnection.SILENT_STREAMS * 2 / 3;
+  private static final int MAX_PENDING_HANDSHAKES =
+      AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO * 2 / 3;
 
   /**
    * Limit per channel on large messages buffered in gRPC. gRPC interleaves them, and a node limits
    * the memory for partially received messages.
    */
-  private static final long MOST_UNSENT = 16 << 20;
+  private static final long MAX_UNSENT_BYTES = 16 << 20;
 
   /** A reference-counted channel that stays open while any stream uses it. */
-  public static final class Line {
+  public static final class SharedChannel {
     final ManagedChannel channel;
     private final String address;
     private int streams;
     private final Queue<Runnable> waiting = new ArrayDeque<>();
-    private int silent;
+    private int pendingHandshakes;
     private final Set<Runnable> blocked = new LinkedHashSet<>();
-    private long unsent;
-    private volatile long heardNanos;
+    private long unsentBytes;
+    private volatile long lastReceivedNanos;
 
-    private Line(String address, ManagedChannel channel) {
+    private SharedChannel(String address, ManagedChannel channel) {
       this.address = address;
       this.channel = channel;
-      this.heardNanos = System.nanoTime();
+      this.lastReceivedNanos = System.nanoTime();
     }
 
     /**
      * Returns whether another large message may be sent. If not, saves the callback, which {@link
-     * #unsent(long)} returns when there is capacity.
+     * #addUnsentBytes(long)} returns when there is capacity.
      */
-    synchronized boolean hasRoom(Runnable later) {
-      if (unsent >= MOST_UNSENT) {
-        blocked.add(later);
+    synchronized boolean hasCapacity(Runnable callback) {
+      if (unsentBytes >= MAX_UNSENT_BYTES) {
+        blocked.add(callback);
       }
-      return unsent < MOST_UNSENT;
+      return unsentBytes < MAX_UNSENT_BYTES;
     }
 
     /**
      * Adjusts the count of buffered bytes. Returns the callbacks of the streams that may resume
      * sending.
      */
-    synchronized List<Runnable> unsent(long more) {
-      unsent += more;
-      if (unsent >= MOST_UNSENT || blocked.isEmpty()) {
+    synchronized List<Runnable> addUnsentBytes(long delta) {
+      unsentBytes += delta;
+      if (unsentBytes >= MAX_UNSENT_BYTES || blocked.isEmpty()) {
         return List.of();
       }
       List<Runnable> freed = List.copyOf(blocked);
@@ -89,61 +90,62 @@ public final class ClientChannelPool {
     }
 
     /** Records that a message arrived on any stream of this channel. */
-    void heard() {
-      heardNanos = System.nanoTime();
+    void recordReceived() {
+      lastReceivedNanos = System.nanoTime();
     }
 
     boolean isSilentSince(long nanos) {
-      return heardNanos - nanos <= 0;
+      return lastReceivedNanos - nanos <= 0;
     }
   }
 
   /** Thrown while an address is in backoff after a failed connection attempt. */
-  public static final class Paused extends Exception {
+  public static final class BackoffException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private Paused(String why) {
-      super(why, null, false, false);
+    private BackoffException(String reason) {
+      super(reason, null, false, false);
     }
   }
 
-  private record Failed(ReconnectBackoff backoff, long untilNanos, String why) {}
+  private record Failure(ReconnectBackoff backoff, long untilNanos, String reason) {}
 
   private final int maxMessageBytes;
-  private final AccessControl gate;
-  private final Map<String, Line> lines = new HashMap<>();
-  private final Map<String, Failed> failed = new LinkedHashMap<>();
+  private final AccessControl accessControl;
+  private final Map<String, SharedChannel> channels = new HashMap<>();
+  private final Map<String, Failure> failed = new LinkedHashMap<>();
 
-  public ClientChannelPool(int maxMessageBytes, AccessControl gate) {
-    this.gate = gate;
+  public ClientChannelPool(int maxMessageBytes, AccessControl accessControl) {
+    this.accessControl = accessControl;
     this.maxMessageBytes = maxMessageBytes;
   }
 
-  /** Returns the channel for a new stream. The caller must release it with {@link #leave}. */
-  public synchronized Line join(String address) throws Paused {
-    Line line = lines.get(address);
-    if (line == null) {
-      Failed last = failed.get(address);
+  /** Returns the channel for a new stream. The caller must release it with {@link #release}. */
+  public synchronized SharedChannel acquire(String address) throws BackoffException {
+    SharedChannel shared = channels.get(address);
+    if (shared == null) {
+      Failure last = failed.get(address);
       if (last != null && last.untilNanos() - System.nanoTime() > 0) {
-        throw new Paused(last.why());
+        throw new BackoffException(last.reason());
       }
-      line = new Line(address, GrpcChannels.open(address, maxMessageBytes, gate));
-      lines.put(address, line);
+      shared =
+          new SharedChannel(address, GrpcChannels.open(address, maxMessageBytes, accessControl));
+      channels.put(address, shared);
     }
-    line.streams++;
-    return line;
+    shared.streams++;
+    return shared;
   }
 
   /**
    * Tries to take a handshake slot for a new stream. If none is free, queues the callback for
-   * {@link #passTurn} to return.
+   * {@link #releaseHandshakeSlot} to return.
    */
-  synchronized boolean takeTurn(Line line, Runnable later) {
-    if (line.silent < MOST_SILENT) {
-      line.silent++;
+  synchronized boolean tryAcquireHandshakeSlot(SharedChannel shared, Runnable callback) {
+    if (shared.pendingHandshakes < MAX_PENDING_HANDSHAKES) {
+      shared.pendingHandshakes++;
       return true;
     }
-    line.waiting.add(later);
+    shared.waiting.add(callback);
     return false;
   }
 
@@ -151,51 +153,52 @@ public final class ClientChannelPool {
    * Releases a handshake slot. Returns the callback of the waiting stream that now holds it, or
    * null.
    */
-  synchronized @Nullable Runnable passTurn(Line line) {
-    Runnable next = line.waiting.poll();
-    line.silent -= next == null ? 1 : 0;
+  synchronized @Nullable Runnable releaseHandshakeSlot(SharedChannel shared) {
+    Runnable next = shared.waiting.poll();
+    shared.pendingHandshakes -= next == null ? 1 : 0;
     return next;
   }
 
-  synchronized boolean isRetired(Line line) {
-    return lines.get(line.address) != line;
+  synchronized boolean isRetired(SharedChannel shared) {
+    return channels.get(shared.address) != shared;
   }
 
   /** Clears the backoff after the node's hello has arrived. */
-  synchronized void reached(Line line) {
-    failed.remove(line.address);
+  synchronized void markReachable(SharedChannel shared) {
+    failed.remove(shared.address);
   }
 
   /** Stops using the channel for new streams. Existing streams continue. */
-  synchronized void retire(Line line) {
-    lines.remove(line.address, line);
+  synchronized void retire(SharedChannel shared) {
+    channels.remove(shared.address, shared);
   }
 
   /**
    * Retires a channel that failed to connect, and starts or extends the backoff for its address.
    */
-  synchronized void unreachable(Line line, String why) {
-    if (lines.remove(line.address, line)) {
-      Failed before = failed.remove(line.address);
+  synchronized void markUnreachable(SharedChannel shared, String reason) {
+    if (channels.remove(shared.address, shared)) {
+      Failure before = failed.remove(shared.address);
       ReconnectBackoff backoff =
           before == null
-              ? new ReconnectBackoff(FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS)
+              ? new ReconnectBackoff(INITIAL_BACKOFF_NANOS, MAX_BACKOFF_NANOS)
               : before.backoff();
-      failed.put(line.address, new Failed(backoff, System.nanoTime() + backoff.nextNanos(), why));
-      if (failed.size() > MOST_FAILED) {
+      failed.put(
+          shared.address, new Failure(backoff, System.nanoTime() + backoff.nextNanos(), reason));
+      if (failed.size() > MAX_FAILED_ADDRESSES) {
         failed.remove(failed.keySet().iterator().next());
       }
     }
   }
 
   /** Releases a stream's reference. The last release shuts the channel down. */
-  public void leave(Line line) {
+  public void release(SharedChannel shared) {
     synchronized (this) {
-      if (--line.streams > 0) {
+      if (--shared.streams > 0) {
         return;
       }
-      lines.remove(line.address, line);
+      channels.remove(shared.address, shared);
     }
-    line.channel.shutdownNow();
+    shared.channel.shutdownNow();
   }
 }

@@ -46,16 +46,16 @@ import org.jspecify.annotations.Nullable;
  * <p>gRPC callbacks run on the connection's event loop. Replies may be sent from any thread.
  */
 public final class ClientService extends ServerCall.Listener<byte[]>
-    implements ReplySink, StreamSendBuffer.Exit<ClientReply> {
+    implements ReplySink, StreamSendBuffer.Sink<ClientReply> {
   private final TransportContext context;
   private final ServerCall<byte[], OutgoingMessage> call;
 
-  private final StreamSendBuffer<ClientReply> outbox;
+  private final StreamSendBuffer<ClientReply> sendBuffer;
   private final Greetings greetings;
   private final AcceptedStream inbound;
-  private final RequestFlowControl intake;
+  private final RequestFlowControl flowControl;
   private final ConnectionAccount.UnsentBytes unsent;
-  private boolean greeted;
+  private boolean helloReceived;
   private volatile int maxReplyBytes;
 
   private ClientService(
@@ -63,14 +63,19 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     this.inbound = inbound;
     this.context = context;
     this.call = call;
-    this.greetings = new Greetings(context.gate.isPlaintext() ? "" : sessionName(inbound.caller));
-    this.outbox =
+    this.greetings =
+        new Greetings(context.accessControl.isPlaintext() ? "" : sessionName(inbound.caller));
+    this.sendBuffer =
         new StreamSendBuffer<>(
             Long.MAX_VALUE, TransportLimits.BATCH_BYTES, ClientReplyCodec::byteLength, this);
-    this.intake =
+    this.flowControl =
         new RequestFlowControl(
-            inbound, context.limits, this::handOver, () -> call.request(1), outbox::queuedBytes);
-    this.unsent = inbound.visit.account().newUnsentBytes();
+            inbound,
+            context.limits,
+            this::deliverToHost,
+            () -> call.request(1),
+            sendBuffer::queuedBytes);
+    this.unsent = inbound.connection.account().newUnsentBytes();
   }
 
   /** Returns the owner name of a caller's sessions, hashed if it is not a valid session name. */
@@ -85,14 +90,15 @@ public final class ClientService extends ServerCall.Listener<byte[]>
       TransportContext context, StreamAdmission admission) {
     return ServerServiceDefinition.builder(RpcMethods.CLIENT)
         .addMethod(
-            RpcMethods.served(RpcMethods.CLIENT, RpcMethods.REQUESTS),
+            RpcMethods.serverMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS),
             admission.guard(
-                AccessControl.Door.CLIENT,
+                AccessControl.Endpoint.CLIENT,
                 (call, headers, inbound) -> {
                   ClientService service = new ClientService(context, call, inbound);
-                  inbound.endsBy(reason -> service.end(Status.FAILED_PRECONDITION, reason));
+                  inbound.setCloseHandler(
+                      reason -> service.end(Status.FAILED_PRECONDITION, reason));
                   call.sendHeaders(new Metadata());
-                  call.setOnReadyThreshold(StreamSendBuffer.READY_BYTES);
+                  call.setOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
                   call.request(1);
                   return service;
                 }))
@@ -104,33 +110,35 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     try {
       ClientRequestCodec.Received received = ClientRequestCodec.decode(bytes);
       ClientHello hello = received.hello();
-      if (greeted == (hello != null)) {
-        throw new IOException(greeted ? "duplicate hello" : "received requests before the hello");
+      if (helloReceived == (hello != null)) {
+        throw new IOException(
+            helloReceived ? "duplicate hello" : "received requests before the hello");
       }
-      if (hello == null || greet(hello)) {
-        intake.came(received, bytes.length);
+      if (hello == null || handleHello(hello)) {
+        flowControl.onMessage(received, bytes.length);
       }
     } catch (IOException e) {
-      String reason = InputBounds.text(e);
+      String reason = InputBounds.sanitize(e);
       warn("invalid message from a client", reason);
       end(Status.INVALID_ARGUMENT, reason);
     } catch (RuntimeException | Error e) {
-      failed(e);
+      onFailure(e);
     }
   }
 
   private void warn(String event, String reason) {
-    context.warnings.warnInSum(event, inbound.visit.origin().name, reason);
+    context.warnings.warnUntrusted(event, inbound.connection.origin().name, reason);
   }
 
-  private void handOver(List<ClientRequest> requests) {
+  private void deliverToHost(List<ClientRequest> requests) {
     try {
-      List<ClientRequest> allowed = context.gate.allowsAllGroups() ? requests : allowed(requests);
+      List<ClientRequest> allowed =
+          context.accessControl.allowsAllGroups() ? requests : filterAuthorized(requests);
       if (!allowed.isEmpty()) {
         context.handler.requests(allowed, this);
       }
     } catch (RuntimeException | Error e) {
-      failed(e);
+      onFailure(e);
     }
   }
 
@@ -138,13 +146,14 @@ public final class ClientService extends ServerCall.Listener<byte[]>
    * Returns the authorized requests and refuses the rest. Unauthorized requests never reach the
    * host, whether or not it serves their group.
    */
-  private List<ClientRequest> allowed(List<ClientRequest> requests) {
+  private List<ClientRequest> filterAuthorized(List<ClientRequest> requests) {
     List<ClientRequest> allowed = new ArrayList<>(requests.size());
     List<ClientReply> refused = new ArrayList<>(0);
     for (ClientRequest request : requests) {
       boolean isKnown =
           greetings.told(request.group()) != null && !(request instanceof ClientRequest.Greet);
-      String why = isKnown ? null : context.gate.forbids(inbound.caller, request.group());
+      String why =
+          isKnown ? null : context.accessControl.denialReason(inbound.caller, request.group());
       if (why == null) {
         allowed.add(request);
       } else {
@@ -160,10 +169,10 @@ public final class ClientService extends ServerCall.Listener<byte[]>
 
   /** Closes this stream after an unexpected exception. Other streams are unaffected. */
   @Override
-  public void failed(Throwable why) {
-    String reason = InputBounds.text(why.toString());
+  public void onFailure(Throwable why) {
+    String reason = InputBounds.sanitize(why.toString());
     warn("a client's stream failed", reason);
-    if (!outbox.abandon(() -> close(Status.INTERNAL, reason))) {
+    if (!sendBuffer.abandon(() -> close(Status.INTERNAL, reason))) {
       close(Status.INTERNAL, reason);
     }
   }
@@ -172,12 +181,12 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     try {
       call.close(status.withDescription(reason), new Metadata());
     } catch (IllegalStateException closed) {
-      outbox.close();
+      sendBuffer.close();
     }
   }
 
   /** Validates and answers the client's hello. Returns false if the stream was closed instead. */
-  private boolean greet(ClientHello hello) {
+  private boolean handleHello(ClientHello hello) {
     if (hello.getProtocol() != HelloValidator.PROTOCOL) {
       String reason =
           "the client uses protocol "
@@ -191,11 +200,11 @@ public final class ClientService extends ServerCall.Listener<byte[]>
       end(Status.FAILED_PRECONDITION, reason);
       return false;
     }
-    if (!inbound.greeted()) {
+    if (!inbound.onHello()) {
       return false;
     }
     maxReplyBytes = hello.getMaxReplyBytes();
-    greeted = true;
+    helloReceived = true;
     call.sendMessage( // Safe to bypass the send buffer, because no replies exist yet.
         new OutgoingProtobuf(
             ReplyBatch.newBuilder()
@@ -210,19 +219,19 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   }
 
   private void end(Status status, String reason) {
-    intake.end();
-    outbox.abandon(() -> close(status, reason));
+    flowControl.end();
+    sendBuffer.abandon(() -> close(status, reason));
   }
 
   @Override
   public @Nullable Refusal noRoom() {
-    long queued = outbox.queuedBytes();
+    long queued = sendBuffer.queuedBytes();
     if (queued >= context.limits.clientReplyBytes()) {
       return new Refusal.Overloaded(
           "unread bytes of this client", context.limits.clientReplyBytes(), queued);
     }
     ResourcePool pool = context.admission.clients;
-    return inbound.visit.account().exceedsUnsentShare()
+    return inbound.connection.account().exceedsUnsentShare()
         ? new Refusal.Overloaded(
             "unread bytes of all clients", pool.maxUnsentBytes(), pool.unsentBytes())
         : null;
@@ -235,8 +244,8 @@ public final class ClientService extends ServerCall.Listener<byte[]>
 
   @Override
   public void reply(List<ClientReply> replies) {
-    outbox.add(withinLimit(replies));
-    unsent.onQueued(outbox.queuedBytes());
+    sendBuffer.add(replaceOversized(replies));
+    unsent.onQueued(sendBuffer.queuedBytes());
     int served = 0;
     int refused = 0;
     for (ClientReply reply : replies) {
@@ -246,26 +255,26 @@ public final class ClientService extends ServerCall.Listener<byte[]>
         served++;
       }
     }
-    intake.answered(served, refused);
+    flowControl.onReplies(served, refused);
   }
 
   /**
    * Replaces replies above the client's size limit with {@code Unknown}. Their requests were
    * executed, but sending them would break the stream.
    */
-  private List<ClientReply> withinLimit(List<ClientReply> replies) {
+  private List<ClientReply> replaceOversized(List<ClientReply> replies) {
     int limit = maxReplyBytes;
     for (ClientReply reply : replies) {
       if (reply instanceof ClientReply.Done done && done.reply().length() > limit) {
         List<ClientReply> cut = new ArrayList<>(replies);
-        cut.replaceAll(r -> withinLimit(r, limit));
+        cut.replaceAll(r -> replaceOversized(r, limit));
         return cut;
       }
     }
     return replies;
   }
 
-  private static ClientReply withinLimit(ClientReply reply, int limit) {
+  private static ClientReply replaceOversized(ClientReply reply, int limit) {
     return reply instanceof ClientReply.Done done && done.reply().length() > limit
         ? new ClientReply.Unknown(
             reply.id(),
@@ -287,28 +296,28 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   @Override
   public void transmit(List<ClientReply> batch) {
     OutgoingMessage message = ClientReplyCodec.encode(batch);
-    unsent.onTransmitted(message.available(), outbox.queuedBytes());
+    unsent.onTransmitted(message.available(), sendBuffer.queuedBytes());
     call.sendMessage(message);
-    intake.answered(0, 0);
+    flowControl.onReplies(0, 0);
   }
 
   @Override
   public void onReady() {
-    unsent.onFlushed(outbox.queuedBytes());
-    outbox.drain();
+    unsent.onFlushed(sendBuffer.queuedBytes());
+    sendBuffer.drain();
   }
 
   @Override
   public void onHalfClose() {
-    outbox.finish(() -> call.close(Status.OK, new Metadata()));
+    sendBuffer.finish(() -> call.close(Status.OK, new Metadata()));
   }
 
   @Override
   public void onCancel() {
-    intake.end();
+    flowControl.end();
     unsent.release();
     greetings.end();
-    outbox.close();
+    sendBuffer.close();
   }
 
   @Override

@@ -35,22 +35,22 @@ import java.util.function.Consumer;
  * request ID and may arrive in any order, so a slow command does not delay others. Thread-safe.
  */
 public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
-    implements ClientTransport.Connection, StreamSendBuffer.Exit<ClientRequest> {
+    implements ClientTransport.Connection, StreamSendBuffer.Sink<ClientRequest> {
 
-  private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Minimum wait without a response before a closing stream treats its channel as dead. */
-  private static final long SILENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * A message up to this size fits in one HTTP/2 frame, so it is not counted as a large message.
    */
-  private static final int SMALL_BYTES = 16 << 10;
+  private static final int SMALL_MESSAGE_BYTES = 16 << 10;
 
   /** The collaborators and limits that all connections of one client transport share. */
   public record Context(
       ClientChannelPool channels,
-      AccessControl gate,
+      AccessControl accessControl,
       Scheduler timer,
       int maxReplyBytes,
       long queueBytes,
@@ -59,75 +59,78 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private final Context context;
   private final String address;
   private final ClientTransport.Listener listener;
-  private final ClientChannelPool.Line line;
+  private final ClientChannelPool.SharedChannel sharedChannel;
 
   private final ClientCall<OutgoingMessage, byte[]> call;
-  private final StreamSendBuffer<ClientRequest> outbox;
-  private final AtomicBoolean over = new AtomicBoolean();
-  private final AtomicBoolean hasTurn = new AtomicBoolean();
+  private final StreamSendBuffer<ClientRequest> sendBuffer;
+  private final AtomicBoolean closeReported = new AtomicBoolean();
+  private final AtomicBoolean holdsHandshakeSlot = new AtomicBoolean();
   private final AtomicLong unsent = new AtomicLong();
   private final Runnable drain;
-  private boolean dialled;
+  private boolean callStarted;
   private boolean abandoned;
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
   /** Time of this stream's first send since the channel last received anything. */
-  private volatile long askedNanos = System.nanoTime();
+  private volatile long waitingSinceNanos = System.nanoTime();
 
   public GrpcClientConnection(
       Context context,
       String address,
       ClientTransport.Listener listener,
-      ClientChannelPool.Line line) {
+      ClientChannelPool.SharedChannel sharedChannel) {
     this.context = context;
     this.address = address;
     this.listener = listener;
-    this.line = line;
+    this.sharedChannel = sharedChannel;
     this.call =
-        line.channel.newCall(
-            RpcMethods.dialed(RpcMethods.CLIENT, RpcMethods.REQUESTS), GrpcChannels.OPTIONS);
-    this.outbox =
+        sharedChannel.channel.newCall(
+            RpcMethods.clientMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS), GrpcChannels.OPTIONS);
+    this.sendBuffer =
         new StreamSendBuffer<>(
             context.queueBytes(),
             TransportLimits.BATCH_BYTES,
             ClientRequestCodec::byteLength,
             this);
-    this.drain = outbox::drain;
+    this.drain = sendBuffer::drain;
   }
 
   public void dial(Metadata headers) {
-    if (context.channels().takeTurn(line, () -> dialLater(headers))) {
+    if (context.channels().tryAcquireHandshakeSlot(sharedChannel, () -> startQueued(headers))) {
       start(headers);
     }
   }
 
-  private void dialLater(Metadata headers) {
-    if (context.channels().isRetired(line)) {
+  private void startQueued(Metadata headers) {
+    if (context.channels().isRetired(sharedChannel)) {
       abandon("the shared connection was abandoned");
     }
     start(headers);
   }
 
-  private void passTurn() {
-    Runnable next = hasTurn.getAndSet(false) ? context.channels().passTurn(line) : null;
+  private void releaseHandshakeSlot() {
+    Runnable next =
+        holdsHandshakeSlot.getAndSet(false)
+            ? context.channels().releaseHandshakeSlot(sharedChannel)
+            : null;
     if (next != null) {
       context.timer().after(0, next); // Avoids recursion if each stream fails immediately.
     }
   }
 
   private void start(Metadata headers) {
-    hasTurn.set(true);
+    holdsHandshakeSlot.set(true);
     boolean starts;
     synchronized (call) {
       starts = !abandoned;
-      dialled = starts;
+      callStarted = starts;
       if (starts) {
         call.start(this, headers);
       }
     }
     if (!starts) {
-      passTurn();
+      releaseHandshakeSlot();
       return;
     }
     call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
@@ -139,10 +142,10 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
                         .setProtocol(HelloValidator.PROTOCOL)
                         .setMaxReplyBytes(context.maxReplyBytes()))
                 .build()));
-    context.timer().after(HELLO_NANOS, this::requireHello);
+    context.timer().after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
   }
 
-  private void requireHello() {
+  private void checkHelloTimeout() {
     if (!open) {
       retireIfSilent();
       call.cancel("no hello within 2 s", null);
@@ -154,31 +157,31 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
    * waiting. A TCP connection can die silently, and new streams should not reuse it.
    */
   private void retireIfSilent() {
-    long asked = askedNanos;
-    if (line.isSilentSince(asked) && System.nanoTime() - asked >= SILENT_NANOS) {
-      context.channels().retire(line);
+    long asked = waitingSinceNanos;
+    if (sharedChannel.isSilentSince(asked) && System.nanoTime() - asked >= MIN_SILENCE_NANOS) {
+      context.channels().retire(sharedChannel);
     }
   }
 
   @Override
   public void onMessage(byte[] bytes) {
-    line.heard();
+    sharedChannel.recordReceived();
     try {
       ClientReplyCodec.Received received = ClientReplyCodec.decode(bytes);
       ServerHello hello = received.hello();
       if (hello != null && !open) {
         maxRequestBytes = hello.getMaxRequestBytes();
         open = true;
-        context.channels().reached(line);
-        passTurn();
+        context.channels().markReachable(sharedChannel);
+        releaseHandshakeSlot();
         listener.opened();
       }
       if (!received.replies().isEmpty()) {
-        outbox.hold(); // Batch the requests that these replies trigger.
+        sendBuffer.hold(); // Batch the requests that these replies trigger.
         try {
           listener.replies(received.replies());
         } finally {
-          outbox.release();
+          sendBuffer.release();
         }
       }
     } catch (IOException e) {
@@ -193,17 +196,17 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     }
     for (ClientRequest request : batch) {
       if (ClientRequestCodec.byteLength(request) > maxRequestBytes) {
-        return sendWithin(batch);
+        return sendExceptOversized(batch);
       }
     }
-    return outbox.offerAll(batch);
+    return sendBuffer.offerAll(batch);
   }
 
   /**
    * Refuses oversized requests locally and sends the rest. An oversized message would make the node
    * close the whole stream.
    */
-  private boolean sendWithin(List<ClientRequest> batch) {
+  private boolean sendExceptOversized(List<ClientRequest> batch) {
     List<ClientRequest> small = new ArrayList<>(batch.size());
     List<ClientReply> refused = new ArrayList<>(1);
     for (ClientRequest request : batch) {
@@ -221,7 +224,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         small.add(request);
       }
     }
-    if (!small.isEmpty() && !outbox.offerAll(small)) {
+    if (!small.isEmpty() && !sendBuffer.offerAll(small)) {
       return false;
     }
     context.timer().after(0, () -> listener.replies(refused));
@@ -229,62 +232,66 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   }
 
   @Override
-  public void room() {
+  public void onWritable() {
     listener.writable();
   }
 
   @Override
   public boolean isReady() {
-    return open && call.isReady() && (outbox.queuedBytes() <= SMALL_BYTES || line.hasRoom(drain));
+    return open
+        && call.isReady()
+        && (sendBuffer.queuedBytes() <= SMALL_MESSAGE_BYTES || sharedChannel.hasCapacity(drain));
   }
 
   @Override
   public void transmit(List<ClientRequest> batch) {
-    if (!line.isSilentSince(askedNanos)) {
-      askedNanos = System.nanoTime();
+    if (!sharedChannel.isSilentSince(waitingSinceNanos)) {
+      waitingSinceNanos = System.nanoTime();
     }
     OutgoingMessage message = ClientRequestCodec.encode(batch);
-    unsent(message.available() > SMALL_BYTES ? message.available() : 0);
+    setUnsentBytes(message.available() > SMALL_MESSAGE_BYTES ? message.available() : 0);
     call.sendMessage(message);
     if (!open) {
-      unsent(0);
+      setUnsentBytes(0);
     } // The stream closed concurrently, so release its bytes.
   }
 
   /**
    * Records how many of this stream's bytes gRPC is buffering, and resumes any unblocked streams.
    */
-  private void unsent(long bytes) {
+  private void setUnsentBytes(long bytes) {
     if (bytes != 0 || unsent.get() != 0) {
-      line.unsent(bytes - unsent.getAndSet(bytes)).forEach(next -> context.timer().after(0, next));
+      sharedChannel
+          .addUnsentBytes(bytes - unsent.getAndSet(bytes))
+          .forEach(next -> context.timer().after(0, next));
     }
   }
 
   /** Cancels this stream after an unexpected exception. Other streams are unaffected. */
   @Override
-  public void failed(Throwable why) {
-    call.cancel("requests could not be sent: " + InputBounds.text(why.toString()), why);
+  public void onFailure(Throwable why) {
+    call.cancel("requests could not be sent: " + InputBounds.sanitize(why.toString()), why);
   }
 
   @Override
   public void onReady() {
-    unsent(0);
-    outbox.drain();
+    setUnsentBytes(0);
+    sendBuffer.drain();
   }
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    String reason = context.gate().describe(status, open);
+    String reason = context.accessControl().describe(status, open);
     boolean isUnreached =
         status.getCode() == Status.Code.UNAVAILABLE
             || status.getCode() == Status.Code.UNAUTHENTICATED;
     if (isUnreached && !open) { // A new connection will use the latest certificate.
 
-      context.channels().unreachable(line, reason);
+      context.channels().markUnreachable(sharedChannel, reason);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
-      context.channels().retire(line);
+      context.channels().retire(sharedChannel);
     }
-    closed(reason);
+    handleClosed(reason);
   }
 
   @Override
@@ -297,23 +304,23 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     boolean started;
     synchronized (call) { // gRPC forbids cancelling a call before it has started.
       abandoned = true;
-      started = dialled;
+      started = callStarted;
     }
     if (started) {
       call.cancel(reason, null);
     } else {
-      closed(reason + " before the stream started");
+      handleClosed(reason + " before the stream started");
     }
   }
 
-  private void closed(String reason) {
+  private void handleClosed(String reason) {
     open = false;
-    outbox.close();
+    sendBuffer.close();
     context.onClosed().accept(this);
-    unsent(0);
-    passTurn();
-    if (over.compareAndSet(false, true)) {
-      context.channels().leave(line);
+    setUnsentBytes(0);
+    releaseHandshakeSlot();
+    if (closeReported.compareAndSet(false, true)) {
+      context.channels().release(sharedChannel);
       listener.closed("the connection to " + address + " is closed: " + reason);
     }
   }

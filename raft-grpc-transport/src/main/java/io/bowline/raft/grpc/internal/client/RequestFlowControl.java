@@ -25,9 +25,9 @@ final class RequestFlowControl {
    * A batch with at least this many refusals keeps counting as unanswered for a while, so that fast
    * refusals do not let a client exceed its share.
    */
-  private static final int MANY_REFUSALS = 8;
+  private static final int REFUSAL_PENALTY_THRESHOLD = 8;
 
-  private static final long REFUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long REFUSAL_PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final AcceptedStream inbound;
   private final ResourcePool pool;
@@ -41,7 +41,7 @@ final class RequestFlowControl {
   private int messageBytes;
 
   // Guarded by this.
-  private int open;
+  private int inFlight;
   private boolean paused;
   private boolean ended;
 
@@ -56,7 +56,7 @@ final class RequestFlowControl {
       Runnable read,
       LongSupplier replyBytes) {
     this.inbound = inbound;
-    this.pool = inbound.visit.admission.clients;
+    this.pool = inbound.connection.admission.clients;
     this.limits = limits;
     this.host = host;
     this.read = read;
@@ -64,13 +64,14 @@ final class RequestFlowControl {
   }
 
   /** Handles a decoded message of the given wire size. Runs on the connection's event loop. */
-  void came(ClientRequestCodec.Received message, int bytes) {
+  void onMessage(ClientRequestCodec.Received message, int bytes) {
     waiting = message.requests();
     messageBytes = bytes;
     if (message.opensSessions()) {
-      pace((int) waiting.stream().filter(ClientRequest.OpenSession.class::isInstance).count());
+      throttleSessionOpens(
+          (int) waiting.stream().filter(ClientRequest.OpenSession.class::isInstance).count());
     } else {
-      goOn();
+      deliverWaiting();
     }
   }
 
@@ -78,16 +79,21 @@ final class RequestFlowControl {
    * Rate-limits open-session requests. RaftClient opens one session per stream, so a message with
    * several that overflows the backlog gets its address banned.
    */
-  private void pace(int openings) {
-    long wait = inbound.visit.admission.origins.openings(inbound.visit.origin(), openings);
+  private void throttleSessionOpens(int openings) {
+    long wait =
+        inbound.connection.admission.addressLimiter.reserveSessionOpens(
+            inbound.connection.origin(), openings);
     if (wait == 0) {
-      goOn();
-    } else if (wait == AddressRateLimiter.OPENINGS_AHEAD_NANOS && openings > 1) {
-      inbound.visit.bar("too many open-session requests: the backlog exceeds 10 s");
+      deliverWaiting();
+    } else if (wait == AddressRateLimiter.MAX_SESSION_BACKLOG_NANOS && openings > 1) {
+      inbound.connection.ban("too many open-session requests: the backlog exceeds 10 s");
     } else if (!isEnded()) {
-      keepWaiting();
-      inbound.visit.wire.schedule(
-          wait, wait < AddressRateLimiter.OPENINGS_AHEAD_NANOS ? this::goOn : () -> pace(openings));
+      chargeWaitingRequests();
+      inbound.connection.socket.schedule(
+          wait,
+          wait < AddressRateLimiter.MAX_SESSION_BACKLOG_NANOS
+              ? this::deliverWaiting
+              : () -> throttleSessionOpens(openings));
     }
   }
 
@@ -95,38 +101,38 @@ final class RequestFlowControl {
     return ended;
   }
 
-  private void keepWaiting() {
-    inbound.keeps(messageBytes + (long) REQUEST_BYTES * waiting.size());
+  private void chargeWaitingRequests() {
+    inbound.setRetainedBytes(messageBytes + (long) REQUEST_BYTES * waiting.size());
   }
 
-  private void goOn() {
+  private void deliverWaiting() {
     while (!waiting.isEmpty()) {
-      int count = take(waiting.size());
+      int count = reserve(waiting.size());
       if (count == 0) {
-        keepWaiting();
+        chargeWaitingRequests();
         return;
       }
       List<ClientRequest> now = count == waiting.size() ? waiting : waiting.subList(0, count);
       waiting = count == waiting.size() ? List.of() : waiting.subList(count, waiting.size());
-      inbound.visit.account().recordProgress();
+      inbound.connection.account().recordProgress();
       host.accept(now);
     }
-    inbound.keeps(0);
+    inbound.setRetainedBytes(0);
     read.run();
   }
 
   /**
    * Reserves capacity and returns how many requests may be delivered now. After a result of 0,
-   * {@link #goOn} runs again when there is capacity.
+   * {@link #deliverWaiting} runs again when there is capacity.
    */
-  private synchronized int take(int wanted) {
-    int count = Math.min(wanted, share() - open);
+  private synchronized int reserve(int wanted) {
+    int count = Math.min(wanted, share() - inFlight);
     if (ended || count <= 0 || replyBytes.getAsLong() >= limits.clientReplyBytes()) {
       paused = !ended;
       return 0;
     }
 
-    count(count);
+    addInFlight(count);
     return count;
   }
 
@@ -134,41 +140,43 @@ final class RequestFlowControl {
     return Math.min(limits.clientRequests(), pool.requestShare());
   }
 
-  private void count(int more) {
-    int change = Integer.signum(open + more) - Integer.signum(open);
+  private void addInFlight(int delta) {
+    int change = Integer.signum(inFlight + delta) - Integer.signum(inFlight);
     if (change != 0) {
       pool.addBusyStreams(change);
     }
-    open += more;
+    inFlight += delta;
   }
 
   /** Releases the capacity of requests that were served or refused. Thread-safe. */
-  void answered(int served, int refused) {
-    if (refused < MANY_REFUSALS) {
+  void onReplies(int served, int refused) {
+    if (refused < REFUSAL_PENALTY_THRESHOLD) {
       resume(served + refused);
     } else {
       resume(served);
-      inbound.visit.wire.schedule(REFUSED_NANOS, () -> resume(refused));
+      inbound.connection.socket.schedule(REFUSAL_PENALTY_NANOS, () -> resume(refused));
     }
   }
 
   /** Releases capacity, and resumes a paused stream once it is at or below half of both limits. */
-  private void resume(int over) {
+  private void resume(int completed) {
     synchronized (this) {
       if (ended) {
         return;
       }
-      count(-over);
-      if (!paused || open > share() / 2 || replyBytes.getAsLong() > limits.clientReplyBytes() / 2) {
+      addInFlight(-completed);
+      if (!paused
+          || inFlight > share() / 2
+          || replyBytes.getAsLong() > limits.clientReplyBytes() / 2) {
         return;
       }
       paused = false;
     }
-    inbound.visit.wire.execute(this::goOn);
+    inbound.connection.socket.execute(this::deliverWaiting);
   }
 
   synchronized void end() {
     ended = true;
-    count(-open);
+    addInFlight(-inFlight);
   }
 }

@@ -25,21 +25,21 @@ public final class AcceptedConnection {
   static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("bowline.visit");
 
   /** Timeout for the TLS handshake plus the first hello, and for the hello of each later stream. */
-  static final long HELLO_SECONDS = 5;
+  static final long HELLO_TIMEOUT_SECONDS = 5;
 
   /**
    * Maximum open streams that have not sent a hello. Also limits the total number of streams opened
    * before the connection's first hello.
    */
-  public static final int SILENT_STREAMS = 96;
+  public static final int MAX_STREAMS_WITHOUT_HELLO = 96;
 
-  private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(HELLO_SECONDS);
-  private static final int BYTES_BEFORE_HELLO = 64 << 10;
-  private static final int RESERVE_STREAMS = 16;
-  private static final long HOARD_BYTES = 8 << 20;
+  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(HELLO_TIMEOUT_SECONDS);
+  private static final int MAX_BYTES_BEFORE_HELLO = 64 << 10;
+  private static final int MAX_RESERVED_POOL_STREAMS = 16;
+  private static final long THROTTLE_THRESHOLD_BYTES = 8 << 20;
 
   /** Controls the underlying socket and its event loop. */
-  public interface Wire {
+  public interface SocketControl {
     /** Queues a task on the connection's event loop. Thread-safe. */
     void execute(Runnable task);
 
@@ -48,32 +48,33 @@ public final class AcceptedConnection {
      */
     Runnable schedule(long nanos, Runnable task);
 
-    void reads(boolean on);
+    void setReading(boolean on);
 
     void close();
   }
 
   public final StreamAdmission admission;
-  public final Wire wire;
+  public final SocketControl socket;
   final FrameRateLimiter frames = new FrameRateLimiter(System::nanoTime);
   private final AddressRateLimiter.Token token;
   private final Map<Integer, AcceptedStream> streams = new HashMap<>();
-  private final Set<AcceptedStream> silent = new LinkedHashSet<>();
+  private final Set<AcceptedStream> awaitingHello = new LinkedHashSet<>();
   private @Nullable ResourcePool pool;
   private volatile @Nullable ConnectionAccount account;
-  private Runnable cancelEnd = () -> {};
-  private int opening;
+  private Runnable cancelTimeout = () -> {};
+  private int openingStreamId;
   private int streamsBeforeHello;
   private long bytesBeforeHello;
-  private boolean awaitsHellos;
-  private boolean greeted;
+  private boolean helloCheckScheduled;
+  private boolean helloReceived;
   private boolean closed;
-  private Instant trustedUntil = Instant.MAX;
+  private Instant certificateExpiry = Instant.MAX;
 
-  AcceptedConnection(StreamAdmission admission, AddressRateLimiter.Token token, Wire wire) {
+  AcceptedConnection(
+      StreamAdmission admission, AddressRateLimiter.Token token, SocketControl socket) {
     this.admission = admission;
     this.token = token;
-    this.wire = wire;
+    this.socket = socket;
   }
 
   public AddressRateLimiter.Origin origin() {
@@ -89,40 +90,42 @@ public final class AcceptedConnection {
     return closed;
   }
 
-  void begin() {
-    cancelEnd = wire.schedule(HELLO_NANOS, () -> close("no hello within " + HELLO_SECONDS + " s"));
+  void startHelloTimeout() {
+    cancelTimeout =
+        socket.schedule(
+            HELLO_TIMEOUT_NANOS, () -> close("no hello within " + HELLO_TIMEOUT_SECONDS + " s"));
   }
 
   /** Records when the remote side's certificate expires. */
-  void trustedUntil(Instant end) {
-    trustedUntil = end;
+  void setCertificateExpiry(Instant end) {
+    certificateExpiry = end;
   }
 
   // ---- Frame checks, which run before gRPC sees the frame
 
-  void frame(int type, int stream, int length) {
-    if (!frames.frame(type, length)) {
-      sendAway("too many HTTP/2 frames without payload");
+  void onFrame(int type, int stream, int length) {
+    if (!frames.allowFrame(type, length)) {
+      closeForAbuse("too many HTTP/2 frames without payload");
     } else if (type == FrameRateLimiter.HEADERS) {
-      opening = stream;
-      if (!greeted && ++streamsBeforeHello > SILENT_STREAMS) {
-        bar("over " + SILENT_STREAMS + " streams before a hello");
+      openingStreamId = stream;
+      if (!helloReceived && ++streamsBeforeHello > MAX_STREAMS_WITHOUT_HELLO) {
+        ban("over " + MAX_STREAMS_WITHOUT_HELLO + " streams before a hello");
       }
     } else if (type == FrameRateLimiter.DATA) {
       AcceptedStream to = streams.get(stream);
       if (to != null) {
-        to.received(length);
+        to.addReceived(length);
       }
     }
-    bytesBeforeHello += greeted || type == FrameRateLimiter.HEADERS ? 0 : length;
+    bytesBeforeHello += helloReceived || type == FrameRateLimiter.HEADERS ? 0 : length;
   }
 
   /**
    * Enforces the byte limit before the first hello. Call after gRPC has processed the received
    * bytes.
    */
-  void read() {
-    if (!greeted && bytesBeforeHello > BYTES_BEFORE_HELLO) {
+  void afterRead() {
+    if (!helloReceived && bytesBeforeHello > MAX_BYTES_BEFORE_HELLO) {
       close("over 64 KiB before a hello");
     }
   }
@@ -132,9 +135,9 @@ public final class AcceptedConnection {
    * Always false while the pool is over budget, because the client then has only five seconds to
    * complete a message.
    */
-  boolean hoards() {
+  boolean shouldThrottle() {
     return pool == admission.clients
-        && account().receivedBytes() > HOARD_BYTES
+        && account().receivedBytes() > THROTTLE_THRESHOLD_BYTES
         && admission.clients.receivedBytes() <= admission.budget.bytes();
   }
 
@@ -143,85 +146,91 @@ public final class AcceptedConnection {
   /**
    * Registers the stream whose headers are being read. Returns null if a stream limit is reached.
    */
-  @Nullable AcceptedStream open(ResourcePool in, Caller caller) throws AccessControl.Refused {
+  @Nullable AcceptedStream openStream(ResourcePool target, Caller caller)
+      throws AccessControl.RejectedException {
     if (pool == null) {
-      pool = in;
-      account = new ConnectionAccount(in, wire, this::stalls);
+      pool = target;
+      account = new ConnectionAccount(target, socket, this::evictStalled);
     }
-    if (pool != in) {
-      throw new AccessControl.Refused("clients cannot share a connection with peers or operators");
-    } else if (silent.size() >= SILENT_STREAMS) {
-      bar("over " + SILENT_STREAMS + " streams without a hello");
+    if (pool != target) {
+      throw new AccessControl.RejectedException(
+          "clients cannot share a connection with peers or operators");
+    } else if (awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO) {
+      ban("over " + MAX_STREAMS_WITHOUT_HELLO + " streams without a hello");
     }
-    if (closed || !countStream(in)) {
+    if (closed || !tryAddStream(target)) {
       frames.refund();
       return null;
     }
-    AcceptedStream stream = new AcceptedStream(this, opening, caller);
-    streams.put(opening, stream);
-    silent.add(stream);
-    awaitHellos();
+    AcceptedStream stream = new AcceptedStream(this, openingStreamId, caller);
+    streams.put(openingStreamId, stream);
+    awaitingHello.add(stream);
+    scheduleHelloCheck();
     return stream;
   }
 
-  private boolean countStream(ResourcePool in) {
-    if (in == admission.reserve) {
-      return streams.size() < RESERVE_STREAMS && in.tryAddStream();
-    } else if (!admission.origins.streams(origin(), 1)) {
+  private boolean tryAddStream(ResourcePool target) {
+    if (target == admission.reservedPool) {
+      return streams.size() < MAX_RESERVED_POOL_STREAMS && target.tryAddStream();
+    } else if (!admission.addressLimiter.tryAddStreams(origin(), 1)) {
       return false;
-    } else if (!in.tryAddStream()) {
-      admission.origins.streams(origin(), -1);
+    } else if (!target.tryAddStream()) {
+      admission.addressLimiter.tryAddStreams(origin(), -1);
       return false;
     }
     return true;
   }
 
-  private void awaitHellos() {
-    if (!awaitsHellos && !silent.isEmpty()) {
-      awaitsHellos = true;
-      wire.schedule(HELLO_NANOS - silent.iterator().next().ageNanos(), this::endSilent);
+  private void scheduleHelloCheck() {
+    if (!helloCheckScheduled && !awaitingHello.isEmpty()) {
+      helloCheckScheduled = true;
+      socket.schedule(
+          HELLO_TIMEOUT_NANOS - awaitingHello.iterator().next().ageNanos(),
+          this::closeStreamsWithoutHello);
     }
   }
 
-  private void endSilent() {
-    awaitsHellos = false;
-    for (AcceptedStream stream : List.copyOf(silent)) {
-      if (stream.ageNanos() >= HELLO_NANOS && silent.remove(stream)) {
-        stream.end("no hello within " + HELLO_SECONDS + " s");
+  private void closeStreamsWithoutHello() {
+    helloCheckScheduled = false;
+    for (AcceptedStream stream : List.copyOf(awaitingHello)) {
+      if (stream.ageNanos() >= HELLO_TIMEOUT_NANOS && awaitingHello.remove(stream)) {
+        stream.end("no hello within " + HELLO_TIMEOUT_SECONDS + " s");
       }
     }
-    awaitHellos();
+    scheduleHelloCheck();
   }
 
   /**
    * Records a stream's hello. Returns false if the connection is closed, for example by the
    * connection limit.
    */
-  boolean greeted(AcceptedStream stream) {
-    if (silent.remove(stream)) {
+  boolean onHello(AcceptedStream stream) {
+    if (awaitingHello.remove(stream)) {
       frames.refund();
     }
-    if (!greeted && !closed) {
-      admission.origins.greeted(token);
-      cancelEnd.run();
-      greeted = enter(Objects.requireNonNull(pool));
-      if (!greeted) {
+    if (!helloReceived && !closed) {
+      admission.addressLimiter.onHello(token);
+      cancelTimeout.run();
+      helloReceived = tryJoinPool(Objects.requireNonNull(pool));
+      if (!helloReceived) {
         close(
             "connection limit reached ("
                 + admission.budget.connections()
                 + " in total, a quarter of that per address)");
-      } else if (!trustedUntil.equals(Instant.MAX)) {
-        cancelEnd = wire.schedule(Certificates.nanosUntil(trustedUntil), this::expired);
+      } else if (!certificateExpiry.equals(Instant.MAX)) {
+        cancelTimeout =
+            socket.schedule(Certificates.nanosUntil(certificateExpiry), this::onCertificateExpired);
       }
     }
     return !closed;
   }
 
-  private boolean enter(ResourcePool in) {
-    if (!in.tryAddConnection(account())) {
+  private boolean tryJoinPool(ResourcePool target) {
+    if (!target.tryAddConnection(account())) {
       return false;
-    } else if (in == admission.clients && !admission.origins.connections(origin(), 1)) {
-      in.removeConnection(account());
+    } else if (target == admission.clients
+        && !admission.addressLimiter.tryAddConnections(origin(), 1)) {
+      target.removeConnection(account());
       return false;
     }
     return true;
@@ -231,19 +240,19 @@ public final class AcceptedConnection {
    * Closes the streams gracefully, because a reset would make peers think that this node has
    * crashed.
    */
-  private void expired() {
+  private void onCertificateExpired() {
     List.copyOf(streams.values())
         .forEach(stream -> stream.end("the certificate of this connection has expired: reconnect"));
-    cancelEnd = wire.schedule(2 * TransportLimits.CLOSE_GRACE_NANOS, wire::close);
+    cancelTimeout = socket.schedule(2 * TransportLimits.CLOSE_GRACE_NANOS, socket::close);
   }
 
-  void ended(AcceptedStream stream) {
-    silent.remove(stream);
+  void onStreamClosed(AcceptedStream stream) {
+    awaitingHello.remove(stream);
     if (streams.remove(stream.id, stream)) {
       stream.release();
       Objects.requireNonNull(pool).removeStream();
       if (pool == admission.clients) {
-        admission.origins.streams(origin(), -1);
+        admission.addressLimiter.tryAddStreams(origin(), -1);
       }
     }
   }
@@ -251,12 +260,12 @@ public final class AcceptedConnection {
   // ---- Closing
 
   /** Penalizes the connection and its address for a malformed message. Thread-safe. */
-  void faulty() {
-    admission.origins.faulty(origin());
-    wire.execute(
+  void onMalformedMessage() {
+    admission.addressLimiter.penalize(origin());
+    socket.execute(
         () -> {
-          if (!frames.fault()) {
-            sendAway("too many malformed messages");
+          if (!frames.allowMalformedMessage()) {
+            closeForAbuse("too many malformed messages");
           }
         });
   }
@@ -264,17 +273,17 @@ public final class AcceptedConnection {
   /**
    * Closes a connection that exceeds its share of a full pool and makes no progress. Thread-safe.
    */
-  private void stalls() {
-    wire.execute(
+  private void evictStalled() {
+    socket.execute(
         () -> {
-          String why =
+          String reason =
               "the connection exceeds its share of the byte budget and is neither "
                   + "completing messages nor reading replies";
           if (account().receivedBytes()
               > admission.budget.bytes()) { // Bowline's own client never sends this much.
-            bar(why);
+            ban(reason);
           } else {
-            close(why);
+            close(reason);
           }
         });
   }
@@ -283,39 +292,39 @@ public final class AcceptedConnection {
    * Closes the connection and bans its address. Admitted peers and operators are not banned,
    * because a false positive would cut a member off from its group.
    */
-  private void sendAway(String why) {
-    if (greeted && pool == admission.reserve) {
-      close(why);
+  private void closeForAbuse(String reason) {
+    if (helloReceived && pool == admission.reservedPool) {
+      close(reason);
     } else {
-      bar(why);
+      ban(reason);
     }
   }
 
   /** Closes the connection and temporarily bans its address. Only for clearly abusive behavior. */
-  public void bar(String why) {
+  public void ban(String reason) {
     if (!closed) {
-      admission.origins.bar(origin());
-      close(why + "; the address is banned for " + AddressRateLimiter.BARRED_SECONDS + " s");
+      admission.addressLimiter.ban(origin());
+      close(reason + "; the address is banned for " + AddressRateLimiter.BAN_SECONDS + " s");
     }
   }
 
-  void close(String why) {
+  void close(String reason) {
     if (!closed) {
       closed = true;
-      admission.warnings.warnInSum("closed a connection", origin().name, why);
-      wire.close();
+      admission.warnings.warnUntrusted("closed a connection", origin().name, reason);
+      socket.close();
     }
   }
 
   /** Releases all resources after the socket has closed. Called once. */
-  void gone() {
+  void onSocketClosed() {
     closed = true;
-    cancelEnd.run();
-    List.copyOf(streams.values()).forEach(this::ended);
-    if (greeted) {
+    cancelTimeout.run();
+    List.copyOf(streams.values()).forEach(this::onStreamClosed);
+    if (helloReceived) {
       Objects.requireNonNull(pool).removeConnection(account());
       if (pool == admission.clients) {
-        admission.origins.connections(origin(), -1);
+        admission.addressLimiter.tryAddConnections(origin(), -1);
       }
     }
   }

@@ -11,17 +11,17 @@ public final class AcceptedStream {
   /** Size of gRPC's message prefix: the compression flag and the length. */
   private static final int PREFIX_BYTES = 5;
 
-  public final AcceptedConnection visit;
+  public final AcceptedConnection connection;
   final int id;
   public final Caller caller;
   private final long openedNanos = System.nanoTime();
-  private Consumer<String> ending = reason -> {};
+  private Consumer<String> closeHandler = reason -> {};
   private long received;
-  private long kept;
+  private long retainedBytes;
   private boolean released;
 
-  AcceptedStream(AcceptedConnection visit, int id, Caller caller) {
-    this.visit = visit;
+  AcceptedStream(AcceptedConnection connection, int id, Caller caller) {
+    this.connection = connection;
     this.id = id;
     this.caller = caller;
   }
@@ -31,46 +31,46 @@ public final class AcceptedStream {
   }
 
   /** Sets the callback that closes the stream gracefully with a reason. */
-  public void endsBy(Consumer<String> withReason) {
-    ending = withReason;
+  public void setCloseHandler(Consumer<String> handler) {
+    closeHandler = handler;
   }
 
   void end(String reason) {
-    ending.accept(reason);
+    closeHandler.accept(reason);
   }
 
   /**
    * Records the stream's hello. Returns false if the connection limit has closed the connection.
    */
-  public boolean greeted() {
-    return visit.greeted(this);
+  public boolean onHello() {
+    return connection.onHello(this);
   }
 
-  void received(long bytes) {
+  void addReceived(long bytes) {
     if (!released) {
       received += bytes;
-      visit.account().addReceived(bytes);
+      connection.account().addReceived(bytes);
     }
   }
 
   /** Releases the bytes of a message that gRPC has delivered. */
-  void taken(int length) {
-    received(-(length + PREFIX_BYTES));
-    visit.account().recordProgress();
+  void onDelivered(int length) {
+    addReceived(-(length + PREFIX_BYTES));
+    connection.account().recordProgress();
   }
 
   /**
    * Sets how many bytes the service still retains for this stream, replacing the previous value.
    */
-  public void keeps(long bytes) {
-    if (bytes != kept) {
-      received(bytes - kept);
-      kept = bytes;
+  public void setRetainedBytes(long bytes) {
+    if (bytes != retainedBytes) {
+      addReceived(bytes - retainedBytes);
+      retainedBytes = bytes;
     }
   }
 
   void release() {
-    received(-received);
+    addReceived(-received);
     released = true;
   }
 }

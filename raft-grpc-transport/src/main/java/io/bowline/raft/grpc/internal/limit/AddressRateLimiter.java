@@ -20,31 +20,32 @@ import java.util.function.LongSupplier;
  * there. Known addresses use a separate bucket that unknown addresses cannot drain. Thread-safe.
  */
 public final class AddressRateLimiter {
-  static final long BARRED_SECONDS = 30;
-  static final int OPENINGS_A_SECOND = 1_000;
+  static final long BAN_SECONDS = 30;
+  static final int SESSION_OPENS_PER_SECOND = 1_000;
 
   /** Token bucket capacity for one address. The refill rates below are in tokens per second. */
-  private static final int TOKENS = 64;
+  private static final int TOKENS_PER_ADDRESS = 64;
 
-  private static final int ALL_TOKENS = 256;
-  private static final int ALL_STRANGERS_TOKENS = 32;
-  private static final double STRANGER_RATE = 1;
-  private static final double ALL_STRANGERS_RATE = 4;
+  private static final int ALL_KNOWN_TOKENS = 256;
+  private static final int ALL_UNKNOWN_TOKENS = 32;
+  private static final double UNKNOWN_RATE = 1;
+  private static final double ALL_UNKNOWN_RATE = 4;
   private static final double KNOWN_RATE = 20;
   private static final double ALL_KNOWN_RATE = 100;
 
   /**
    * An unknown address starts with only this many tokens, because each may cost a TLS handshake.
    */
-  private static final int FIRST_TOKENS = 16;
+  private static final int INITIAL_TOKENS = 16;
 
-  private static final int FAULT_TOKENS = 8;
+  private static final int MALFORMED_PENALTY_TOKENS = 8;
 
   /** Longest time that an open-session request may be scheduled ahead. */
-  public static final long OPENINGS_AHEAD_NANOS = TimeUnit.SECONDS.toNanos(10);
+  public static final long MAX_SESSION_BACKLOG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(1) / OPENINGS_A_SECOND;
-  private static final long SAVED_NANOS = 256 * OPENING_NANOS;
+  private static final long NANOS_PER_SESSION_OPEN =
+      TimeUnit.SECONDS.toNanos(1) / SESSION_OPENS_PER_SECOND;
+  private static final long SESSION_BURST_NANOS = 256 * NANOS_PER_SESSION_OPEN;
 
   /**
    * The limiter's state for one IPv4 address or one IPv6 /64 prefix, which a single machine may
@@ -53,23 +54,23 @@ public final class AddressRateLimiter {
   public static final class Origin {
     public final String name;
     private final TokenBucket tokens;
-    private long openingsDoneNanos;
+    private long sessionBacklogEndNanos;
     private boolean isKnown;
-    private long barredUntilNanos;
+    private long bannedUntilNanos;
     private int connections;
     private int streams;
 
     private Origin(String name, long nowNanos) {
       this.name = name;
-      this.tokens = new TokenBucket(TOKENS, nowNanos);
-      this.openingsDoneNanos = nowNanos - SAVED_NANOS;
-      this.barredUntilNanos = nowNanos;
-      tokens.add(FIRST_TOKENS - TOKENS);
+      this.tokens = new TokenBucket(TOKENS_PER_ADDRESS, nowNanos);
+      this.sessionBacklogEndNanos = nowNanos - SESSION_BURST_NANOS;
+      this.bannedUntilNanos = nowNanos;
+      tokens.add(INITIAL_TOKENS - TOKENS_PER_ADDRESS);
     }
   }
 
   /** A connection's token, with the address and the shared bucket to which it is returned. */
-  record Token(Origin origin, TokenBucket ofAll) {}
+  record Token(Origin origin, TokenBucket sharedBucket) {}
 
   private final TransportBudget budget;
   private final LongSupplier clock;
@@ -77,20 +78,20 @@ public final class AddressRateLimiter {
   /**
    * Multiplies the refill rates: 10 without TLS, where a connection costs about a tenth as much.
    */
-  private final double cheapness;
+  private final double rateMultiplier;
 
   private final Map<String, Origin> known = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<String, Origin> strangers = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Origin> unknown = new LinkedHashMap<>(16, 0.75f, true);
   private final TokenBucket allKnown;
-  private final TokenBucket allStrangers;
+  private final TokenBucket allUnknown;
 
   AddressRateLimiter(TransportBudget budget, boolean isPlaintext, LongSupplier clock) {
     this.budget = budget;
     this.clock = clock;
-    this.cheapness = isPlaintext ? 10 : 1;
-    int tokens = Math.min(ALL_TOKENS, Math.max(8, budget.connections() / 4));
+    this.rateMultiplier = isPlaintext ? 10 : 1;
+    int tokens = Math.min(ALL_KNOWN_TOKENS, Math.max(8, budget.connections() / 4));
     this.allKnown = new TokenBucket(tokens, clock.getAsLong());
-    this.allStrangers = new TokenBucket(Math.min(tokens, ALL_STRANGERS_TOKENS), clock.getAsLong());
+    this.allUnknown = new TokenBucket(Math.min(tokens, ALL_UNKNOWN_TOKENS), clock.getAsLong());
   }
 
   public static String name(InetAddress address) {
@@ -103,85 +104,88 @@ public final class AddressRateLimiter {
   /**
    * Takes a token for a new connection. Throws if the address is banned or no token is available.
    */
-  synchronized Token admit(String address) throws AccessControl.Refused {
+  synchronized Token admit(String address) throws AccessControl.RejectedException {
     Origin origin = origin(address);
     long now = clock.getAsLong();
-    TokenBucket ofAll = origin.isKnown ? allKnown : allStrangers;
-    if (origin.barredUntilNanos - now > 0) {
-      throw new AccessControl.Refused("the address is temporarily banned");
-    } else if (origin.tokens.level(cheapness * (origin.isKnown ? KNOWN_RATE : STRANGER_RATE), now)
+    TokenBucket sharedBucket = origin.isKnown ? allKnown : allUnknown;
+    if (origin.bannedUntilNanos - now > 0) {
+      throw new AccessControl.RejectedException("the address is temporarily banned");
+    } else if (origin.tokens.refill(
+            rateMultiplier * (origin.isKnown ? KNOWN_RATE : UNKNOWN_RATE), now)
         == 0) {
-      throw new AccessControl.Refused("too many incomplete handshakes from this address");
-    } else if (ofAll.level(cheapness * (origin.isKnown ? ALL_KNOWN_RATE : ALL_STRANGERS_RATE), now)
+      throw new AccessControl.RejectedException("too many incomplete handshakes from this address");
+    } else if (sharedBucket.refill(
+            rateMultiplier * (origin.isKnown ? ALL_KNOWN_RATE : ALL_UNKNOWN_RATE), now)
         == 0) {
-      throw new AccessControl.Refused("too many incomplete handshakes from all addresses");
+      throw new AccessControl.RejectedException(
+          "too many incomplete handshakes from all addresses");
     }
     origin.tokens.add(-1);
-    ofAll.add(-1);
-    return new Token(origin, ofAll);
+    sharedBucket.add(-1);
+    return new Token(origin, sharedBucket);
   }
 
   private Origin origin(String address) {
     Origin origin = known.get(address);
-    origin = origin == null ? strangers.get(address) : origin;
+    origin = origin == null ? unknown.get(address) : origin;
     if (origin == null) {
       origin = new Origin(address, clock.getAsLong());
-      keep(strangers, origin);
+      putBounded(unknown, origin);
     }
     return origin;
   }
 
-  private void keep(Map<String, Origin> among, Origin origin) {
-    among.put(origin.name, origin);
-    if (among.size() > 2 * budget.connections()) {
-      among.remove(among.keySet().iterator().next());
+  private void putBounded(Map<String, Origin> cache, Origin origin) {
+    cache.put(origin.name, origin);
+    if (cache.size() > 2 * budget.connections()) {
+      cache.remove(cache.keySet().iterator().next());
     }
   }
 
   /** Returns the token of a connection that sent its hello, and marks the address as known. */
-  synchronized void greeted(Token token) {
+  synchronized void onHello(Token token) {
     token.origin().tokens.add(1);
-    token.ofAll().add(1);
-    know(token.origin());
+    token.sharedBucket().add(1);
+    markKnown(token.origin());
   }
 
   /** Marks an address as known, because this host has connected to a peer there. */
-  public synchronized void know(String address) {
-    know(origin(address));
+  public synchronized void markKnown(String address) {
+    markKnown(origin(address));
   }
 
-  private void know(Origin origin) {
-    if (!origin.isKnown && origin.barredUntilNanos - clock.getAsLong() <= 0) {
+  private void markKnown(Origin origin) {
+    if (!origin.isKnown && origin.bannedUntilNanos - clock.getAsLong() <= 0) {
       origin.isKnown = true;
-      origin.tokens.add(TOKENS - FIRST_TOKENS);
-      strangers.remove(origin.name);
-      keep(known, origin);
+      origin.tokens.add(TOKENS_PER_ADDRESS - INITIAL_TOKENS);
+      unknown.remove(origin.name);
+      putBounded(known, origin);
     }
   }
 
   /** Deducts tokens from an address that sent a malformed message. */
-  synchronized void faulty(Origin origin) {
-    origin.tokens.add(-FAULT_TOKENS);
+  synchronized void penalize(Origin origin) {
+    origin.tokens.add(-MALFORMED_PENALTY_TOKENS);
   }
 
   /**
    * Temporarily rejects new connections from an abusive address. Existing connections stay open.
    */
-  synchronized void bar(Origin origin) {
-    origin.barredUntilNanos = clock.getAsLong() + TimeUnit.SECONDS.toNanos(BARRED_SECONDS);
+  synchronized void ban(Origin origin) {
+    origin.bannedUntilNanos = clock.getAsLong() + TimeUnit.SECONDS.toNanos(BAN_SECONDS);
     origin.isKnown = false;
-    origin.tokens.add(-origin.tokens.level(0, clock.getAsLong()));
+    origin.tokens.add(-origin.tokens.refill(0, clock.getAsLong()));
     known.remove(origin.name);
-    keep(strangers, origin);
+    putBounded(unknown, origin);
   }
 
   /**
    * Adds 1 or -1 to the address's client connection count. Returns false if that would exceed its
    * share.
    */
-  synchronized boolean connections(Origin origin, int more) {
-    boolean fits = origin.connections + more <= budget.connections() / 4;
-    origin.connections += fits ? more : 0;
+  synchronized boolean tryAddConnections(Origin origin, int delta) {
+    boolean fits = origin.connections + delta <= budget.connections() / 4;
+    origin.connections += fits ? delta : 0;
     return fits;
   }
 
@@ -189,24 +193,26 @@ public final class AddressRateLimiter {
    * Adds 1 or -1 to the address's client stream count. Returns false if that would exceed its
    * share.
    */
-  synchronized boolean streams(Origin origin, int more) {
-    boolean fits = origin.streams + more <= budget.streams() / 4 * 3;
-    origin.streams += fits ? more : 0;
+  synchronized boolean tryAddStreams(Origin origin, int delta) {
+    boolean fits = origin.streams + delta <= budget.streams() / 4 * 3;
+    origin.streams += fits ? delta : 0;
     return fits;
   }
 
   /**
    * Reserves time slots for {@code count} open-session requests, so that callers need not poll.
-   * Returns the nanoseconds to wait, or {@link #OPENINGS_AHEAD_NANOS} without reserving if the
+   * Returns the nanoseconds to wait, or {@link #MAX_SESSION_BACKLOG_NANOS} without reserving if the
    * backlog is full.
    */
-  public synchronized long openings(Origin origin, int count) {
+  public synchronized long reserveSessionOpens(Origin origin, int count) {
     long now = clock.getAsLong();
-    long wait = Math.max(origin.openingsDoneNanos - now, -SAVED_NANOS) + count * OPENING_NANOS;
-    if (wait >= OPENINGS_AHEAD_NANOS) {
-      return OPENINGS_AHEAD_NANOS;
+    long wait =
+        Math.max(origin.sessionBacklogEndNanos - now, -SESSION_BURST_NANOS)
+            + count * NANOS_PER_SESSION_OPEN;
+    if (wait >= MAX_SESSION_BACKLOG_NANOS) {
+      return MAX_SESSION_BACKLOG_NANOS;
     }
-    origin.openingsDoneNanos = now + wait;
+    origin.sessionBacklogEndNanos = now + wait;
     return Math.max(0, wait);
   }
 }

@@ -14,7 +14,7 @@ public final class ConnectionAccount {
   private static final int MIN_COUNTED_UNSENT_BYTES = 4 << 10;
 
   private final ResourcePool pool;
-  private final AcceptedConnection.Wire socket;
+  private final AcceptedConnection.SocketControl socket;
   private final Runnable onEviction;
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong unsent = new AtomicLong();
@@ -24,7 +24,8 @@ public final class ConnectionAccount {
   /** This connection's part of the pool's lent bytes. Released bytes repay it first. */
   private long borrowed;
 
-  ConnectionAccount(ResourcePool pool, AcceptedConnection.Wire socket, Runnable onEviction) {
+  ConnectionAccount(
+      ResourcePool pool, AcceptedConnection.SocketControl socket, Runnable onEviction) {
     this.pool = pool;
     this.socket = socket;
     this.onEviction = onEviction;
@@ -60,7 +61,7 @@ public final class ConnectionAccount {
     boolean mayRead = !overShare || pool.tryBorrow(this, heldBytes);
     if (paused == mayRead) {
       paused = !mayRead;
-      socket.reads(mayRead);
+      socket.setReading(mayRead);
     }
   }
 

@@ -16,62 +16,62 @@ public final class FrameRateLimiter {
   private static final int PING = 6;
   private static final int WINDOW_UPDATE = 8;
 
-  private static final int IDLE_FRAMES = 256;
-  private static final int IDLE_RATE = 100;
-  private static final int FAULT_FRAMES = 16;
-  private static final int MOST_FLOW_FRAMES = 65_536;
+  private static final int BUCKET_CAPACITY = 256;
+  private static final int TOKENS_PER_SECOND = 100;
+  private static final int MALFORMED_PENALTY_TOKENS = 16;
+  private static final int MAX_FLOW_CREDITS = 65_536;
 
   /**
    * Minimum size of a gRPC message. A smaller DATA frame is the tail of a message and uses credit
    * earned by earlier frames.
    */
-  private static final int LEAST_DATA = 5;
+  private static final int MIN_MESSAGE_BYTES = 5;
 
   private final LongSupplier clock;
-  private final TokenBucket idle;
-  private long endings;
-  private int flowFrames;
+  private final TokenBucket bucket;
+  private long streamEndCredits;
+  private int flowCredits;
 
   FrameRateLimiter(LongSupplier clock) {
     this.clock = clock;
-    this.idle = new TokenBucket(IDLE_FRAMES, clock.getAsLong());
+    this.bucket = new TokenBucket(BUCKET_CAPACITY, clock.getAsLong());
   }
 
   /** Accounts for a received frame. Returns false if it exceeds the limit. */
-  boolean frame(int type, int length) {
-    if (type == DATA && length >= LEAST_DATA) {
-      flows();
+  boolean allowFrame(int type, int length) {
+    if (type == DATA && length >= MIN_MESSAGE_BYTES) {
+      recordTraffic();
       return true;
     } else if ((type == PING || type == WINDOW_UPDATE || (type == DATA && length > 0))
-        && flowFrames > 0) {
-      flowFrames--;
+        && flowCredits > 0) {
+      flowCredits--;
       return true;
-    } else if ((type == DATA || type == RST_STREAM) && endings > 0) {
-      endings--;
+    } else if ((type == DATA || type == RST_STREAM) && streamEndCredits > 0) {
+      streamEndCredits--;
       return true;
     }
-    endings += type == HEADERS ? 2 : 0;
+    streamEndCredits += type == HEADERS ? 2 : 0;
     return take(1);
   }
 
   /** Grants credit for flow-control frames after data was sent or received. */
-  void flows() {
-    flowFrames = Math.min(MOST_FLOW_FRAMES, flowFrames + 4);
+  void recordTraffic() {
+    flowCredits = Math.min(MAX_FLOW_CREDITS, flowCredits + 4);
   }
 
   /** Returns the token that a legitimate stream's HEADERS frame took. */
   void refund() {
-    idle.add(1);
+    bucket.add(1);
   }
 
   /** Charges the penalty for a malformed message. Returns false if it exceeds the limit. */
-  boolean fault() {
-    return take(FAULT_FRAMES);
+  boolean allowMalformedMessage() {
+    return take(MALFORMED_PENALTY_TOKENS);
   }
 
   private boolean take(int tokens) {
-    boolean has = idle.level(IDLE_RATE, clock.getAsLong()) >= tokens;
-    idle.add(-tokens);
+    boolean has = bucket.refill(TOKENS_PER_SECOND, clock.getAsLong()) >= tokens;
+    bucket.add(-tokens);
     return has;
   }
 }

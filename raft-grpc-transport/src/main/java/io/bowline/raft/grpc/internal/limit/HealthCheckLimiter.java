@@ -15,11 +15,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * neither.
  */
 public final class HealthCheckLimiter implements ServerInterceptor {
-  public static final int MOST_WATCHES = 1_024;
-  private static final int MOST_BYTES = 256;
+  public static final int MAX_WATCHES = 1_024;
+  private static final int MAX_REQUEST_BYTES = 256;
 
   private final StreamAdmission admission;
-  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger openWatches = new AtomicInteger();
 
   public HealthCheckLimiter(StreamAdmission admission) {
     this.admission = admission;
@@ -28,54 +28,55 @@ public final class HealthCheckLimiter implements ServerInterceptor {
   @Override
   public <A, B> ServerCall.Listener<A> interceptCall(
       ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> health) {
-    boolean watches = !call.getMethodDescriptor().getType().serverSendsOneMessage();
-    if (watches && open.get() >= MOST_WATCHES) {
+    boolean isWatch = !call.getMethodDescriptor().getType().serverSendsOneMessage();
+    if (isWatch && openWatches.get() >= MAX_WATCHES) {
       return admission.reject(
           call,
-          AccessControl.Door.HEALTH,
+          AccessControl.Endpoint.HEALTH,
           Status.ABORTED,
-          "limit of " + MOST_WATCHES + " health watches reached");
+          "limit of " + MAX_WATCHES + " health watches reached");
     }
     return admission
         .<A, B>guard(
-            AccessControl.Door.HEALTH,
-            (let, same, inbound) ->
-                new Guarded<>(health.startCall(let, same), inbound, watches ? 1 : 0))
+            AccessControl.Endpoint.HEALTH,
+            (admitted, metadata, inbound) ->
+                new LimitedListener<>(
+                    health.startCall(admitted, metadata), inbound, isWatch ? 1 : 0))
         .startCall(call, headers);
   }
 
-  private final class Guarded<A>
+  private final class LimitedListener<A>
       extends ForwardingServerCallListener.SimpleForwardingServerCallListener<A> {
     private final AcceptedStream inbound;
-    private final int counts;
+    private final int watchCount;
 
-    Guarded(ServerCall.Listener<A> health, AcceptedStream inbound, int counts) {
+    LimitedListener(ServerCall.Listener<A> health, AcceptedStream inbound, int watchCount) {
       super(health);
       this.inbound = inbound;
-      this.counts = counts;
-      open.addAndGet(counts);
-      inbound.endsBy(
-          inbound.visit::close); // The health service owns the call, so close the socket.
+      this.watchCount = watchCount;
+      openWatches.addAndGet(watchCount);
+      inbound.setCloseHandler(
+          inbound.connection::close); // The health service owns the call, so close the socket.
     }
 
     @Override
-    public void onMessage(A question) {
-      if (((MessageLite) question).getSerializedSize() > MOST_BYTES) {
-        inbound.visit.close("health check request exceeds " + MOST_BYTES + " bytes");
-      } else if (inbound.greeted()) {
-        super.onMessage(question);
+    public void onMessage(A request) {
+      if (((MessageLite) request).getSerializedSize() > MAX_REQUEST_BYTES) {
+        inbound.connection.close("health check request exceeds " + MAX_REQUEST_BYTES + " bytes");
+      } else if (inbound.onHello()) {
+        super.onMessage(request);
       }
     }
 
     @Override
     public void onCancel() {
-      open.addAndGet(-counts);
+      openWatches.addAndGet(-watchCount);
       super.onCancel();
     }
 
     @Override
     public void onComplete() {
-      open.addAndGet(-counts);
+      openWatches.addAndGet(-watchCount);
       super.onComplete();
     }
   }

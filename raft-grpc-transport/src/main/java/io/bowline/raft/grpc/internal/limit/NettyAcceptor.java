@@ -21,18 +21,19 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
    * Accepting pauses briefly after this many refusals, because even closing a socket costs CPU. The
    * kernel's accept queue absorbs a flood meanwhile.
    */
-  private static final int REFUSALS = 16;
+  private static final int REFUSALS_PER_PAUSE = 16;
 
   private static final long PAUSE_MILLIS = 4;
   private static final long FAILED_PAUSE_MILLIS = 100;
 
-  private final AccessControl gate;
+  private final AccessControl accessControl;
   private final StreamAdmission admission;
   private final NettyEventLoops loops;
   private int refusals;
 
-  public NettyAcceptor(AccessControl gate, StreamAdmission admission, NettyEventLoops loops) {
-    this.gate = gate;
+  public NettyAcceptor(
+      AccessControl accessControl, StreamAdmission admission, NettyEventLoops loops) {
+    this.accessControl = accessControl;
     this.admission = admission;
     this.loops = loops;
   }
@@ -45,18 +46,21 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
             ? AddressRateLimiter.name(at.getAddress())
             : "nowhere";
     try {
-      AddressRateLimiter.Token token = admission.origins.admit(address);
-      SSLEngine engine = gate.answering();
-      NettyFrameInspector guard =
-          new NettyFrameInspector(connection, gate, admission, token, engine);
+      AddressRateLimiter.Token token = admission.addressLimiter.admit(address);
+      SSLEngine engine = accessControl.newServerEngine();
+      NettyFrameInspector inspector =
+          new NettyFrameInspector(connection, accessControl, admission, token, engine);
       if (engine != null) {
-        connection.pipeline().addLast(guard.pace(), new SslHandler(engine, loops.handshakes));
+        connection
+            .pipeline()
+            .addLast(inspector.newDecryptThrottle(), new SslHandler(engine, loops.handshakes));
       }
-      connection.pipeline().addLast(guard);
-    } catch (AccessControl.Refused | RuntimeException refused) {
+      connection.pipeline().addLast(inspector);
+    } catch (AccessControl.RejectedException | RuntimeException refused) {
       connection.unsafe().closeForcibly(); // The channel has no event loop yet.
-      admission.warnings.warnInSum("refused a connection", address, InputBounds.text(refused));
-      if (++refusals % REFUSALS == 0) {
+      admission.warnings.warnUntrusted(
+          "refused a connection", address, InputBounds.sanitize(refused));
+      if (++refusals % REFUSALS_PER_PAUSE == 0) {
         pause(context, PAUSE_MILLIS);
       }
       return;
@@ -67,7 +71,7 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
   /** Pauses after a failed accept, for example when file descriptors are exhausted. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    admission.warnings.warnInSum("failed to accept a connection", InputBounds.text(cause));
+    admission.warnings.warnUntrusted("failed to accept a connection", InputBounds.sanitize(cause));
     pause(context, FAILED_PAUSE_MILLIS);
   }
 

@@ -14,26 +14,27 @@ import java.util.function.LongSupplier;
  */
 final class NettyDecryptThrottle extends ChannelInboundHandlerAdapter {
   private static final long SLICE_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
-  private static final int RESTS_TIMES = 7;
+  private static final int PAUSE_TO_WORK_RATIO = 7;
 
   /** Caps the pause, so that a GC pause is not charged to the connection as work. */
-  private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final BooleanSupplier hoards;
-  private final LongConsumer rest;
+  private final BooleanSupplier shouldThrottle;
+  private final LongConsumer pauseReads;
   private final LongSupplier clock;
   private long workedNanos;
 
   /** The second callback pauses reads on the connection for the given number of nanoseconds. */
-  NettyDecryptThrottle(BooleanSupplier hoards, LongConsumer rest, LongSupplier clock) {
-    this.hoards = hoards;
-    this.rest = rest;
+  NettyDecryptThrottle(
+      BooleanSupplier shouldThrottle, LongConsumer pauseReads, LongSupplier clock) {
+    this.shouldThrottle = shouldThrottle;
+    this.pauseReads = pauseReads;
     this.clock = clock;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (!hoards.getAsBoolean()) {
+    if (!shouldThrottle.getAsBoolean()) {
       context.fireChannelRead(message);
       return;
     }
@@ -41,7 +42,7 @@ final class NettyDecryptThrottle extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(message);
     workedNanos += clock.getAsLong() - began;
     if (workedNanos >= SLICE_NANOS) {
-      rest.accept(Math.min(RESTS_TIMES * workedNanos, LONGEST_REST_NANOS));
+      pauseReads.accept(Math.min(PAUSE_TO_WORK_RATIO * workedNanos, MAX_PAUSE_NANOS));
       workedNanos = 0;
     }
   }

@@ -34,28 +34,29 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class NettyFrameInspector extends ChannelDuplexHandler
-    implements AcceptedConnection.Wire {
+    implements AcceptedConnection.SocketControl {
   private static final int PREFACE_BYTES = 24;
   private static final int HEADER_BYTES = 9;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * The inspector that is passing bytes to gRPC on this thread. Set only until gRPC calls {@code
    * transportReady}, which has no other way to find it.
    */
-  private static final ThreadLocal<@Nullable NettyFrameInspector> UNREADY = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable NettyFrameInspector> INITIALIZING =
+      new ThreadLocal<>();
 
   private final Channel channel;
-  private final AccessControl gate;
-  private final AcceptedConnection visit;
+  private final AccessControl accessControl;
+  private final AcceptedConnection connection;
   private final @Nullable SSLEngine engine;
   private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-  private int skipped = PREFACE_BYTES;
+  private int bytesToSkip = PREFACE_BYTES;
   private boolean opensStream;
   private boolean isReady;
   private boolean paused;
-  private boolean rests;
+  private boolean throttled;
 
   /** Buffers received while throttled and not yet scanned. */
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
@@ -65,14 +66,14 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   NettyFrameInspector(
       Channel channel,
-      AccessControl gate,
+      AccessControl accessControl,
       StreamAdmission admission,
       AddressRateLimiter.Token token,
       @Nullable SSLEngine engine) {
     this.channel = channel;
-    this.gate = gate;
+    this.accessControl = accessControl;
     this.engine = engine;
-    this.visit = new AcceptedConnection(admission, token, this);
+    this.connection = new AcceptedConnection(admission, token, this);
   }
 
   /**
@@ -83,19 +84,19 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     return new ServerTransportFilter() {
       @Override
       public Attributes transportReady(Attributes others) {
-        return Objects.requireNonNull(UNREADY.get()).ready(others);
+        return Objects.requireNonNull(INITIALIZING.get()).ready(others);
       }
     };
   }
 
   private Attributes ready(Attributes others) {
     isReady = true;
-    Attributes.Builder all = others.toBuilder().set(AcceptedConnection.KEY, visit);
+    Attributes.Builder all = others.toBuilder().set(AcceptedConnection.KEY, connection);
     if (engine != null) {
       all.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, engine.getSession());
-      X509Certificate certificate = Certificates.of(engine.getSession());
+      X509Certificate certificate = Certificates.peerCertificate(engine.getSession());
       if (certificate != null) {
-        visit.trustedUntil(certificate.getNotAfter().toInstant());
+        connection.setCertificateExpiry(certificate.getNotAfter().toInstant());
       }
     }
     return all.build();
@@ -103,13 +104,13 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    visit.begin();
+    connection.startHelloTimeout();
     context.fireChannelActive();
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    visit.gone();
+    connection.onSocketClosed();
     held.forEach(ByteBuf::release);
     held.clear();
     context.fireChannelInactive();
@@ -117,7 +118,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (rests) {
+    if (throttled) {
       held.add((ByteBuf) message);
     } else {
       DeferredWakeups.run(() -> scan(context, (ByteBuf) message));
@@ -132,25 +133,25 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   private void scan(ChannelHandlerContext context, ByteBuf in) {
     int at = in.readerIndex();
-    while (at < in.writerIndex() && !visit.isClosed()) {
-      if (skipped > 0) {
-        int bytes = Math.min(skipped, in.writerIndex() - at);
-        skipped -= bytes;
+    while (at < in.writerIndex() && !connection.isClosed()) {
+      if (bytesToSkip > 0) {
+        int bytes = Math.min(bytesToSkip, in.writerIndex() - at);
+        bytesToSkip -= bytes;
         at += bytes;
       } else if (header.position() == 0
           && openingSince != null
           && System.nanoTime() - openingSince > SLICE_NANOS) {
-        rest(context, in, at, System.nanoTime() - openingSince);
+        throttle(context, in, at, System.nanoTime() - openingSince);
         return;
       } else if (!header.put(in.getByte(at++)).hasRemaining()) {
-        frame(context, in, at - 1);
+        onFrameHeader(context, in, at - 1);
       }
     }
-    if (visit.isClosed()) {
+    if (connection.isClosed()) {
       in.release();
     } else {
-      handOn(context, in);
-      visit.read();
+      forward(context, in);
+      connection.afterRead();
     }
   }
 
@@ -158,64 +159,64 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
    * Forwards the bytes before offset {@code at}, a frame boundary, and holds the remainder during a
    * pause.
    */
-  private void rest(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
+  private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
     held.addFirst(in);
-    rests = true;
-    reads(!paused);
-    schedule(Math.min(2 * tookNanos, LONGEST_REST_NANOS), () -> goOn(context));
-    handOn(context, before);
+    throttled = true;
+    setReading(!paused);
+    schedule(Math.min(2 * tookNanos, MAX_PAUSE_NANOS), () -> resume(context));
+    forward(context, before);
   }
 
   /** Creates the throttle to install ahead of the TLS handler. */
-  NettyDecryptThrottle pace() {
-    return new NettyDecryptThrottle(visit::hoards, this::rest, System::nanoTime);
+  NettyDecryptThrottle newDecryptThrottle() {
+    return new NettyDecryptThrottle(connection::shouldThrottle, this::throttle, System::nanoTime);
   }
 
-  private void rest(long nanos) {
+  private void throttle(long nanos) {
     ChannelHandlerContext context = channel.pipeline().context(this);
-    if (!rests && context != null) {
-      rests = true;
-      reads(!paused);
-      schedule(nanos, () -> goOn(context));
+    if (!throttled && context != null) {
+      throttled = true;
+      setReading(!paused);
+      schedule(nanos, () -> resume(context));
     }
   }
 
-  private void goOn(ChannelHandlerContext context) {
-    rests = false;
+  private void resume(ChannelHandlerContext context) {
+    throttled = false;
     openingSince = null;
-    while (!rests && !held.isEmpty()) {
+    while (!throttled && !held.isEmpty()) {
       scan(context, held.remove());
     }
     channelReadComplete(context);
-    reads(!paused);
+    setReading(!paused);
   }
 
   /** Handles a complete frame header, whose last byte is at {@code lastOfHeader}. */
-  private void frame(ChannelHandlerContext context, ByteBuf in, int lastOfHeader) {
+  private void onFrameHeader(ChannelHandlerContext context, ByteBuf in, int lastOfHeader) {
     int type = header.get(3);
     if (opensStream || type == FrameRateLimiter.HEADERS) {
-      handOn(context, in.readRetainedSlice(lastOfHeader - in.readerIndex()));
+      forward(context, in.readRetainedSlice(lastOfHeader - in.readerIndex()));
     }
     opensStream = type == FrameRateLimiter.HEADERS || type == FrameRateLimiter.CONTINUATION;
     if (opensStream && openingSince == null) {
       openingSince = System.nanoTime();
     }
-    skipped = header.getInt(0) >>> 8;
-    visit.frame(type, header.getInt(5) & Integer.MAX_VALUE, skipped);
+    bytesToSkip = header.getInt(0) >>> 8;
+    connection.onFrame(type, header.getInt(5) & Integer.MAX_VALUE, bytesToSkip);
     header.clear();
   }
 
-  private void handOn(ChannelHandlerContext context, ByteBuf bytes) {
+  private void forward(ChannelHandlerContext context, ByteBuf bytes) {
     if (isReady) {
       context.fireChannelRead(bytes);
       return;
     }
-    UNREADY.set(this);
+    INITIALIZING.set(this);
     try {
       context.fireChannelRead(bytes);
     } finally {
-      UNREADY.remove();
+      INITIALIZING.remove();
     }
   }
 
@@ -225,14 +226,14 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
    */
   @Override
   public void read(ChannelHandlerContext context) {
-    if (!paused && !rests) {
+    if (!paused && !throttled) {
       context.read();
     }
   }
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    visit.frames.flows();
+    connection.frames.recordTraffic();
     context.write(message, promise);
   }
 
@@ -240,9 +241,11 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof SslHandshakeCompletionEvent end
         && end.cause() != null
-        && !visit.isClosed()) {
-      visit.admission.warnings.warnInSum(
-          "TLS handshake failed", visit.origin().name, gate.failedHandshake(end.cause()));
+        && !connection.isClosed()) {
+      connection.admission.warnings.warnUntrusted(
+          "TLS handshake failed",
+          connection.origin().name,
+          accessControl.describeHandshakeFailure(end.cause()));
     }
     context.fireUserEventTriggered(event);
   }
@@ -267,9 +270,9 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   }
 
   @Override
-  public void reads(boolean on) {
+  public void setReading(boolean on) {
     paused = !on;
-    channel.config().setAutoRead(on && !rests);
+    channel.config().setAutoRead(on && !throttled);
   }
 
   /**

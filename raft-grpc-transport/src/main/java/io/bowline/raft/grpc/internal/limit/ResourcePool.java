@@ -172,7 +172,7 @@ public final class ResourcePool {
     // Connections within their share are always read, which can add a whole budget to a full pool.
     // Those bytes must not count against the borrower, or the largest message could never complete.
     return heldBytes <= budget.bytes()
-        && Math.min(lentBytes(), receivedBytes() - budget.bytes()) <= InputBounds.INBOUND_BYTES;
+        && Math.min(lentBytes(), receivedBytes() - budget.bytes()) <= InputBounds.MAX_INBOUND_BYTES;
   }
 
   boolean isBorrower(ConnectionAccount account) {

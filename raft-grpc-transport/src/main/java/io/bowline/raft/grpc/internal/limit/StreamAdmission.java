@@ -40,24 +40,28 @@ public final class StreamAdmission {
 
   final TransportBudget budget;
   final ThrottledWarnings warnings;
-  public final AddressRateLimiter origins;
+  public final AddressRateLimiter addressLimiter;
 
   /** The pool for clients and health checks. */
   public final ResourcePool clients;
 
   /** The pool for peers and operators. It is separate so that clients cannot starve them. */
-  final ResourcePool reserve;
+  final ResourcePool reservedPool;
 
-  private final AccessControl gate;
+  private final AccessControl accessControl;
 
   public StreamAdmission(
-      TransportBudget configured, AccessControl gate, ThrottledWarnings warnings, Scheduler timer) {
+      TransportBudget configured,
+      AccessControl accessControl,
+      ThrottledWarnings warnings,
+      Scheduler timer) {
     this.budget = capConnections(configured);
-    this.gate = gate;
+    this.accessControl = accessControl;
     this.warnings = warnings;
-    this.origins = new AddressRateLimiter(budget, gate.isPlaintext(), timer::nanoTime);
+    this.addressLimiter =
+        new AddressRateLimiter(budget, accessControl.isPlaintext(), timer::nanoTime);
     this.clients = new ResourcePool(budget, timer);
-    this.reserve = new ResourcePool(budget, timer);
+    this.reservedPool = new ResourcePool(budget, timer);
   }
 
   /**
@@ -80,37 +84,41 @@ public final class StreamAdmission {
   }
 
   /** Returns a call handler that passes only admitted streams to the service. */
-  public <A, B> ServerCallHandler<A, B> guard(AccessControl.Door door, Service<A, B> service) {
+  public <A, B> ServerCallHandler<A, B> guard(
+      AccessControl.Endpoint endpoint, Service<A, B> service) {
     return (call, headers) -> {
-      AcceptedConnection visit =
+      AcceptedConnection accepted =
           Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
       try {
-        Caller caller = gate.caller(door, call.getAttributes(), headers);
-        AcceptedStream inbound = visit.open(door.isOfClients() ? clients : reserve, caller);
+        Caller caller = accessControl.authenticate(endpoint, call.getAttributes(), headers);
+        AcceptedStream inbound =
+            accepted.openStream(endpoint.usesClientPool() ? clients : reservedPool, caller);
         return inbound == null
             ? reject(
                 call,
-                door,
+                endpoint,
                 Status.ABORTED,
                 "stream limit reached ("
                     + budget.streams()
                     + " in total, three quarters of that per address)")
             : new AccountingListener<>(service.serve(call, headers, inbound), inbound);
-      } catch (AccessControl.Refused refused) {
-        return reject(call, door, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
+      } catch (AccessControl.RejectedException refused) {
+        return reject(call, endpoint, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
       }
     };
   }
 
   /** Ends a call before anything is read from it. */
   <A> ServerCall.Listener<A> reject(
-      ServerCall<A, ?> call, AccessControl.Door door, Status status, String reason) {
-    AcceptedConnection visit =
+      ServerCall<A, ?> call, AccessControl.Endpoint endpoint, Status status, String reason) {
+    AcceptedConnection accepted =
         Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
-    if (!visit.isClosed()) {
-      warnings.warnInSum("refused " + door.who, visit.origin().name, reason);
+    if (!accepted.isClosed()) {
+      warnings.warnUntrusted("refused " + endpoint.description, accepted.origin().name, reason);
     }
-    call.close(status.withDescription(gate.told(call.getAttributes(), reason)), new Metadata());
+    call.close(
+        status.withDescription(accessControl.reasonForCaller(call.getAttributes(), reason)),
+        new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
@@ -128,18 +136,18 @@ public final class StreamAdmission {
   }
 
   private static final class MalformedStreamTracer extends ServerStreamTracer {
-    private volatile @Nullable AcceptedConnection visit;
+    private volatile @Nullable AcceptedConnection accepted;
 
     @Override
     public void serverCallStarted(ServerCallInfo<?, ?> call) {
-      visit = call.getAttributes().get(AcceptedConnection.KEY);
+      accepted = call.getAttributes().get(AcceptedConnection.KEY);
     }
 
     @Override
     public void streamClosed(Status status) {
-      AcceptedConnection connection = visit;
+      AcceptedConnection connection = accepted;
       if (connection != null && MALFORMED_CODES.contains(status.getCode())) {
-        connection.faulty();
+        connection.onMalformedMessage();
       }
     }
   }
@@ -155,7 +163,7 @@ public final class StreamAdmission {
 
     @Override
     public void onMessage(A message) {
-      inbound.taken(
+      inbound.onDelivered(
           message instanceof byte[] bytes
               ? bytes.length
               : ((MessageLite) message).getSerializedSize());
@@ -164,13 +172,13 @@ public final class StreamAdmission {
 
     @Override
     public void onCancel() {
-      inbound.visit.ended(inbound);
+      inbound.connection.onStreamClosed(inbound);
       super.onCancel();
     }
 
     @Override
     public void onComplete() {
-      inbound.visit.ended(inbound);
+      inbound.connection.onStreamClosed(inbound);
       super.onComplete();
     }
   }

@@ -2,24 +2,24 @@ package io.bowline.raft.grpc.internal.limit;
 
 /** A token bucket whose refill rate is supplied by the caller. Not thread-safe. */
 final class TokenBucket {
-  private final double most;
+  private final double capacity;
   private double tokens;
-  private long filledNanos;
+  private long lastRefillNanos;
 
   /** Creates a full bucket. */
-  TokenBucket(int most, long nowNanos) {
-    this.most = most;
-    this.tokens = most;
-    this.filledNanos = nowNanos;
+  TokenBucket(int capacity, long nowNanos) {
+    this.capacity = capacity;
+    this.tokens = capacity;
+    this.lastRefillNanos = nowNanos;
   }
 
   /**
    * Refills the bucket for the time since the last call, and returns the available tokens, rounded
    * down.
    */
-  int level(double perSecond, long nowNanos) {
-    add((nowNanos - filledNanos) * 1e-9 * perSecond);
-    filledNanos = nowNanos;
+  int refill(double perSecond, long nowNanos) {
+    add((nowNanos - lastRefillNanos) * 1e-9 * perSecond);
+    lastRefillNanos = nowNanos;
     return Math.max(0, (int) tokens);
   }
 
@@ -27,7 +27,7 @@ final class TokenBucket {
    * Adds tokens, or takes them if the delta is negative. The bucket can go into debt by up to its
    * capacity.
    */
-  void add(double more) {
-    tokens = Math.max(-most, Math.min(most, tokens + more));
+  void add(double delta) {
+    tokens = Math.max(-capacity, Math.min(capacity, tokens + delta));
   }
 }

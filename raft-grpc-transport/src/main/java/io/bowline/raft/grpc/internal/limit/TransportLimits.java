@@ -30,8 +30,9 @@ public record TransportLimits(
     return new TransportLimits(256 << 10, 16 << 20, 16 << 20, 16_384, TransportBudget.defaults());
   }
 
-  public TransportLimits with(long controlBytes, long entriesBytes, TransportBudget ofAll) {
-    return new TransportLimits(controlBytes, entriesBytes, clientReplyBytes, clientRequests, ofAll);
+  public TransportLimits with(long controlBytes, long entriesBytes, TransportBudget totalBudget) {
+    return new TransportLimits(
+        controlBytes, entriesBytes, clientReplyBytes, clientRequests, totalBudget);
   }
 
   public long queueBytes(ConnectionKind kind) {

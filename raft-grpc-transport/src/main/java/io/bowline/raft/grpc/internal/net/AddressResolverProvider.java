@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class AddressResolverProvider extends NameResolverProvider {
   /** Resolves a host name. May block. */
   @FunctionalInterface
-  public interface LookUp {
+  public interface HostResolver {
     InetAddress[] addresses(String host) throws UnknownHostException;
   }
 
@@ -49,13 +49,13 @@ public final class AddressResolverProvider extends NameResolverProvider {
             return thread;
           });
 
-  private static final Map<String, CompletableFuture<InetAddress[]>> RUNNING =
+  private static final Map<String, CompletableFuture<InetAddress[]>> PENDING_LOOKUPS =
       new ConcurrentHashMap<>();
 
-  private static final AtomicInteger LOOK_UPS = new AtomicInteger();
+  private static final AtomicInteger LOOKUP_COUNT = new AtomicInteger();
 
   /** The system resolver. Tests replace it. */
-  public static volatile LookUp system = InetAddress::getAllByName;
+  public static volatile HostResolver system = InetAddress::getAllByName;
 
   static {
     NameResolverRegistry.getDefaultRegistry().register(new AddressResolverProvider());
@@ -99,47 +99,48 @@ public final class AddressResolverProvider extends NameResolverProvider {
   }
 
   private static final class Resolver extends NameResolver {
-    private final HostPort where;
+    private final HostPort address;
     private final boolean loopbackOnly;
-    private volatile boolean isOver;
+    private volatile boolean isShutdown;
 
-    Resolver(HostPort where, boolean loopbackOnly) {
+    Resolver(HostPort address, boolean loopbackOnly) {
       this.loopbackOnly = loopbackOnly;
-      this.where = where;
+      this.address = address;
     }
 
     @Override
     public String getServiceAuthority() {
-      return where.toString();
+      return address.toString();
     }
 
     @Override
     public void start(Listener2 listener) {
       // Every outgoing connection passes here, including those to addresses learned from peers.
-      if (loopbackOnly && !LoopbackPolicy.allows(where)) {
+      if (loopbackOnly && !LoopbackPolicy.allows(address)) {
         listener.onError(
-            Status.UNAVAILABLE.withDescription(LoopbackPolicy.refusal("address", where)));
+            Status.UNAVAILABLE.withDescription(LoopbackPolicy.refusal("address", address)));
         return;
       }
-      CompletableFuture<InetAddress[]> told =
-          lookUp((loopbackOnly ? LoopbackPolicy.toLiteral(where) : where).host())
+      CompletableFuture<InetAddress[]> notified =
+          lookUp((loopbackOnly ? LoopbackPolicy.toLiteral(address) : address).host())
               .whenComplete(
                   (found, failure) -> {
-                    if (!isOver) {
-                      tell(listener, found, failure);
+                    if (!isShutdown) {
+                      notifyListener(listener, found, failure);
                     }
                   });
-      assert told != null; // The future is unused because the listener also receives failures.
+      assert notified != null; // The future is unused because the listener also receives failures.
     }
 
-    private void tell(
+    private void notifyListener(
         Listener2 listener, InetAddress @Nullable [] found, @Nullable Throwable failure) {
       ResolutionResult.Builder result = ResolutionResult.newBuilder();
       if (found != null) {
-        result.setAddressesOrError(StatusOr.fromValue(inTurn(found)));
+        result.setAddressesOrError(StatusOr.fromValue(rotate(found)));
       } else {
-        String why = failure == null ? "the lookup returned no result" : InputBounds.text(failure);
-        result.setAddressesOrError(StatusOr.fromStatus(DnsFailureLog.status(where, why)));
+        String why =
+            failure == null ? "the lookup returned no result" : InputBounds.sanitize(failure);
+        result.setAddressesOrError(StatusOr.fromStatus(DnsFailureLog.reportFailure(address, why)));
       }
       listener.onResult(result.build());
     }
@@ -148,17 +149,17 @@ public final class AddressResolverProvider extends NameResolverProvider {
      * Rotates the addresses on each lookup, because a connection attempt may time out before it has
      * tried them all.
      */
-    private List<EquivalentAddressGroup> inTurn(InetAddress[] found) {
-      List<InetAddress> turned = new ArrayList<>(Arrays.asList(found));
-      Collections.rotate(turned, Math.floorMod(LOOK_UPS.getAndIncrement(), found.length));
-      return turned.stream()
-          .map(one -> new EquivalentAddressGroup(new InetSocketAddress(one, where.port())))
+    private List<EquivalentAddressGroup> rotate(InetAddress[] found) {
+      List<InetAddress> rotated = new ArrayList<>(Arrays.asList(found));
+      Collections.rotate(rotated, Math.floorMod(LOOKUP_COUNT.getAndIncrement(), found.length));
+      return rotated.stream()
+          .map(one -> new EquivalentAddressGroup(new InetSocketAddress(one, address.port())))
           .toList();
     }
 
     @Override
     public void shutdown() {
-      isOver = true;
+      isShutdown = true;
     }
   }
 
@@ -166,19 +167,19 @@ public final class AddressResolverProvider extends NameResolverProvider {
     if (InetAddresses.isInetAddress(host)) {
       return CompletableFuture.completedFuture(new InetAddress[] {InetAddresses.forString(host)});
     }
-    return RUNNING.computeIfAbsent(host, AddressResolverProvider::begin);
+    return PENDING_LOOKUPS.computeIfAbsent(host, AddressResolverProvider::startLookup);
   }
 
-  private static CompletableFuture<InetAddress[]> begin(String host) {
+  private static CompletableFuture<InetAddress[]> startLookup(String host) {
     CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
     THREADS.execute(
         () -> {
           try {
             InetAddress[] addresses = system.addresses(host);
-            RUNNING.remove(host, found);
+            PENDING_LOOKUPS.remove(host, found);
             found.complete(addresses);
           } catch (UnknownHostException | RuntimeException | Error e) {
-            RUNNING.remove(host, found);
+            PENDING_LOOKUPS.remove(host, found);
             found.completeExceptionally(e);
           }
         });

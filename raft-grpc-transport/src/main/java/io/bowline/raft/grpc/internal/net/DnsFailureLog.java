@@ -31,20 +31,20 @@ public final class DnsFailureLog implements Filter {
     }
   }
 
-  private final @Nullable Filter before;
+  private final @Nullable Filter previousFilter;
 
-  private DnsFailureLog(@Nullable Filter before) {
-    this.before = before;
+  private DnsFailureLog(@Nullable Filter previousFilter) {
+    this.previousFilter = previousFilter;
   }
 
   /** Logs a failed lookup and returns the status to report to gRPC. */
-  static Status status(HostPort where, String why) {
+  static Status reportFailure(HostPort address, String reason) {
     install();
     // Use a fixed reason, so that repeats are throttled. The resolver's text differs for cached
     // failures.
-    WARNINGS.warn("a name does not resolve", where, "DNS lookup failed");
+    WARNINGS.warn("a name does not resolve", address, "DNS lookup failed");
     return Status.UNAVAILABLE
-        .withDescription("no address found for " + where + ": " + why)
+        .withDescription("no address found for " + address + ": " + reason)
         .withCause(new Unresolved());
   }
 
@@ -67,6 +67,6 @@ public final class DnsFailureLog implements Filter {
             && Arrays.stream(parameters)
                 .anyMatch(
                     one -> one instanceof Status status && status.getCause() instanceof Unresolved);
-    return !isOurs && (before == null || before.isLoggable(line));
+    return !isOurs && (previousFilter == null || previousFilter.isLoggable(line));
   }
 }

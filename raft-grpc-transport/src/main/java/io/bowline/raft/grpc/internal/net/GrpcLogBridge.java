@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrpcLogBridge {
   private static final String NETTY = "io.grpc.netty.shaded.io.grpc.netty.";
-  private static final ThreadLocal<@Nullable ThrottledWarnings> OF_THREAD = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable ThrottledWarnings> THREAD_WARNINGS =
+      new ThreadLocal<>();
 
   /**
    * Strong references, because an unreferenced logger is garbage-collected along with its filter.
@@ -36,24 +37,24 @@ final class GrpcLogBridge {
   static {
     for (java.util.logging.Logger logger : LOGGERS) {
       Filter before = logger.getFilter();
-      logger.setFilter(line -> !isTaken(line) && (before == null || before.isLoggable(line)));
+      logger.setFilter(line -> !tryRedirect(line) && (before == null || before.isLoggable(line)));
     }
   }
 
   private GrpcLogBridge() {}
 
   /** Redirects the current thread's gRPC log records to {@code warnings}. */
-  static void divert(ThrottledWarnings warnings) {
-    OF_THREAD.set(warnings);
+  static void redirectCurrentThread(ThrottledWarnings warnings) {
+    THREAD_WARNINGS.set(warnings);
   }
 
-  private static boolean isTaken(LogRecord line) {
-    ThrottledWarnings warnings = OF_THREAD.get();
+  private static boolean tryRedirect(LogRecord line) {
+    ThrottledWarnings warnings = THREAD_WARNINGS.get();
     if (warnings != null
         && line.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
       Throwable cause = line.getThrown();
-      warnings.warnInSum(
-          "gRPC", InputBounds.text(line.getMessage() + (cause == null ? "" : ": " + cause)));
+      warnings.warnUntrusted(
+          "gRPC", InputBounds.sanitize(line.getMessage() + (cause == null ? "" : ": " + cause)));
     }
     return warnings != null;
   }

@@ -14,7 +14,7 @@ public record HostPort(String host, int port) {
    * Parses an address. Throws an IllegalArgumentException that names the field and value if it is
    * malformed.
    */
-  public static HostPort parse(String what, String text) {
+  public static HostPort parse(String field, String text) {
     try {
       HostAndPort parsed = HostAndPort.fromString(text);
       if (parsed.getHost().isEmpty() || !parsed.hasPort()) {
@@ -23,7 +23,7 @@ public record HostPort(String host, int port) {
       return new HostPort(parsed.getHost(), parsed.getPort());
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          what
+          field
               + " '"
               + text
               + "' is not host:port with a port from 0 to 65535, such as 10.0.0.7:4000 or"

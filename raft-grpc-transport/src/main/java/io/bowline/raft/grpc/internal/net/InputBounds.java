@@ -10,47 +10,47 @@ import java.io.IOException;
  */
 public final class InputBounds {
   /** Maximum term, index, round or time. Leaves enough headroom that additions cannot overflow. */
-  public static final long LARGEST = Message.MAX_NUMBER;
+  public static final long MAX_NUMBER = Message.MAX_NUMBER;
 
   /**
    * Maximum packets, requests or replies per message. They take much more space decoded than on the
    * wire.
    */
-  public static final int ITEMS = 4_096;
+  public static final int MAX_ITEMS = 4_096;
 
   /** Maximum number of groups on one peer stream. */
   public static final int MAX_GROUPS = 1 << 16;
 
   /** Maximum number of term runs in one AppendReply. */
-  public static final int RUNS = 64;
+  public static final int MAX_TERM_RUNS = 64;
 
   /** Maximum size of a Raft message that carries no entries. */
-  public static final int MESSAGE_BYTES = 8 << 10;
+  public static final int MAX_CONTROL_MESSAGE_BYTES = 8 << 10;
 
   /** Maximum size of a handshake or host message. A bootstrap membership of 64 members must fit. */
-  public static final int WORD_BYTES = 512 << 10;
+  public static final int MAX_HANDSHAKE_BYTES = 512 << 10;
 
   /**
    * Maximum size of an incoming gRPC message, independent of this host's batch settings. It fits
    * one entry of the maximum size, which is always sent alone, plus headers.
    */
-  public static final int INBOUND_BYTES = Frame.MAX_PAYLOAD_BYTES + (64 << 10);
+  public static final int MAX_INBOUND_BYTES = Frame.MAX_PAYLOAD_BYTES + (64 << 10);
 
-  private static final int NAME_LENGTH = 63;
-  private static final int TEXT_LENGTH = 500;
+  private static final int MAX_NAME_LENGTH = 63;
+  private static final int MAX_TEXT_LENGTH = 500;
 
   private InputBounds() {}
 
   /** Checks that an unsigned 64-bit wire value is below 2^62, and returns it. */
   public static long number(String field, long value) throws IOException {
-    if (value < 0 || value > LARGEST) {
+    if (value < 0 || value > MAX_NUMBER) {
       throw new IOException(field + "=" + Long.toUnsignedString(value) + " is not below 2^62");
     }
     return value;
   }
 
   /** Like {@link #number}, but also rejects 0. */
-  public static long ordinal(String field, long value) throws IOException {
+  public static long positive(String field, long value) throws IOException {
     if (value == 0) {
       throw new IOException(field + "=0 is invalid: it must be at least 1");
     }
@@ -58,7 +58,7 @@ public final class InputBounds {
   }
 
   /** Checks that an unsigned 32-bit wire value fits in a non-negative int, and returns it. */
-  public static int small(String field, int value) throws IOException {
+  public static int nonNegativeInt(String field, int value) throws IOException {
     if (value < 0) {
       throw new IOException(field + "=" + Integer.toUnsignedString(value) + " is over 2^31");
     }
@@ -76,21 +76,24 @@ public final class InputBounds {
    * Checks the length of a name, so that it is safe to quote. The ID type validates its characters.
    */
   public static String name(String field, String text) throws IOException {
-    if (text.length() > NAME_LENGTH) {
+    if (text.length() > MAX_NAME_LENGTH) {
       throw new IOException(
           field
               + " '"
-              + text(text.substring(0, NAME_LENGTH))
+              + sanitize(text.substring(0, MAX_NAME_LENGTH))
               + "' is longer than "
-              + NAME_LENGTH
+              + MAX_NAME_LENGTH
               + " characters");
     }
     return text;
   }
 
   /** Makes untrusted text safe to log by truncating it and replacing control characters. */
-  public static String text(String said) {
-    String cut = said.length() <= TEXT_LENGTH ? said : said.substring(0, TEXT_LENGTH) + "…";
+  public static String sanitize(String untrusted) {
+    String cut =
+        untrusted.length() <= MAX_TEXT_LENGTH
+            ? untrusted
+            : untrusted.substring(0, MAX_TEXT_LENGTH) + "…";
     StringBuilder line = null;
     for (int i = 0; i < cut.length(); i++) {
       if (Character.isISOControl(cut.charAt(i))) {
@@ -102,8 +105,8 @@ public final class InputBounds {
   }
 
   /** Returns the exception's sanitized message, or its class name if it has no message. */
-  public static String text(Throwable thrown) {
+  public static String sanitize(Throwable thrown) {
     String message = thrown.getMessage();
-    return text(message == null ? thrown.getClass().getName() : message);
+    return sanitize(message == null ? thrown.getClass().getName() : message);
   }
 }

@@ -50,16 +50,16 @@ public final class NettyEventLoops {
     return task ->
         daemons.newThread(
             () -> {
-              GrpcLogBridge.divert(warnings);
+              GrpcLogBridge.redirectCurrentThread(warnings);
               task.run();
             });
   }
 
-  public ServerChannel listening() {
+  public ServerChannel newServerChannel() {
     return EPOLL ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
-  public ManagedChannelBuilder<?> dialling(String target, ChannelCredentials credentials) {
+  public ManagedChannelBuilder<?> newChannelBuilder(String target, ChannelCredentials credentials) {
     return NettyChannelBuilder.forTarget(target, credentials)
         .eventLoopGroup(workers)
         .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);

@@ -8,23 +8,23 @@ import java.util.concurrent.TimeUnit;
  * to half. Thread-safe.
  */
 public final class ReconnectBackoff {
-  private static final long FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  public static final long SHORTEST_NANOS = FIRST_NANOS / 2;
-  public static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long INITIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  public static final long MIN_NANOS = INITIAL_NANOS / 2;
+  public static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final long firstNanos;
-  private final long longestNanos;
+  private final long initialNanos;
+  private final long maxNanos;
   private long nanos;
 
   /** Creates the backoff for peer connections: 50 ms to 2 s. */
   public ReconnectBackoff() {
-    this(FIRST_NANOS, LONGEST_NANOS);
+    this(INITIAL_NANOS, MAX_NANOS);
   }
 
-  public ReconnectBackoff(long firstNanos, long longestNanos) {
-    this.firstNanos = firstNanos;
-    this.longestNanos = longestNanos;
-    this.nanos = firstNanos;
+  public ReconnectBackoff(long initialNanos, long maxNanos) {
+    this.initialNanos = initialNanos;
+    this.maxNanos = maxNanos;
+    this.nanos = initialNanos;
   }
 
   /**
@@ -33,12 +33,12 @@ public final class ReconnectBackoff {
    */
   public synchronized long nextNanos() {
     long pause = ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1);
-    nanos = Math.min(nanos * 2, longestNanos);
+    nanos = Math.min(nanos * 2, maxNanos);
     return pause;
   }
 
   /** Restarts from the initial delay. */
   public synchronized void reset() {
-    nanos = firstNanos;
+    nanos = initialNanos;
   }
 }

@@ -22,16 +22,16 @@ public final class StreamSendBuffer<T> {
    * are batched while a write is in progress. With 64 outstanding requests submitted individually,
    * this gave 3 to 4 times the throughput of the default 32 KiB.
    */
-  public static final int READY_BYTES = 1;
+  public static final int READY_THRESHOLD_BYTES = 1;
 
   /**
    * While less than this is queued, sending is deferred to the end of the current {@link
    * DeferredWakeups} scope.
    */
-  private static final int BURST_BYTES = 64 << 10;
+  private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
   /** The stream that the buffer drains into. Called by one thread at a time. */
-  public interface Exit<T> {
+  public interface Sink<T> {
     /** Returns whether a message can be sent now without piling up in gRPC's unbounded buffer. */
     boolean isReady();
 
@@ -42,16 +42,16 @@ public final class StreamSendBuffer<T> {
      * Called when sending threw. The buffer is already closed, and the implementation must end the
      * stream.
      */
-    void failed(Throwable why);
+    void onFailure(Throwable why);
 
     /** Called after a rejected offer, once the queue has drained to half its limit. */
-    default void room() {}
+    default void onWritable() {}
   }
 
   private final long limitBytes;
   private final long batchBytes;
   private final ToLongFunction<? super T> byteLength;
-  private final Exit<T> exit;
+  private final Sink<T> sink;
   private final ArrayDeque<T> queue = new ArrayDeque<>();
   private final Runnable drain = this::drain;
   private long queuedBytes;
@@ -59,7 +59,7 @@ public final class StreamSendBuffer<T> {
   private boolean draining;
   private boolean held;
   private boolean closed;
-  private @Nullable Runnable ending;
+  private @Nullable Runnable onFinished;
 
   /**
    * Creates an empty buffer.
@@ -69,11 +69,11 @@ public final class StreamSendBuffer<T> {
    * @param byteLength returns an upper bound on an item's size, always the same for the same item
    */
   public StreamSendBuffer(
-      long limitBytes, long batchBytes, ToLongFunction<? super T> byteLength, Exit<T> exit) {
+      long limitBytes, long batchBytes, ToLongFunction<? super T> byteLength, Sink<T> sink) {
     this.limitBytes = limitBytes;
     this.batchBytes = batchBytes;
     this.byteLength = byteLength;
-    this.exit = exit;
+    this.sink = sink;
   }
 
   /** Queues an item and sends if possible. Returns false if the buffer is closed or full. */
@@ -86,9 +86,9 @@ public final class StreamSendBuffer<T> {
    */
   public boolean offerAll(List<? extends T> items) {
     long bytes = byteLength(items);
-    boolean isLittle;
+    boolean canDefer;
     synchronized (queue) {
-      if (closed || ending != null) {
+      if (closed || onFinished != null) {
         return false;
       }
       if (!queue.isEmpty() && queuedBytes + bytes > limitBytes) {
@@ -97,9 +97,9 @@ public final class StreamSendBuffer<T> {
       }
       queue.addAll(items);
       queuedBytes += bytes;
-      isLittle = queuedBytes < BURST_BYTES;
+      canDefer = queuedBytes < MAX_DEFERRED_BYTES;
     }
-    if (!isLittle || !DeferredWakeups.putsOff(drain)) {
+    if (!canDefer || !DeferredWakeups.tryDefer(drain)) {
       drain();
     }
     return true;
@@ -109,7 +109,7 @@ public final class StreamSendBuffer<T> {
   public void add(List<? extends T> items) {
     long bytes = byteLength(items);
     synchronized (queue) {
-      if (closed || ending != null) {
+      if (closed || onFinished != null) {
         return;
       }
       queue.addAll(items);
@@ -130,13 +130,13 @@ public final class StreamSendBuffer<T> {
    * Stops accepting items and runs the action after the queue has drained. Returns false if already
    * closed.
    */
-  public boolean finish(Runnable lastAct) {
+  public boolean finish(Runnable action) {
     synchronized (queue) {
       if (closed) {
         return false;
       }
-      if (ending == null) {
-        ending = lastAct;
+      if (onFinished == null) {
+        onFinished = action;
       }
     }
     drain();
@@ -144,13 +144,13 @@ public final class StreamSendBuffer<T> {
   }
 
   /** Like {@link #finish}, but discards the queued items first. */
-  public boolean abandon(Runnable lastAct) {
-    drop();
-    return finish(lastAct);
+  public boolean abandon(Runnable action) {
+    clear();
+    return finish(action);
   }
 
   /** Discards the queued items. The buffer stays open. */
-  public void drop() {
+  public void clear() {
     synchronized (queue) {
       queue.clear();
       queuedBytes = 0;
@@ -161,7 +161,7 @@ public final class StreamSendBuffer<T> {
   public void close() {
     synchronized (queue) {
       closed = true;
-      drop();
+      clear();
     }
   }
 
@@ -194,14 +194,14 @@ public final class StreamSendBuffer<T> {
       }
       draining = true;
     }
-    boolean room = true;
+    boolean keepSending = true;
     try {
-      while (room) {
-        room = sendSome();
+      while (keepSending) {
+        keepSending = sendNextBatch();
       }
     } catch (RuntimeException | Error e) {
       stop(); // Otherwise the buffer would keep accepting items and never send them.
-      exit.failed(e);
+      sink.onFailure(e);
     }
   }
 
@@ -212,24 +212,24 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  private boolean sendSome() {
+  private boolean sendNextBatch() {
     List<T> batch;
     Runnable last = null;
-    boolean tell = false;
+    boolean notifyWritable = false;
     synchronized (queue) {
-      boolean mayEnd = queue.isEmpty() && ending != null;
-      if (closed || held || !(mayEnd || (!queue.isEmpty() && exit.isReady()))) {
+      boolean mayEnd = queue.isEmpty() && onFinished != null;
+      if (closed || held || !(mayEnd || (!queue.isEmpty() && sink.isReady()))) {
         draining = false;
         return false;
       }
-      batch = take();
+      batch = takeBatch();
       if (mayEnd) {
-        last = ending;
+        last = onFinished;
         closed = true;
       }
       if (refused && queuedBytes <= limitBytes / 2) {
         refused = false;
-        tell = true;
+        notifyWritable = true;
       }
     }
     if (last != null) {
@@ -237,21 +237,21 @@ public final class StreamSendBuffer<T> {
     } else {
       transmit(batch);
     }
-    if (tell) {
-      exit.room();
+    if (notifyWritable) {
+      sink.onWritable();
     }
     return true;
   }
 
   private void transmit(List<T> batch) {
     try {
-      exit.transmit(batch);
+      sink.transmit(batch);
     } catch (IllegalStateException cancelled) {
       close(); // Another thread cancelled the call; gRPC notifies the stream's listener.
     }
   }
 
-  private List<T> take() {
+  private List<T> takeBatch() {
     List<T> batch = new ArrayList<>(queue.size());
     long bytes = 0;
     T next = queue.peek();

@@ -21,22 +21,22 @@ import org.jspecify.annotations.Nullable;
  * Each event type also has a limit on lines per minute, whatever their text. Thread-safe.
  */
 public final class ThrottledWarnings {
-  private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final int MAX_KINDS = 1_000;
-  private static final int MOST_NAMED = 4;
-  private static final int LINES_IN_SUM = 10;
-  private static final int LINES_OF_ADDRESS = 4;
-  private static final int LINES_OF_PEERS = 60;
+  private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final int MAX_DISTINCT_WARNINGS = 1_000;
+  private static final int MAX_LISTED_GROUPS = 4;
+  private static final int MAX_LINES_PER_EVENT = 10;
+  private static final int MAX_LINES_PER_ADDRESS = 4;
+  private static final int MAX_LINES_PER_PEER_EVENT = 60;
 
   /** The lines logged for one event type in the current one-minute window. */
-  private static final class Minute {
+  private static final class Window {
     private final Set<String> reasons = new HashSet<>();
     private final List<@Nullable String> addresses = new ArrayList<>();
     private long beganNanos;
     private long suppressed;
   }
 
-  private final Map<String, Minute> minutes = new HashMap<>();
+  private final Map<String, Window> windows = new HashMap<>();
   private final GuardedLogger log;
   private final LongSupplier nanoTime;
   private final Map<String, LogThrottle> seen =
@@ -45,7 +45,7 @@ public final class ThrottledWarnings {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, LogThrottle> eldest) {
-          return size() > MAX_KINDS;
+          return size() > MAX_DISTINCT_WARNINGS;
         }
       };
 
@@ -61,9 +61,10 @@ public final class ThrottledWarnings {
 
   /** Logs a rate-limited warning about a peer and names the affected groups. */
   public void warn(String event, Object peer, @Nullable Collection<GroupId> groups, String reason) {
-    String words = peer + "\n" + named(groups) + '\n' + reason;
-    long repeated = toReport(event + '\n' + words);
-    long others = repeated < 0 ? -1 : admit("peer event: " + event, null, words, LINES_OF_PEERS);
+    String details = peer + "\n" + summarizeGroups(groups) + '\n' + reason;
+    long repeated = repeatCount(event + '\n' + details);
+    long others =
+        repeated < 0 ? -1 : admit("peer event: " + event, null, details, MAX_LINES_PER_PEER_EVENT);
     if (others >= 0) {
       log.warn(
           null,
@@ -71,7 +72,7 @@ public final class ThrottledWarnings {
           "peer",
           peer,
           "groups",
-          named(groups),
+          summarizeGroups(groups),
           "reason",
           reason,
           "repeated",
@@ -85,16 +86,16 @@ public final class ThrottledWarnings {
    * Logs a warning whose text a remote caller can influence, limited to ten lines a minute per
    * event type.
    */
-  public void warnInSum(String event, String reason) {
-    warnInSum(event, null, reason);
+  public void warnUntrusted(String event, String reason) {
+    warnUntrusted(event, null, reason);
   }
 
   /**
    * Logs a warning about a remote caller, limited to ten lines a minute per event type and four per
    * address.
    */
-  public void warnInSum(String event, @Nullable String address, String reason) {
-    long others = admit(event, address, reason, LINES_IN_SUM);
+  public void warnUntrusted(String event, @Nullable String address, String reason) {
+    long others = admit(event, address, reason, MAX_LINES_PER_EVENT);
     if (others >= 0) {
       log.warn(
           null,
@@ -112,22 +113,23 @@ public final class ThrottledWarnings {
    */
   private synchronized long admit(
       String event, @Nullable String address, String reason, int lines) {
-    Minute minute = minutes.computeIfAbsent(event, any -> new Minute());
+    Window window = windows.computeIfAbsent(event, any -> new Window());
     long now = nanoTime.getAsLong();
-    if (minute.reasons.isEmpty() || now - minute.beganNanos >= PAUSE_NANOS) {
-      minute.beganNanos = now;
-      minute.reasons.clear();
-      minute.addresses.clear();
+    if (window.reasons.isEmpty() || now - window.beganNanos >= WINDOW_NANOS) {
+      window.beganNanos = now;
+      window.reasons.clear();
+      window.addresses.clear();
     }
-    if (minute.reasons.size() == lines
-        || (address != null && Collections.frequency(minute.addresses, address) == LINES_OF_ADDRESS)
-        || !minute.reasons.add(address + reason)) {
-      minute.suppressed++;
+    if (window.reasons.size() == lines
+        || (address != null
+            && Collections.frequency(window.addresses, address) == MAX_LINES_PER_ADDRESS)
+        || !window.reasons.add(address + reason)) {
+      window.suppressed++;
       return -1;
     }
-    minute.addresses.add(address);
-    long before = minute.suppressed;
-    minute.suppressed = 0;
+    window.addresses.add(address);
+    long before = window.suppressed;
+    window.suppressed = 0;
     return before;
   }
 
@@ -135,19 +137,19 @@ public final class ThrottledWarnings {
    * Formats only the first few group IDs, because a host may have thousands. Returns null if there
    * are none.
    */
-  public static @Nullable String named(@Nullable Collection<GroupId> groups) {
+  public static @Nullable String summarizeGroups(@Nullable Collection<GroupId> groups) {
     if (groups == null || groups.isEmpty()) {
       return null;
     }
-    int more = groups.size() - MOST_NAMED;
-    return groups.stream().sorted().limit(MOST_NAMED).toList()
+    int more = groups.size() - MAX_LISTED_GROUPS;
+    return groups.stream().sorted().limit(MAX_LISTED_GROUPS).toList()
         + (more > 0 ? " and " + more + " more" : "");
   }
 
-  private synchronized long toReport(String key) {
+  private synchronized long repeatCount(String key) {
     boolean first = !seen.containsKey(key);
     long suppressed =
-        seen.computeIfAbsent(key, any -> new LogThrottle(PAUSE_NANOS))
+        seen.computeIfAbsent(key, any -> new LogThrottle(WINDOW_NANOS))
             .acquire(nanoTime.getAsLong());
     return first || suppressed == LogThrottle.SUPPRESSED ? suppressed : suppressed + 1;
   }

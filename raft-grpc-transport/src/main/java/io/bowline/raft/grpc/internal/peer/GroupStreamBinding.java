@@ -19,19 +19,19 @@ final class GroupStreamBinding implements GroupLink {
   private final GroupId group;
   private final int number;
   private volatile @Nullable Peer admitted;
-  private boolean over;
+  private boolean ended;
 
   /** The latest hello for this group on an inbound stream. Guarded by the stream's handler lock. */
   GroupWord.@Nullable Hello hello;
 
   /** The number that the remote side currently uses for this group. */
-  volatile int heardAs;
+  volatile int remoteNumber;
 
   /** Whether the handler has been given this binding. Guarded by the stream's handler lock. */
-  boolean isTold;
+  boolean knownToHandler;
 
   /** Whether a handshake retry is already scheduled. Guarded by the stream's handler lock. */
-  boolean isAskedAgain;
+  boolean retryScheduled;
 
   /**
    * Creates a binding with no admitted replica.
@@ -56,7 +56,7 @@ final class GroupStreamBinding implements GroupLink {
 
   @Override
   public boolean isDialled() {
-    return stream.expected() != null;
+    return stream.expectedPeer() != null;
   }
 
   @Override
@@ -75,16 +75,17 @@ final class GroupStreamBinding implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord word) {
-    if (!word.group().equals(group)) {
-      throw new IllegalArgumentException("cannot send " + word + " on a link of group " + group);
+  public void say(GroupWord handshake) {
+    if (!handshake.group().equals(group)) {
+      throw new IllegalArgumentException(
+          "cannot send " + handshake + " on a link of group " + group);
     }
     synchronized (this) {
-      if (over) {
+      if (ended) {
         return;
       }
     }
-    stream.say(new Packet.Said(number, word));
+    stream.sendHandshake(new Packet.Handshake(number, handshake));
   }
 
   @Override
@@ -94,10 +95,10 @@ final class GroupStreamBinding implements GroupLink {
     }
     GroupStreamBinding older;
     synchronized (this) {
-      if (over || stream.isEnded()) {
+      if (ended || stream.isEnded()) {
         return;
       }
-      part();
+      revokeAdmission();
       admitted = peer;
       older = stream.context.routes.put(route(peer), this);
     }
@@ -109,9 +110,9 @@ final class GroupStreamBinding implements GroupLink {
 
   @Override
   public void refuse(String reason) {
-    part();
+    revokeAdmission();
     synchronized (this) {
-      if (over) {
+      if (ended) {
         return;
       }
     }
@@ -119,7 +120,7 @@ final class GroupStreamBinding implements GroupLink {
   }
 
   /** Stops Raft messages until a replica is admitted again. */
-  synchronized void part() {
+  synchronized void revokeAdmission() {
     Peer before = admitted;
     if (before != null) {
       admitted = null;
@@ -129,8 +130,8 @@ final class GroupStreamBinding implements GroupLink {
 
   /** Permanently stops Raft and handshake messages on this binding. */
   synchronized void end() {
-    part();
-    over = true;
+    revokeAdmission();
+    ended = true;
   }
 
   private TransportContext.Route route(Peer peer) {
@@ -144,7 +145,7 @@ final class GroupStreamBinding implements GroupLink {
 
   /** Queues a message. Returns false if no replica is admitted or the send queue is full. */
   boolean send(Message message) {
-    return admitted != null && stream.outbox.offer(new Packet.Raft(number, message));
+    return admitted != null && stream.sendBuffer.offer(new Packet.Raft(number, message));
   }
 
   @Override

@@ -26,7 +26,7 @@ public final class GrpcChannels {
   public static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
 
   public static final CallOptions OPTIONS =
-      CallOptions.DEFAULT.withOnReadyThreshold(StreamSendBuffer.READY_BYTES);
+      CallOptions.DEFAULT.withOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
 
   /** Disables decompression, to prevent decompression bombs. */
   public static final DecompressorRegistry NO_DECOMPRESSORS =
@@ -35,19 +35,22 @@ public final class GrpcChannels {
   private GrpcChannels() {}
 
   /** Opens a channel with its own connection. Callbacks run on that connection's event loop. */
-  public static ManagedChannel open(String address, int maxMessageBytes, AccessControl gate) {
+  public static ManagedChannel open(
+      String address, int maxMessageBytes, AccessControl accessControl) {
     return open(
         Grpc.newChannelBuilder(
-            AddressResolverProvider.target(address, gate.isLoopbackOnly()), gate.dialling()),
+            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
+            accessControl.channelCredentials()),
         maxMessageBytes);
   }
 
   /** Opens a channel to a peer, using the host's event loops. */
-  static ManagedChannel toPeer(String address, NettyEventLoops loops, AccessControl gate) {
+  static ManagedChannel toPeer(String address, NettyEventLoops loops, AccessControl accessControl) {
     return open(
-        loops.dialling(
-            AddressResolverProvider.target(address, gate.isLoopbackOnly()), gate.dialling()),
-        InputBounds.INBOUND_BYTES);
+        loops.newChannelBuilder(
+            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
+            accessControl.channelCredentials()),
+        InputBounds.MAX_INBOUND_BYTES);
   }
 
   private static ManagedChannel open(ManagedChannelBuilder<?> builder, int maxMessageBytes) {
@@ -64,7 +67,7 @@ public final class GrpcChannels {
   }
 
   /** Returns whether one side closed the stream deliberately. */
-  static boolean isOrderly(Status status) {
+  static boolean isGracefulClose(Status status) {
     return status.isOk()
         || (status.getCode() == Status.Code.CANCELLED && status.getCause() == null)
         || status.getCode() == Status.Code.FAILED_PRECONDITION;
@@ -74,7 +77,7 @@ public final class GrpcChannels {
    * Returns whether the TCP connection was refused, which means that nothing listens on the port.
    */
   public static boolean wasRefused(Status status) {
-    return status.getCause() instanceof ConnectException cause && says(cause, "refused");
+    return status.getCause() instanceof ConnectException cause && messageContains(cause, "refused");
   }
 
   /**
@@ -85,15 +88,15 @@ public final class GrpcChannels {
     Throwable cause = status.getCause();
     if (cause != null) {
       return cause instanceof ClosedChannelException
-          || says(cause, "reset")
-          || says(cause, "broken pipe");
+          || messageContains(cause, "reset")
+          || messageContains(cause, "broken pipe");
     }
     return status.getCode() == Status.Code.CANCELLED
         || (status.getCode() == Status.Code.UNAVAILABLE
             && !String.valueOf(status.getDescription()).startsWith("Keepalive failed"));
   }
 
-  private static boolean says(Throwable cause, String word) {
-    return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains(word);
+  private static boolean messageContains(Throwable cause, String fragment) {
+    return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains(fragment);
   }
 }

@@ -29,14 +29,14 @@ public final class InboundPeerStream extends PeerStream {
   /**
    * Limit on hellos for groups not served here, from a node that shares no group with this host.
    */
-  static final int MOST_UNSERVED = 1_024;
+  static final int MAX_UNSERVED_GROUPS = 1_024;
 
   /** Estimated memory retained for each group's hello. */
-  private static final int LINK_BYTES = 512;
+  private static final int BYTES_PER_BINDING = 512;
 
   private final ServerCall<byte[], OutgoingMessage> call;
   private final AcceptedStream inbound;
-  private long noddedNanos = context.nanoTime();
+  private long lastAckNanos = context.nanoTime();
 
   private InboundPeerStream(
       TransportContext context,
@@ -55,9 +55,9 @@ public final class InboundPeerStream extends PeerStream {
       ServerCall<byte[], OutgoingMessage> call,
       AcceptedStream inbound) {
     InboundPeerStream endpoint = new InboundPeerStream(context, kind, call, inbound);
-    inbound.endsBy(endpoint::end);
+    inbound.setCloseHandler(endpoint::end);
     call.sendHeaders(new Metadata());
-    call.setOnReadyThreshold(StreamSendBuffer.READY_BYTES);
+    call.setOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
     call.request(Integer.MAX_VALUE); // The leader's replication window bounds the data in flight.
     return endpoint.listener();
   }
@@ -71,34 +71,34 @@ public final class InboundPeerStream extends PeerStream {
 
       @Override
       public void onReady() {
-        outbox.drain();
+        sendBuffer.drain();
       }
 
       @Override
       public void onHalfClose() {
-        outbox.finish(() -> call.close(Status.OK, new Metadata()));
-        gone();
+        sendBuffer.finish(() -> call.close(Status.OK, new Metadata()));
+        onClosed();
       }
 
       @Override
       public void onCancel() {
-        outbox.close();
-        gone();
+        sendBuffer.close();
+        onClosed();
       }
 
       @Override
       public void onComplete() {
-        outbox.close();
-        gone();
+        sendBuffer.close();
+        onClosed();
       }
     };
   }
 
   @Override
-  void opened(LocalNode node) {
-    if (inbound.greeted()) {
-      say(context.hello(kind));
-      context.seen(node.node());
+  void onOpened(LocalNode node) {
+    if (inbound.onHello()) {
+      sendHandshake(context.hello(kind));
+      context.onInboundConnection(node.node());
     } else {
       abort("connection limit reached");
     }
@@ -109,36 +109,37 @@ public final class InboundPeerStream extends PeerStream {
    * delivered when the group opens.
    */
   @Override
-  void said(Packet.Said said) throws IOException {
-    GroupWord word = said.word();
-    GroupId group = word.group();
-    if (word instanceof GroupWord.Hello hello) {
-      if (links.size() >= InputBounds.MAX_GROUPS && !links.containsKey(group)) {
+  void onHandshake(Packet.Handshake packet) throws IOException {
+    GroupWord message = packet.message();
+    GroupId group = message.group();
+    if (message instanceof GroupWord.Hello hello) {
+      if (bindings.size() >= InputBounds.MAX_GROUPS && !bindings.containsKey(group)) {
         throw new IOException("over " + InputBounds.MAX_GROUPS + " groups on one stream");
       }
-      if (links.size() >= MOST_UNSERVED + context.groups.size() && isOutsider()) {
-        String flood = "hellos for over " + MOST_UNSERVED + " groups that are not served here";
-        inbound.visit.bar(flood);
+      if (bindings.size() >= MAX_UNSERVED_GROUPS + context.groups.size() && isUnknownPeer()) {
+        String flood =
+            "hellos for over " + MAX_UNSERVED_GROUPS + " groups that are not served here";
+        inbound.connection.ban(flood);
         throw new IOException(flood);
       }
-      GroupStreamBinding link = link(group);
-      inbound.keeps((long) LINK_BYTES * links.size());
-      heard(said.number(), link);
+      GroupStreamBinding link = bindingFor(group);
+      inbound.setRetainedBytes((long) BYTES_PER_BINDING * bindings.size());
+      setRemoteNumber(packet.number(), link);
       link.hello = hello;
       if (context.groups.contains(group)) {
-        tell(link, hello);
+        deliverHandshake(link, hello);
       } else {
         String reason = context.local.node() + " does not serve group " + group;
-        say(new Packet.Refused(group, reason, true));
+        sendHandshake(new Packet.Refused(group, reason, true));
       }
-    } else if (word instanceof GroupWord.Confirm) {
-      GroupStreamBinding link = links.get(group);
+    } else if (message instanceof GroupWord.Confirm) {
+      GroupStreamBinding link = bindings.get(group);
       if (link != null && context.groups.contains(group)) {
-        tell(link, word);
+        deliverHandshake(link, message);
       }
     } else {
       throw new IOException(
-          "unexpected " + word.getClass().getSimpleName() + " from the connecting side");
+          "unexpected " + message.getClass().getSimpleName() + " from the connecting side");
     }
   }
 
@@ -147,11 +148,11 @@ public final class InboundPeerStream extends PeerStream {
    * are quiescent, the peer has no other evidence that the stream works.
    */
   @Override
-  void told(Payload word) {
-    context.handler.onHostMessage(node().node(), word);
-    if (context.nanoTime() - noddedNanos > OutboundPeerStream.LATELY_NANOS / 4) {
-      noddedNanos = context.nanoTime();
-      outbox.offer(new Packet.Word(Payload.EMPTY));
+  void onHostMessage(Payload message) {
+    context.handler.onHostMessage(node().node(), message);
+    if (context.nanoTime() - lastAckNanos > OutboundPeerStream.RESPONSIVE_WINDOW_NANOS / 4) {
+      lastAckNanos = context.nanoTime();
+      sendBuffer.offer(new Packet.HostMessage(Payload.EMPTY));
     }
   }
 
@@ -159,44 +160,47 @@ public final class InboundPeerStream extends PeerStream {
    * Returns whether this host has no outbound stream to the peer. Always false before any group is
    * open, because a starting host receives hellos before it knows its peers.
    */
-  private boolean isOutsider() {
+  private boolean isUnknownPeer() {
     return !context.groups.isEmpty()
-        && context.streams.stream().noneMatch(other -> node().node().equals(other.expected()));
+        && context.streams.stream().noneMatch(other -> node().node().equals(other.expectedPeer()));
   }
 
   /** Delivers the saved hello, if any, for a group that has just opened. */
   public void groupOpened(GroupId group) {
-    inOrder(
+    withHandlerLock(
         () -> {
-          GroupStreamBinding link = links.get(group);
+          GroupStreamBinding link = bindings.get(group);
           GroupWord.Hello hello = link == null ? null : link.hello;
-          if (link != null && hello != null && !link.isTold && context.groups.contains(group)) {
-            tell(link, hello);
+          if (link != null
+              && hello != null
+              && !link.knownToHandler
+              && context.groups.contains(group)) {
+            deliverHandshake(link, hello);
           }
         });
   }
 
   /** Does not retry, because the connecting side sends a new hello when it is ready. */
   @Override
-  void groupRefused(GroupStreamBinding link, String reason, boolean notServed) {
+  void onRemoteRefusal(GroupStreamBinding link, String reason, boolean notServed) {
     if (notServed) {
-      drop(link);
-      tellClosed(link);
+      unbind(link);
+      notifyClosed(link);
     } else {
-      tellRefused(link, reason);
+      notifyRefused(link, reason);
     }
   }
 
   @Override
-  void refusedHere(GroupStreamBinding link) {}
+  void onLocalRefusal(GroupStreamBinding link) {}
 
   @Override
-  @Nullable NodeId expected() {
+  @Nullable NodeId expectedPeer() {
     return null;
   }
 
   @Override
-  Attributes connection() {
+  Attributes attributes() {
     return call.getAttributes();
   }
 
@@ -209,21 +213,21 @@ public final class InboundPeerStream extends PeerStream {
   void endCall(String reason) {
     Runnable close =
         () -> call.close(Status.FAILED_PRECONDITION.withDescription(reason), new Metadata());
-    outbox.finish(close);
+    sendBuffer.finish(close);
     context.after(
         TransportLimits.CLOSE_GRACE_NANOS,
-        outbox::drop); // Do not wait for a peer that is not reading.
-    context.after(TransportLimits.CLOSE_GRACE_NANOS, outbox::drain);
+        sendBuffer::clear); // Do not wait for a peer that is not reading.
+    context.after(TransportLimits.CLOSE_GRACE_NANOS, sendBuffer::drain);
   }
 
   @Override
   void abortCall(String reason) {
     Runnable close = () -> call.close(Status.DATA_LOSS.withDescription(reason), new Metadata());
-    if (!outbox.abandon(close)) {
+    if (!sendBuffer.abandon(close)) {
       try {
         close.run(); // The buffer is closed, so no send can race with this.
       } catch (IllegalStateException closed) {
-        gone();
+        onClosed();
       }
     }
   }

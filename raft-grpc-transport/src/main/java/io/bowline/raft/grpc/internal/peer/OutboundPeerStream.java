@@ -32,59 +32,59 @@ import java.util.concurrent.TimeUnit;
  */
 public final class OutboundPeerStream extends PeerStream {
   /** The attempt fails if the peer's hello does not arrive within this time. */
-  private static final long HELLO_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final long RESPONSIVE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final PeerDialer link;
+  private final PeerDialer dialer;
   private final String address;
-  private final long connection;
+  private final long connectionId;
   private final ManagedChannel channel;
   private final ClientCall<OutgoingMessage, byte[]> call;
-  private volatile long heardNanos = context.nanoTime() - LATELY_NANOS;
-  private boolean dialled;
+  private volatile long lastReceivedNanos = context.nanoTime() - RESPONSIVE_WINDOW_NANOS;
+  private boolean callStarted;
   private boolean abandoned;
 
   OutboundPeerStream(
-      TransportContext context, PeerDialer link, ConnectionKind kind, String address) {
+      TransportContext context, PeerDialer dialer, ConnectionKind kind, String address) {
     super(context, kind);
-    this.link = link;
+    this.dialer = dialer;
     this.address = address;
-    this.connection = context.nextConnection();
-    this.channel = GrpcChannels.toPeer(address, context.loops, context.gate);
+    this.connectionId = context.nextConnectionId();
+    this.channel = GrpcChannels.toPeer(address, context.loops, context.accessControl);
     this.call =
-        channel.newCall(RpcMethods.dialed(RpcMethods.PEER, kind.rpc()), GrpcChannels.OPTIONS);
+        channel.newCall(RpcMethods.clientMethod(RpcMethods.PEER, kind.rpc()), GrpcChannels.OPTIONS);
   }
 
   String address() {
     return address;
   }
 
-  public boolean isAnswered() {
-    return context.nanoTime() - heardNanos < LATELY_NANOS;
+  public boolean isResponsive() {
+    return context.nanoTime() - lastReceivedNanos < RESPONSIVE_WINDOW_NANOS;
   }
 
   /** Ignores the message, which only proves that the stream works in both directions. */
   @Override
-  void told(Payload word) {}
+  void onHostMessage(Payload message) {}
 
   void dial() {
     synchronized (call) {
-      dialled = !abandoned;
-      if (dialled) {
+      callStarted = !abandoned;
+      if (callStarted) {
         call.start(listener(), new Metadata());
       }
     }
-    if (!dialled) {
-      link.ended(this);
+    if (!callStarted) {
+      dialer.onEnded(this);
       return;
     }
     call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
-    say(context.hello(kind));
-    context.after(HELLO_NANOS, this::requireHello);
+    sendHandshake(context.hello(kind));
+    context.after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
   }
 
-  private void requireHello() {
+  private void checkHelloTimeout() {
     if (peer() == null) {
       abort("no hello within 2 s");
     }
@@ -95,35 +95,35 @@ public final class OutboundPeerStream extends PeerStream {
       @Override
       public void onMessage(byte[] bytes) {
         if (kind == ConnectionKind.CONTROL) {
-          heardNanos = context.nanoTime();
+          lastReceivedNanos = context.nanoTime();
         }
         DeferredWakeups.run(() -> receive(bytes));
       }
 
       @Override
       public void onReady() {
-        outbox.drain();
+        sendBuffer.drain();
       }
 
       @Override
       public void onClose(Status status, Metadata trailers) {
         // Report the loss first, because failover waits for it and shutdown and logging are slow.
-        hint(
+        updateExitDetector(
             !isEnded()
                 && (peer() == null
                     ? GrpcChannels.wasRefused(status)
                     : GrpcChannels.wasReset(status)));
-        outbox.close();
+        sendBuffer.close();
         channel.shutdownNow();
-        if (!GrpcChannels.isOrderly(status)) {
+        if (!GrpcChannels.isGracefulClose(status)) {
           context.warnings.warn(
               "peer gone",
-              link.peer(),
-              link.groups(),
-              context.gate.describe(status, peer() != null));
+              dialer.peer(),
+              dialer.groups(),
+              context.accessControl.describe(status, peer() != null));
         }
-        gone();
-        link.ended(OutboundPeerStream.this);
+        onClosed();
+        dialer.onEnded(OutboundPeerStream.this);
       }
     };
   }
@@ -132,25 +132,25 @@ public final class OutboundPeerStream extends PeerStream {
    * Reports the latest state of a control stream to the exit detector. Other stream kinds are
    * ignored.
    */
-  private void hint(boolean isGone) {
+  private void updateExitDetector(boolean isGone) {
     if (kind != ConnectionKind.CONTROL) {
       return;
     }
     if (isGone) {
-      context.departures.lost(link, connection);
+      context.exitDetector.onControlLost(dialer, connectionId);
     } else {
-      context.departures.forget(link.peer());
+      context.exitDetector.forget(dialer.peer());
     }
   }
 
   @Override
-  void opened(LocalNode node) {
-    hint(false);
-    if (connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at) {
-      context.admission.origins.know(AddressRateLimiter.name(at.getAddress()));
+  void onOpened(LocalNode node) {
+    updateExitDetector(false);
+    if (attributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at) {
+      context.admission.addressLimiter.markKnown(AddressRateLimiter.name(at.getAddress()));
     }
-    link.opened(this);
-    link.groups().forEach(this::openLink);
+    dialer.onOpened(this);
+    dialer.groups().forEach(this::startHandshake);
     watchCertificate();
   }
 
@@ -159,13 +159,13 @@ public final class OutboundPeerStream extends PeerStream {
    * pending task keeps this object reachable.
    */
   private void watchCertificate() {
-    X509Certificate certificate = AccessControl.certificate(connection());
+    X509Certificate certificate = AccessControl.certificate(attributes());
     if (certificate != null && !isEnded()) {
       long left = Certificates.nanosUntil(certificate.getNotAfter().toInstant());
       if (left > 0) {
         context.after(Math.min(left, TimeUnit.MINUTES.toNanos(1)), this::watchCertificate);
       } else {
-        end("the certificate of " + link.peer() + " has expired");
+        end("the certificate of " + dialer.peer() + " has expired");
       }
     }
   }
@@ -178,40 +178,40 @@ public final class OutboundPeerStream extends PeerStream {
     if (peer() == null || isEnded()) {
       return;
     }
-    if (isCarried(group)) {
-      context.after(0, () -> inOrder(() -> openLink(group)));
+    if (isSharedGroup(group)) {
+      context.after(0, () -> withHandlerLock(() -> startHandshake(group)));
     } else {
       groupClosed(group);
     }
   }
 
-  private boolean isCarried(GroupId group) {
-    return link.groups().contains(group) && context.groups.contains(group);
+  private boolean isSharedGroup(GroupId group) {
+    return dialer.groups().contains(group) && context.groups.contains(group);
   }
 
   /** Starts the group's handshake unless the group is already bound to this stream. */
-  private void openLink(GroupId group) {
-    if (!isEnded() && isCarried(group) && !links.containsKey(group)) {
-      tellOpened(link(group));
+  private void startHandshake(GroupId group) {
+    if (!isEnded() && isSharedGroup(group) && !bindings.containsKey(group)) {
+      notifyOpened(bindingFor(group));
     }
   }
 
-  private void tellOpened(GroupStreamBinding of) {
-    of.isTold = true;
-    context.handler.opened(of);
+  private void notifyOpened(GroupStreamBinding binding) {
+    binding.knownToHandler = true;
+    context.handler.opened(binding);
   }
 
   @Override
-  void said(Packet.Said said) throws IOException {
-    GroupWord word = said.word();
-    if (word instanceof GroupWord.Hello || word instanceof GroupWord.Confirm) {
+  void onHandshake(Packet.Handshake packet) throws IOException {
+    GroupWord message = packet.message();
+    if (message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm) {
       throw new IOException(
-          "unexpected " + word.getClass().getSimpleName() + " from the accepting side");
+          "unexpected " + message.getClass().getSimpleName() + " from the accepting side");
     }
-    GroupStreamBinding of = links.get(word.group());
-    if (of != null) {
-      heard(said.number(), of);
-      tell(of, word);
+    GroupStreamBinding binding = bindings.get(message.group());
+    if (binding != null) {
+      setRemoteNumber(packet.number(), binding);
+      deliverHandshake(binding, message);
     }
   }
 
@@ -222,66 +222,68 @@ public final class OutboundPeerStream extends PeerStream {
    * refusal.
    */
   @Override
-  void groupRefused(GroupStreamBinding of, String reason, boolean notServed) {
-    if (notServed && of.admitted() != null) {
-      drop(of);
-      tellClosed(of);
-      openLink(of.group());
+  void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed) {
+    if (notServed && binding.admitted() != null) {
+      unbind(binding);
+      notifyClosed(binding);
+      startHandshake(binding.group());
       return;
     }
-    tellRefused(of, reason);
-    askAgainLater(of);
+    notifyRefused(binding, reason);
+    scheduleHandshakeRetry(binding);
   }
 
   @Override
-  void refusedHere(GroupStreamBinding of) {
-    context.after(0, () -> inOrder(() -> askAgainLater(of)));
+  void onLocalRefusal(GroupStreamBinding binding) {
+    context.after(0, () -> withHandlerLock(() -> scheduleHandshakeRetry(binding)));
   }
 
-  private void askAgainLater(GroupStreamBinding of) {
-    if (of.isAskedAgain) {
+  private void scheduleHandshakeRetry(GroupStreamBinding binding) {
+    if (binding.retryScheduled) {
       return;
     }
-    of.isAskedAgain = true;
+    binding.retryScheduled = true;
     context.after(
-        ReconnectBackoff.LONGEST_NANOS,
+        ReconnectBackoff.MAX_NANOS,
         () ->
-            inOrder(
+            withHandlerLock(
                 () -> {
-                  of.isAskedAgain = false;
-                  if (!isEnded() && links.get(of.group()) == of && of.admitted() == null) {
-                    tellOpened(of);
+                  binding.retryScheduled = false;
+                  if (!isEnded()
+                      && bindings.get(binding.group()) == binding
+                      && binding.admitted() == null) {
+                    notifyOpened(binding);
                   }
                 }));
   }
 
   @Override
-  Attributes connection() {
+  Attributes attributes() {
     return call.getAttributes();
   }
 
   @Override
-  NodeId expected() {
-    return link.peer();
+  NodeId expectedPeer() {
+    return dialer.peer();
   }
 
   @Override
   String remote() {
-    return link.peer() + " at " + address;
+    return dialer.peer() + " at " + address;
   }
 
   @Override
   void endCall(String reason) {
-    outbox.finish(call::halfClose);
+    sendBuffer.finish(call::halfClose);
     context.after(TransportLimits.CLOSE_GRACE_NANOS, () -> call.cancel(reason, null));
   }
 
   @Override
   void abortCall(String reason) {
-    outbox.close();
+    sendBuffer.close();
     synchronized (call) { // gRPC forbids cancelling a call before it has started.
       abandoned = true;
-      if (!dialled) {
+      if (!callStarted) {
         channel.shutdownNow();
         return;
       }

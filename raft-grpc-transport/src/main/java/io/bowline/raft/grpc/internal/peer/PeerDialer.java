@@ -22,7 +22,7 @@ final class PeerDialer {
   private static final GuardedLogger log = GuardedLogger.of(PeerDialer.class);
 
   /** The backoff is reset only after a connection has stayed up for this long. */
-  private static final long LIVED_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STABLE_CONNECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final TransportContext context;
   private final NodeId peer;
@@ -34,7 +34,7 @@ final class PeerDialer {
   /** This field and those below are guarded by this object's lock. */
   private List<String> addresses;
 
-  private int at;
+  private int addressIndex;
 
   /**
    * Whether the current address has not been tried yet. If so, the failure of an earlier attempt
@@ -42,12 +42,12 @@ final class PeerDialer {
    */
   private boolean untried;
 
-  private String toldAddress = "";
-  private long dialledNanos;
+  private String lastConnectedAddress = "";
+  private long attemptStartNanos;
   private @Nullable Long openedNanos;
-  private @Nullable Long nudgedNanos;
-  private int pauses;
-  private boolean pausing;
+  private @Nullable Long lastSkipNanos;
+  private int backoffGeneration;
+  private boolean backingOff;
   private boolean lost;
   private boolean closed;
 
@@ -90,13 +90,13 @@ final class PeerDialer {
   }
 
   /** Returns the current stream if the peer's hello has arrived. */
-  Optional<OutboundPeerStream> open() {
+  Optional<OutboundPeerStream> openStream() {
     return Optional.ofNullable(attempt).filter(current -> current.peer() != null);
   }
 
   /** Replaces the peer's addresses, and aborts a connection to an address that is now outdated. */
-  void addresses(List<String> now) {
-    OutboundPeerStream misled;
+  void setAddresses(List<String> now) {
+    OutboundPeerStream outdated;
     synchronized (this) {
       if (addresses.equals(now)) {
         return;
@@ -106,14 +106,14 @@ final class PeerDialer {
       if (known > 0 && openedNanos == null && !now.get(0).equals(addresses.get(0))) {
         known = -1; // The preferred address changed and this attempt has not connected.
       }
-      misled = known < 0 ? current : null;
+      outdated = known < 0 ? current : null;
       addresses = now;
-      at = Math.max(known, 0);
+      addressIndex = Math.max(known, 0);
       untried = known < 0;
     }
     backoff.reset();
-    if (misled != null) {
-      misled.abort("the peer's address changed");
+    if (outdated != null) {
+      outdated.abort("the peer's address changed");
     } else {
       dialNow();
     }
@@ -130,24 +130,24 @@ final class PeerDialer {
         if (closed || attempt != null) {
           return;
         }
-        pausing = false;
+        backingOff = false;
         untried = false;
         openedNanos = null;
-        dialledNanos = context.nanoTime();
-        next = new OutboundPeerStream(context, this, kind, addresses.get(at));
+        attemptStartNanos = context.nanoTime();
+        next = new OutboundPeerStream(context, this, kind, addresses.get(addressIndex));
         attempt = next;
       }
       next.dial();
     } catch (RuntimeException | Error e) {
       context.warnings.warn(
-          "cannot connect to a peer", peer, groups, InputBounds.text(e.toString()));
+          "cannot connect to a peer", peer, groups, InputBounds.sanitize(e.toString()));
       if (next == null) {
-        dialAgain();
+        scheduleReconnect();
       } else {
         try {
           next.abort("the connection attempt failed");
         } finally {
-          ended(next);
+          onEnded(next);
         }
       }
     }
@@ -158,13 +158,14 @@ final class PeerDialer {
    * to once per maximum backoff; otherwise two nodes with failing connections would trigger each
    * other endlessly.
    */
-  void nudge() {
+  void skipBackoff() {
     synchronized (this) {
       long now = context.nanoTime();
-      if (!pausing || (nudgedNanos != null && now - nudgedNanos < ReconnectBackoff.LONGEST_NANOS)) {
+      if (!backingOff
+          || (lastSkipNanos != null && now - lastSkipNanos < ReconnectBackoff.MAX_NANOS)) {
         return;
       }
-      nudgedNanos = now;
+      lastSkipNanos = now;
     }
     dialNow();
   }
@@ -174,20 +175,20 @@ final class PeerDialer {
   }
 
   /** Records that the peer's hello has arrived. */
-  void opened(OutboundPeerStream by) {
-    boolean back;
+  void onOpened(OutboundPeerStream stream) {
+    boolean reconnected;
     String stored;
     boolean elsewhere;
     synchronized (this) {
       openedNanos = context.nanoTime();
-      back = lost;
+      reconnected = lost;
       lost = false;
       stored = addresses.get(0);
       elsewhere =
-          !by.address().equals(stored)
-              && !by.address().equals(toldAddress)
+          !stream.address().equals(stored)
+              && !stream.address().equals(lastConnectedAddress)
               && kind == ConnectionKind.CONTROL;
-      toldAddress = by.address();
+      lastConnectedAddress = stream.address();
     }
     if (elsewhere) {
       context.warnings.warn(
@@ -196,66 +197,66 @@ final class PeerDialer {
           groups,
           peer
               + " answers at "
-              + by.address()
+              + stream.address()
               + ", its stored address is "
               + stored
               + ": change it in the membership");
-    } else if (back && kind == ConnectionKind.CONTROL) {
-      log.about(context.local.node(), null)
+    } else if (reconnected && kind == ConnectionKind.CONTROL) {
+      log.withContext(context.local.node(), null)
           .info(
               "peer is back",
               "peer",
               peer,
               "groups",
-              ThrottledWarnings.named(groups),
+              ThrottledWarnings.summarizeGroups(groups),
               "address",
-              by.address());
+              stream.address());
     }
   }
 
   /** Schedules a reconnect after an attempt has ended. */
-  void ended(OutboundPeerStream over) {
+  void onEnded(OutboundPeerStream stream) {
     synchronized (this) {
-      if (attempt != over) {
+      if (attempt != stream) {
         return;
       }
       attempt = null;
       lost = true;
-      if (openedNanos != null && context.nanoTime() - openedNanos >= LIVED_NANOS) {
+      if (openedNanos != null && context.nanoTime() - openedNanos >= STABLE_CONNECTION_NANOS) {
         backoff.reset();
       }
     }
-    dialAgain();
+    scheduleReconnect();
   }
 
   /**
    * Schedules the next attempt. The backoff counts from the start of the last one, which may
    * already have waited for a timeout.
    */
-  private void dialAgain() {
+  private void scheduleReconnect() {
     long pauseNanos;
-    int pause;
+    int generation;
     synchronized (this) {
       if (closed) {
         return;
       }
       if (openedNanos == null && !untried) {
-        at = (at + 1) % addresses.size();
+        addressIndex = (addressIndex + 1) % addresses.size();
       }
-      pausing = true;
-      pause = ++pauses;
+      backingOff = true;
+      generation = ++backoffGeneration;
       pauseNanos =
           Math.max(
-              backoff.nextNanos() - (context.nanoTime() - dialledNanos),
-              ReconnectBackoff.SHORTEST_NANOS);
+              backoff.nextNanos() - (context.nanoTime() - attemptStartNanos),
+              ReconnectBackoff.MIN_NANOS);
     }
-    context.after(pauseNanos, () -> dialAfter(pause));
+    context.after(pauseNanos, () -> onBackoffElapsed(generation));
   }
 
   /** Connects after a backoff, unless a later backoff has superseded it. */
-  private void dialAfter(int pause) {
+  private void onBackoffElapsed(int generation) {
     synchronized (this) {
-      if (pause != pauses) {
+      if (generation != backoffGeneration) {
         return;
       }
     }
@@ -272,7 +273,7 @@ final class PeerDialer {
       current.abort("closed");
     }
     if (kind == ConnectionKind.CONTROL) {
-      context.departures.forget(peer);
+      context.exitDetector.forget(peer);
     }
   }
 }

@@ -23,32 +23,33 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerDialerRegistry {
   /** The dialers for one peer. The first is for the control connection. */
-  private static final class Links {
+  private static final class PeerConnections {
     final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
-    final List<PeerDialer> all = new CopyOnWriteArrayList<>();
+    final List<PeerDialer> dialers = new CopyOnWriteArrayList<>();
 
     /** The number of groups that use each address list. Guarded by the registry's lock. */
-    final Map<List<String>, Integer> named = new LinkedHashMap<>();
+    final Map<List<String>, Integer> addressRefCounts = new LinkedHashMap<>();
 
     List<String> addresses() {
-      return named.keySet().stream().flatMap(List::stream).distinct().toList();
+      return addressRefCounts.keySet().stream().flatMap(List::stream).distinct().toList();
     }
   }
 
   private final TransportContext context;
 
   /**
-   * Each group's peer addresses, as last passed to {@link #peers}. Guarded by this object's lock.
+   * Each group's peer addresses, as last passed to {@link #setPeers}. Guarded by this object's
+   * lock.
    */
   private final Map<GroupId, Map<NodeId, List<String>>> members = new HashMap<>();
 
-  private final Map<NodeId, Links> links = new ConcurrentHashMap<>();
+  private final Map<NodeId, PeerConnections> connections = new ConcurrentHashMap<>();
 
   public PeerDialerRegistry(TransportContext context) {
     this.context = context;
   }
 
-  public synchronized void peers(GroupId group, Map<NodeId, List<String>> addresses) {
+  public synchronized void setPeers(GroupId group, Map<NodeId, List<String>> addresses) {
     Map<NodeId, List<String>> dialable = new LinkedHashMap<>();
     addresses.forEach(
         (peer, where) -> {
@@ -57,11 +58,11 @@ public final class PeerDialerRegistry {
             dialable.put(peer, usable);
           }
         });
-    connect(group, members.put(group, dialable), dialable);
+    reconcile(group, members.put(group, dialable), dialable);
   }
 
-  public synchronized void forget(GroupId group) {
-    connect(group, members.remove(group), Map.of());
+  public synchronized void removeGroup(GroupId group) {
+    reconcile(group, members.remove(group), Map.of());
   }
 
   /**
@@ -73,7 +74,7 @@ public final class PeerDialerRegistry {
       HostPort.parse("address of member " + peer, address);
       return true;
     } catch (IllegalArgumentException e) {
-      context.warnings.warn("a member cannot be reached", peer, InputBounds.text(e));
+      context.warnings.warn("a member cannot be reached", peer, InputBounds.sanitize(e));
       return false;
     }
   }
@@ -82,83 +83,85 @@ public final class PeerDialerRegistry {
    * Updates the dialers after one group's peers changed. The cost does not depend on the number of
    * groups.
    */
-  private void connect(
+  private void reconcile(
       GroupId group, @Nullable Map<NodeId, List<String>> before, Map<NodeId, List<String>> now) {
     Set<NodeId> peers = new LinkedHashSet<>(now.keySet());
     peers.addAll(before == null ? Set.of() : before.keySet());
     for (NodeId peer : peers) {
-      Links to = links.computeIfAbsent(peer, any -> new Links());
+      PeerConnections to = connections.computeIfAbsent(peer, any -> new PeerConnections());
       List<String> wanted = now.get(peer);
       if (wanted != null) {
-        to.named.merge(wanted, 1, Integer::sum);
+        to.addressRefCounts.merge(wanted, 1, Integer::sum);
         to.groups.add(group);
       } else {
         to.groups.remove(group);
       }
       if (before != null && before.containsKey(peer)) {
-        to.named.computeIfPresent(
+        to.addressRefCounts.computeIfPresent(
             before.get(peer), (addresses, count) -> count == 1 ? null : count - 1);
       }
-      connect(peer, to, group);
+      reconcile(peer, to, group);
     }
   }
 
-  private void connect(NodeId peer, Links to, GroupId changed) {
+  private void reconcile(NodeId peer, PeerConnections to, GroupId changed) {
     if (to.groups.isEmpty()) {
       drop(peer);
-    } else if (to.all.isEmpty()) {
+    } else if (to.dialers.isEmpty()) {
       dial(peer, to, ConnectionKind.CONTROL);
       dial(peer, to, ConnectionKind.ENTRIES);
     } else {
-      for (PeerDialer link : to.all) {
-        link.refresh(changed);
-        link.addresses(to.addresses());
+      for (PeerDialer dialer : to.dialers) {
+        dialer.refresh(changed);
+        dialer.setAddresses(to.addresses());
       }
     }
   }
 
-  private void dial(NodeId peer, Links to, ConnectionKind kind) {
+  private void dial(NodeId peer, PeerConnections to, ConnectionKind kind) {
     PeerDialer made = new PeerDialer(context, peer, to.addresses(), kind, to.groups);
-    to.all.add(made);
+    to.dialers.add(made);
     context.after(0, made::dial); // Creating a channel is slow, so use the timer thread.
   }
 
   /** Opens the snapshot connection to the peer unless it already exists. */
-  public synchronized void getsSnapshots(NodeId peer) {
-    Links known = links.get(peer);
-    if (known != null && known.all.size() == 2) {
+  public synchronized void ensureSnapshotConnection(NodeId peer) {
+    PeerConnections known = connections.get(peer);
+    if (known != null && known.dialers.size() == 2) {
       dial(peer, known, ConnectionKind.SNAPSHOTS);
     }
   }
 
   /** Returns the control stream to the peer if its hello has arrived. */
-  public Optional<OutboundPeerStream> control(NodeId peer) {
-    Links known = links.get(peer);
-    return known == null || known.all.isEmpty() ? Optional.empty() : known.all.get(0).open();
+  public Optional<OutboundPeerStream> controlStream(NodeId peer) {
+    PeerConnections known = connections.get(peer);
+    return known == null || known.dialers.isEmpty()
+        ? Optional.empty()
+        : known.dialers.get(0).openStream();
   }
 
   private void drop(NodeId peer) {
-    Links gone = links.remove(peer);
+    PeerConnections gone = connections.remove(peer);
     if (gone != null) {
-      gone.all.forEach(PeerDialer::close);
+      gone.dialers.forEach(PeerDialer::close);
     }
   }
 
   /** Starts the handshakes of a newly opened group on the existing connections. */
   public void refresh(GroupId group) {
-    links.values().forEach(of -> of.all.forEach(link -> link.refresh(group)));
+    connections.values().forEach(of -> of.dialers.forEach(dialer -> dialer.refresh(group)));
   }
 
   /** Skips the reconnect backoff for a peer that has just connected to this host. */
-  public void seen(NodeId peer) {
-    Links known = links.get(peer);
+  public void onInboundConnection(NodeId peer) {
+    PeerConnections known = connections.get(peer);
     if (known != null) {
-      known.all.forEach(PeerDialer::nudge);
+      known.dialers.forEach(PeerDialer::skipBackoff);
     }
   }
 
   public synchronized void close() {
     members.clear();
-    new ArrayList<>(links.keySet()).forEach(this::drop);
+    new ArrayList<>(connections.keySet()).forEach(this::drop);
   }
 }

@@ -15,29 +15,29 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p>Thread-safe. All work runs on the timer thread.
  */
 final class PeerExitDetector {
-  private record Lost(PeerDialer link, long connection) {}
+  private record LostConnection(PeerDialer dialer, long connection) {}
 
   private final TransportContext context;
 
   /** Held while the handler is called. */
-  final ReentrantLock telling = new ReentrantLock();
+  final ReentrantLock handlerLock = new ReentrantLock();
 
   /**
    * Peers whose latest control stream was reset or refused, and that have not been reported yet.
    */
-  private final Map<NodeId, Lost> lost = new HashMap<>();
+  private final Map<NodeId, LostConnection> lost = new HashMap<>();
 
   PeerExitDetector(TransportContext context) {
     this.context = context;
   }
 
   /** Records that the peer reset or refused a control connection. */
-  void lost(PeerDialer link, long connection) {
+  void onControlLost(PeerDialer dialer, long connection) {
     context.after(
         0,
         () -> {
-          lost.put(link.peer(), new Lost(link, connection));
-          tellIfGone(link.peer());
+          lost.put(dialer.peer(), new LostConnection(dialer, connection));
+          notifyIfExited(dialer.peer());
         });
   }
 
@@ -47,29 +47,29 @@ final class PeerExitDetector {
   }
 
   /** Rechecks the peer after one of its inbound streams has closed. */
-  void hungUp(NodeId peer) {
-    context.after(0, () -> tellIfGone(peer));
+  void onInboundClosed(NodeId peer) {
+    context.after(0, () -> notifyIfExited(peer));
   }
 
-  private void tellIfGone(NodeId peer) {
-    Lost last = lost.get(peer);
-    if (last == null || dialsUs(peer)) {
+  private void notifyIfExited(NodeId peer) {
+    LostConnection last = lost.get(peer);
+    if (last == null || hasInboundStream(peer)) {
       return;
     }
     lost.remove(peer);
-    telling.lock();
+    handlerLock.lock();
     try {
-      for (GroupId group : last.link().groups()) {
+      for (GroupId group : last.dialer().groups()) {
         if (!context.isClosed() && context.groups.contains(group)) {
           context.handler.gone(group, peer, last.connection());
         }
       }
     } finally {
-      telling.unlock();
+      handlerLock.unlock();
     }
   }
 
-  private boolean dialsUs(NodeId peer) {
+  private boolean hasInboundStream(NodeId peer) {
     return context.streams.stream()
         .anyMatch(
             stream -> stream instanceof InboundPeerStream && stream.node().node().equals(peer));

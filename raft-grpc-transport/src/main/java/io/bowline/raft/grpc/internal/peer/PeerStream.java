@@ -29,31 +29,31 @@ import org.jspecify.annotations.Nullable;
  * The logic common to both ends of a stream between two nodes. Packets are delivered to the handler
  * immediately, in arrival order.
  *
- * <p>{@link #order} is held while the handler runs. To avoid deadlock, it is never acquired while
- * another lock is held, and methods that the handler may call never acquire it.
+ * <p>{@link #handlerLock} is held while the handler runs. To avoid deadlock, it is never acquired
+ * while another lock is held, and methods that the handler may call never acquire it.
  */
-public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
+public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Extra queue space for handshake messages: enough for one message for each of 32,768 groups. */
-  private static final long MOST_SAID_BYTES = 32L << 20;
+  private static final long MAX_QUEUED_HANDSHAKE_BYTES = 32L << 20;
 
   final TransportContext context;
   final ConnectionKind kind;
-  public final StreamSendBuffer<Packet> outbox;
-  final ReentrantLock order = new ReentrantLock();
-  final Map<GroupId, GroupStreamBinding> links = new ConcurrentHashMap<>();
+  public final StreamSendBuffer<Packet> sendBuffer;
+  final ReentrantLock handlerLock = new ReentrantLock();
+  final Map<GroupId, GroupStreamBinding> bindings = new ConcurrentHashMap<>();
 
   /** Bindings by the group number that the remote side uses. */
-  private final Map<Integer, GroupStreamBinding> heard = new ConcurrentHashMap<>();
+  private final Map<Integer, GroupStreamBinding> bindingsByRemoteNumber = new ConcurrentHashMap<>();
 
   private volatile @Nullable LocalNode peer;
   private volatile boolean ended;
-  private int numbers;
-  private boolean isGone;
+  private int lastGroupNumber;
+  private boolean closeReported;
 
   PeerStream(TransportContext context, ConnectionKind kind) {
     this.context = context;
     this.kind = kind;
-    this.outbox =
+    this.sendBuffer =
         new StreamSendBuffer<>(
             context.limits.queueBytes(kind),
             TransportLimits.BATCH_BYTES,
@@ -62,25 +62,25 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
   }
 
   /** Returns the node that this side dialed, or {@code null} for an inbound stream. */
-  abstract @Nullable NodeId expected();
+  abstract @Nullable NodeId expectedPeer();
 
   /** Called after the remote node's hello has been accepted. */
-  abstract void opened(LocalNode node);
+  abstract void onOpened(LocalNode node);
 
   /** Handles a group handshake message from the remote side. */
-  abstract void said(Packet.Said said) throws IOException;
+  abstract void onHandshake(Packet.Handshake handshake) throws IOException;
 
   /** Handles a host message from the remote side. */
-  abstract void told(Payload word);
+  abstract void onHostMessage(Payload content);
 
   /** Called when the remote side refuses a group or stops serving it. */
-  abstract void groupRefused(GroupStreamBinding link, String reason, boolean notServed);
+  abstract void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed);
 
   /** Called after this side has refused a group's handshake. */
-  abstract void refusedHere(GroupStreamBinding link);
+  abstract void onLocalRefusal(GroupStreamBinding binding);
 
   /** Returns gRPC's connection attributes. Valid after the first message has arrived. */
-  abstract Attributes connection();
+  abstract Attributes attributes();
 
   /** Describes the remote side for logs, even before its hello. */
   abstract String remote();
@@ -109,7 +109,7 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
   }
 
   final void receive(byte[] bytes) {
-    order.lock();
+    handlerLock.lock();
     try {
       LocalNode known = peer;
       for (Packet packet : PeerBatchCodec.decode(bytes, known == null ? null : known.node())) {
@@ -118,61 +118,63 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
         }
       }
     } catch (IOException e) {
-      String reason = InputBounds.text(e);
+      String reason = InputBounds.sanitize(e);
       context.warnings.warn("invalid message from a peer", name(), reason);
       abort(reason);
     } catch (RuntimeException | Error e) {
-      failed(e);
+      onFailure(e);
     } finally {
-      order.unlock();
+      handlerLock.unlock();
     }
   }
 
   private void receive(Packet packet) throws IOException {
     if (packet instanceof Packet.Raft raft) {
-      received(raft);
+      onRaftMessage(raft);
     } else if (packet instanceof Packet.NodeHello hello) {
-      nodeHello(hello);
-    } else if (packet instanceof Packet.Said said) {
+      onNodeHello(hello);
+    } else if (packet instanceof Packet.Handshake handshake) {
       if (peer == null) {
         throw new IOException("received a group handshake message before the node's hello");
       }
-      said(said);
-    } else if (packet instanceof Packet.Word word) {
+      onHandshake(handshake);
+    } else if (packet instanceof Packet.HostMessage content) {
       if (peer == null || kind != ConnectionKind.CONTROL) {
         throw new IOException(
             "received a host message before the hello or outside the control stream");
       }
-      told(word.bytes());
+      onHostMessage(content.bytes());
     } else if (packet instanceof Packet.Refused refused) {
-      refused(refused);
+      onRefused(refused);
     }
   }
 
-  private void nodeHello(Packet.NodeHello hello) throws IOException {
+  private void onNodeHello(Packet.NodeHello hello) throws IOException {
     if (peer != null) {
       throw new IOException("duplicate hello");
     }
-    String refusal = unproven(hello.node().node());
+    String refusal = identityProblem(hello.node().node());
     refusal =
-        refusal == null ? HelloValidator.refusal(context.local, kind, expected(), hello) : refusal;
+        refusal == null
+            ? HelloValidator.refusal(context.local, kind, expectedPeer(), hello)
+            : refusal;
     if (refusal != null) {
       context.warnings.warn("refused a peer", hello.node().node(), refusal);
-      say(new Packet.Refused(null, refusal, false));
+      sendHandshake(new Packet.Refused(null, refusal, false));
       end(refusal);
       return;
     }
     peer = hello.node();
     context.streams.add(this);
-    opened(hello.node());
+    onOpened(hello.node());
   }
 
   /**
    * Checks the claimed node ID against the certificate. Returns the reason for rejection, or null.
    */
-  private @Nullable String unproven(NodeId claimed) {
+  private @Nullable String identityProblem(NodeId claimed) {
     try {
-      String proven = context.gate.node(connection());
+      String proven = context.accessControl.authenticateNode(attributes());
       return proven == null || proven.equals(claimed.value())
           ? null
           : "the peer claims to be "
@@ -180,113 +182,113 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
               + " but has the certificate of node '"
               + proven
               + "'";
-    } catch (AccessControl.Refused refused) {
+    } catch (AccessControl.RejectedException refused) {
       return refused.getMessage();
     }
   }
 
-  private void refused(Packet.Refused refused) {
+  private void onRefused(Packet.Refused refused) {
     GroupId group = refused.group();
     if (group == null) {
       context.warnings.warn("refused by a peer", name(), refused.reason());
       end(refused.reason());
       return;
     }
-    GroupStreamBinding link = links.get(group);
-    if (link == null) {
+    GroupStreamBinding binding = bindings.get(group);
+    if (binding == null) {
       return;
     }
     if (!refused.notServed()) {
       context.warnings.warn("refused by a peer", name(), List.of(group), refused.reason());
     }
-    groupRefused(link, refused.reason(), refused.notServed());
+    onRemoteRefusal(binding, refused.reason(), refused.notServed());
   }
 
-  private void received(Packet.Raft raft) throws IOException {
+  private void onRaftMessage(Packet.Raft raft) throws IOException {
     Message message = raft.message();
-    boolean dialled = expected() == null;
-    if (ConnectionKind.of(message) != kind || ConnectionKind.isReply(message) == dialled) {
+    boolean inbound = expectedPeer() == null;
+    if (ConnectionKind.of(message) != kind || ConnectionKind.isReply(message) == inbound) {
       throw new IOException(message.getClass().getSimpleName() + " on the wrong connection");
     }
     String problem = message.problem();
     if (problem != null) {
       throw new IOException(message.getClass().getSimpleName() + " is inconsistent: " + problem);
     }
-    GroupStreamBinding link = heard.get(raft.group());
-    Peer from = link == null ? null : link.admitted();
-    if (link != null && from != null) {
-      context.handler.received(link.group(), from, message);
+    GroupStreamBinding binding = bindingsByRemoteNumber.get(raft.group());
+    Peer from = binding == null ? null : binding.admitted();
+    if (binding != null && from != null) {
+      context.handler.received(binding.group(), from, message);
     }
   }
 
   /** Returns the group's binding, creating it if necessary. */
-  final GroupStreamBinding link(GroupId group) {
-    return links.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, ++numbers));
+  final GroupStreamBinding bindingFor(GroupId group) {
+    return bindings.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, ++lastGroupNumber));
   }
 
   /** Records the number that the remote side now uses for the group. */
-  final void heard(int number, GroupStreamBinding link) {
-    heard.remove(link.heardAs, link);
-    link.heardAs = number;
-    heard.put(number, link);
+  final void setRemoteNumber(int number, GroupStreamBinding binding) {
+    bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
+    binding.remoteNumber = number;
+    bindingsByRemoteNumber.put(number, binding);
   }
 
   /** Delivers a handshake message to the handler. */
-  final void tell(GroupStreamBinding link, GroupWord word) {
-    link.isTold = true;
-    context.handler.said(link, word);
+  final void deliverHandshake(GroupStreamBinding binding, GroupWord content) {
+    binding.knownToHandler = true;
+    context.handler.said(binding, content);
   }
 
   /** Revokes the admission, and reports the refusal to the handler if it knows the binding. */
-  final void tellRefused(GroupStreamBinding link, String reason) {
-    link.part();
-    if (link.isTold) {
-      context.handler.refused(link, reason);
+  final void notifyRefused(GroupStreamBinding binding, String reason) {
+    binding.revokeAdmission();
+    if (binding.knownToHandler) {
+      context.handler.refused(binding, reason);
     }
   }
 
   /** Ends a binding and removes it from this stream. Returns false if it was already removed. */
-  final boolean drop(GroupStreamBinding link) {
-    link.end();
-    heard.remove(link.heardAs, link);
-    return links.remove(link.group(), link);
+  final boolean unbind(GroupStreamBinding binding) {
+    binding.end();
+    bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
+    return bindings.remove(binding.group(), binding);
   }
 
   /** Reports a closed binding to the handler if it knows the binding. Requires the handler lock. */
-  final void tellClosed(GroupStreamBinding link) {
-    if (link.isTold) {
-      link.isTold = false;
-      context.handler.closed(link);
+  final void notifyClosed(GroupStreamBinding binding) {
+    if (binding.knownToHandler) {
+      binding.knownToHandler = false;
+      context.handler.closed(binding);
     }
   }
 
   /** Unbinds a group that this host has closed, and notifies the peer. Thread-safe. */
   public final void groupClosed(GroupId group) {
-    GroupStreamBinding link = links.get(group);
-    if (link != null && drop(link)) {
+    GroupStreamBinding binding = bindings.get(group);
+    if (binding != null && unbind(binding)) {
       String reason = context.local.node() + " does not serve group " + group + " any more";
-      say(new Packet.Refused(group, reason, true));
-      context.after(0, () -> inOrder(() -> tellClosed(link)));
+      sendHandshake(new Packet.Refused(group, reason, true));
+      context.after(0, () -> withHandlerLock(() -> notifyClosed(binding)));
     }
   }
 
-  final void refuse(GroupStreamBinding link, String reason) {
-    context.warnings.warn("refused a peer", name(), List.of(link.group()), reason);
-    say(new Packet.Refused(link.group(), reason, false));
-    refusedHere(link);
+  final void refuse(GroupStreamBinding binding, String reason) {
+    context.warnings.warn("refused a peer", name(), List.of(binding.group()), reason);
+    sendHandshake(new Packet.Refused(binding.group(), reason, false));
+    onLocalRefusal(binding);
   }
 
   /**
    * Queues a handshake packet even if the normal queue limit is reached. Aborts the stream if the
    * extra space is full too.
    */
-  final void say(Packet packet) {
-    if (outbox.queuedBytes() > context.limits.queueBytes(kind) + MOST_SAID_BYTES) {
+  final void sendHandshake(Packet packet) {
+    if (sendBuffer.queuedBytes() > context.limits.queueBytes(kind) + MAX_QUEUED_HANDSHAKE_BYTES) {
       context.warnings.warn(
           "a peer is not reading", name(), "closing the stream because its send queue is full");
       abort("the peer is not reading");
     } else {
-      outbox.add(List.of(packet));
+      sendBuffer.add(List.of(packet));
     }
   }
 
@@ -296,52 +298,52 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
       return;
     }
     context.warnings.warn("refused a peer", name(), reason);
-    outbox.drop();
-    say(new Packet.Refused(null, reason, false));
+    sendBuffer.clear();
+    sendHandshake(new Packet.Refused(null, reason, false));
     end(reason);
   }
 
   /** Closes the stream gracefully, after sending the queued packets. Thread-safe. */
   final void end(String reason) {
-    leave();
+    markEnded();
     endCall(reason);
   }
 
   /** Closes the stream immediately, for example after a protocol error. Thread-safe. */
   final void abort(String reason) {
-    leave();
+    markEnded();
     abortCall(reason);
   }
 
   /** Aborts this stream after an unexpected exception. Other streams are unaffected. */
   @Override
-  public final void failed(Throwable why) {
-    context.warnings.warn("a stream failed", name(), InputBounds.text(why.toString()));
-    abort("failed: " + InputBounds.text(why.toString()));
+  public final void onFailure(Throwable why) {
+    context.warnings.warn("a stream failed", name(), InputBounds.sanitize(why.toString()));
+    abort("failed: " + InputBounds.sanitize(why.toString()));
   }
 
   /** Stops all traffic now, and notifies the handler later from the timer thread. */
-  private void leave() {
+  private void markEnded() {
     ended = true;
-    links.values().forEach(GroupStreamBinding::end);
-    context.after(0, this::gone);
+    bindings.values().forEach(GroupStreamBinding::end);
+    context.after(0, this::onClosed);
   }
 
   /** Unregisters the closed stream and reports its bindings as closed. May be called repeatedly. */
-  final void gone() {
+  final void onClosed() {
     ended = true;
     boolean wasOpen = context.streams.remove(this);
-    inOrder(
+    withHandlerLock(
         () -> {
-          if (!isGone) {
-            isGone = true;
-            List<GroupStreamBinding> last = new ArrayList<>(links.values());
-            last.forEach(this::drop);
-            last.forEach(this::tellClosed);
+          if (!closeReported) {
+            closeReported = true;
+            List<GroupStreamBinding> last = new ArrayList<>(bindings.values());
+            last.forEach(this::unbind);
+            last.forEach(this::notifyClosed);
           }
         });
-    if (wasOpen && expected() == null) {
-      context.departures.hungUp(node().node());
+    if (wasOpen && expectedPeer() == null) {
+      context.exitDetector.onInboundClosed(node().node());
     }
   }
 
@@ -349,16 +351,16 @@ public abstract class PeerStream implements StreamSendBuffer.Exit<Packet> {
    * Runs a task under the handler lock, unless the transport is closed. An exception aborts only
    * this stream.
    */
-  final void inOrder(Runnable task) {
-    order.lock();
+  final void withHandlerLock(Runnable task) {
+    handlerLock.lock();
     try {
       if (!context.isClosed()) {
         task.run();
       }
     } catch (RuntimeException | Error e) {
-      failed(e);
+      onFailure(e);
     } finally {
-      order.unlock();
+      handlerLock.unlock();
     }
   }
 

@@ -29,15 +29,15 @@ public final class TransportContext {
    * Routing key for outgoing messages. It includes the incarnation, so a message never reaches
    * another replica with the same node ID.
    */
-  record Route(GroupId group, Peer peer, ConnectionKind kind, boolean dialled) {}
+  record Route(GroupId group, Peer peer, ConnectionKind kind, boolean outbound) {}
 
-  private static final long CALLBACK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CALLBACK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   public final LocalNode local;
   public final TransportHandler handler;
   public final TransportLimits limits;
   public final ThrottledWarnings warnings;
-  public final AccessControl gate;
+  public final AccessControl accessControl;
   public final StreamAdmission admission;
   public final NettyEventLoops loops;
   public final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
@@ -46,12 +46,12 @@ public final class TransportContext {
   /** All inbound and outbound streams whose node hello has been accepted. */
   public final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
 
-  final PeerExitDetector departures = new PeerExitDetector(this);
+  final PeerExitDetector exitDetector = new PeerExitDetector(this);
 
   private final AtomicLong connections = new AtomicLong();
   private final Scheduler timer;
-  private final Consumer<NodeId> seen;
-  private final Consumer<NodeId> getsSnapshots;
+  private final Consumer<NodeId> onInboundConnection;
+  private final Consumer<NodeId> ensureSnapshotConnection;
   private volatile boolean closed;
 
   public TransportContext(
@@ -59,20 +59,20 @@ public final class TransportContext {
       TransportHandler handler,
       TransportLimits limits,
       ThrottledWarnings warnings,
-      AccessControl gate,
+      AccessControl accessControl,
       Scheduler timer,
-      Consumer<NodeId> seen,
-      Consumer<NodeId> getsSnapshots) {
+      Consumer<NodeId> onInboundConnection,
+      Consumer<NodeId> ensureSnapshotConnection) {
     this.local = local;
     this.handler = handler;
     this.limits = limits;
     this.warnings = warnings;
-    this.gate = gate;
-    this.admission = new StreamAdmission(limits.budget(), gate, warnings, timer);
+    this.accessControl = accessControl;
+    this.admission = new StreamAdmission(limits.budget(), accessControl, warnings, timer);
     this.loops = new NettyEventLoops(warnings);
     this.timer = timer;
-    this.seen = seen;
-    this.getsSnapshots = getsSnapshots;
+    this.onInboundConnection = onInboundConnection;
+    this.ensureSnapshotConnection = ensureSnapshotConnection;
   }
 
   Packet.NodeHello hello(ConnectionKind kind) {
@@ -80,21 +80,21 @@ public final class TransportContext {
   }
 
   /** Returns an ID for a new outgoing connection. IDs increase from 1. */
-  long nextConnection() {
+  long nextConnectionId() {
     return connections.incrementAndGet();
   }
 
   /** Reports that the peer has connected to this host, so it is probably reachable. */
-  void seen(NodeId peer) {
-    seen.accept(peer);
+  void onInboundConnection(NodeId peer) {
+    onInboundConnection.accept(peer);
   }
 
   public boolean send(GroupId group, Peer to, Message message) {
-    boolean dialled = !ConnectionKind.isReply(message);
+    boolean outbound = !ConnectionKind.isReply(message);
     ConnectionKind kind = ConnectionKind.of(message);
-    GroupStreamBinding link = routes.get(new Route(group, to, kind, dialled));
-    if (link == null && kind == ConnectionKind.SNAPSHOTS && dialled) {
-      getsSnapshots.accept(to.id());
+    GroupStreamBinding link = routes.get(new Route(group, to, kind, outbound));
+    if (link == null && kind == ConnectionKind.SNAPSHOTS && outbound) {
+      ensureSnapshotConnection.accept(to.id());
     }
     return link != null && link.send(message);
   }
@@ -102,8 +102,8 @@ public final class TransportContext {
   /** Closes every stream on which the given replica is admitted. */
   public void reset(GroupId group, Peer peer, String reason) {
     for (ConnectionKind kind : ConnectionKind.values()) {
-      for (boolean dialled : new boolean[] {true, false}) {
-        GroupStreamBinding link = routes.get(new Route(group, peer, kind, dialled));
+      for (boolean outbound : new boolean[] {true, false}) {
+        GroupStreamBinding link = routes.get(new Route(group, peer, kind, outbound));
         if (link != null) {
           link.reset(reason);
         }
@@ -127,14 +127,14 @@ public final class TransportContext {
   /** Prevents further handler callbacks, and waits briefly for those in progress. */
   public void close() {
     closed = true;
-    streams.forEach(stream -> awaitCallback(stream.order));
-    awaitCallback(departures.telling);
+    streams.forEach(stream -> awaitCallback(stream.handlerLock));
+    awaitCallback(exitDetector.handlerLock);
   }
 
   /** Waits up to one second for the callback that holds the lock to finish. */
   private static void awaitCallback(ReentrantLock held) {
     try {
-      if (held.tryLock(CALLBACK_NANOS, TimeUnit.NANOSECONDS)) {
+      if (held.tryLock(CALLBACK_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
         held.unlock();
       }
     } catch (InterruptedException e) {

@@ -35,31 +35,31 @@ public final class AccessControl {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
   public static final String BEARER = "Bearer ";
 
-  private static final Caller ANYBODY = new Caller(Caller.Role.CLIENT, "anybody");
+  private static final Caller ANONYMOUS = new Caller(Caller.Role.CLIENT, "anybody");
 
   /** The gRPC services that a host exposes. */
-  public enum Door {
+  public enum Endpoint {
     PEER("a peer"),
     CLIENT("a client"),
     HEALTH("a health check"),
     ADMIN("an operator");
 
-    public final String who;
+    public final String description;
 
-    Door(String who) {
-      this.who = who;
+    Endpoint(String description) {
+      this.description = description;
     }
 
-    public boolean isOfClients() {
+    public boolean usesClientPool() {
       return this == CLIENT || this == HEALTH;
     }
   }
 
   /** Thrown when a caller is rejected. The message is logged and may be sent to the caller. */
-  public static final class Refused extends Exception {
+  public static final class RejectedException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    public Refused(String why) {
+    public RejectedException(String why) {
       super(why, null, false, false);
     }
   }
@@ -68,7 +68,7 @@ public final class AccessControl {
   private final @Nullable Authenticator tokens;
   private final Authorizer authorizer;
   private final boolean loopbackOnly;
-  private final ChannelCredentials dialling;
+  private final ChannelCredentials channelCredentials;
   private Runnable unwatch = () -> {};
 
   public AccessControl(
@@ -85,7 +85,8 @@ public final class AccessControl {
     this.tls = tls;
     this.tokens = tokens;
     this.authorizer = authorizer;
-    this.dialling = tls == null ? InsecureChannelCredentials.create() : NettyTls.dialling(tls);
+    this.channelCredentials =
+        tls == null ? InsecureChannelCredentials.create() : NettyTls.channelCredentials(tls);
   }
 
   /** For a transport that chose neither TLS nor plaintext; see {@code LoopbackPolicy}. */
@@ -111,12 +112,12 @@ public final class AccessControl {
     return tls == null;
   }
 
-  public ChannelCredentials dialling() {
-    return dialling;
+  public ChannelCredentials channelCredentials() {
+    return channelCredentials;
   }
 
   /** Checks that the local certificate identifies this node and cluster. */
-  public void requireOwn(LocalNode local) throws IOException {
+  public void checkLocalIdentity(LocalNode local) throws IOException {
     if (tls == null) {
       return;
     }
@@ -137,17 +138,17 @@ public final class AccessControl {
   }
 
   /** Creates the TLS engine for an accepted connection. Returns null without TLS. */
-  public @Nullable SSLEngine answering() {
-    return tls == null ? null : NettyTls.answering(tls, tokens != null);
+  public @Nullable SSLEngine newServerEngine() {
+    return tls == null ? null : NettyTls.newServerEngine(tls, tokens != null);
   }
 
   /** Explains why the TLS handshake of an accepted connection failed. */
-  public String failedHandshake(Throwable cause) {
+  public String describeHandshakeFailure(Throwable cause) {
     if (isNoTls(Throwables.getCausalChain(cause))) {
       return "the remote side uses plaintext or an unknown protocol";
     }
     return "the remote side was refused, or has refused this node ("
-        + InputBounds.text(cause)
+        + InputBounds.sanitize(cause)
         + "); "
         + Objects.requireNonNull(tls).describeOwn();
   }
@@ -179,22 +180,26 @@ public final class AccessControl {
   }
 
   /** Authenticates the caller of a stream and checks that its role may use the service. */
-  public Caller caller(Door door, Attributes connection, Metadata headers) throws Refused {
+  public Caller authenticate(Endpoint endpoint, Attributes connection, Metadata headers)
+      throws RejectedException {
     if (tls == null) {
-      return ANYBODY;
-    } else if (door == Door.PEER) {
-      return new Caller(Caller.Role.NODE, Objects.requireNonNull(node(connection)));
+      return ANONYMOUS;
+    } else if (endpoint == Endpoint.PEER) {
+      return new Caller(Caller.Role.NODE, Objects.requireNonNull(authenticateNode(connection)));
     }
-    Caller caller = door == Door.ADMIN ? holder(connection) : client(connection, headers);
+    Caller caller =
+        endpoint == Endpoint.ADMIN
+            ? certificateIdentity(connection)
+            : authenticateClient(connection, headers);
     if (caller == null) {
-      throw new Refused("an operator needs a certificate");
-    } else if (door != Door.HEALTH
-        && caller.role() == (door == Door.ADMIN ? Caller.Role.CLIENT : Caller.Role.ADMIN)) {
-      throw new Refused(
+      throw new RejectedException("an operator needs a certificate");
+    } else if (endpoint != Endpoint.HEALTH
+        && caller.role() == (endpoint == Endpoint.ADMIN ? Caller.Role.CLIENT : Caller.Role.ADMIN)) {
+      throw new RejectedException(
           "this is the certificate of "
               + caller
               + ": use one for bowline://CLUSTER/"
-              + door.name().toLowerCase(Locale.ROOT)
+              + endpoint.name().toLowerCase(Locale.ROOT)
               + "/NAME");
     }
     return caller;
@@ -203,25 +208,25 @@ public final class AccessControl {
   /**
    * Returns the rejection reason to send. With TLS, a caller without a certificate gets no details.
    */
-  public String told(Attributes connection, String reason) {
+  public String reasonForCaller(Attributes connection, String reason) {
     return tls == null || certificate(connection) != null ? reason : "refused";
   }
 
   public static @Nullable X509Certificate certificate(Attributes connection) {
-    return Certificates.of(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    return Certificates.peerCertificate(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
   /**
    * Returns the node ID in the remote certificate, or null without TLS. Throws if the caller is not
    * a node.
    */
-  public @Nullable String node(Attributes connection) throws Refused {
+  public @Nullable String authenticateNode(Attributes connection) throws RejectedException {
     if (tls == null) {
       return null;
     }
-    Caller caller = holder(connection);
+    Caller caller = certificateIdentity(connection);
     if (caller == null || caller.role() != Caller.Role.NODE) {
-      throw new Refused(
+      throw new RejectedException(
           caller == null
               ? "a peer needs a certificate"
               : "a peer needs a node certificate, but this is the certificate of " + caller);
@@ -233,25 +238,26 @@ public final class AccessControl {
    * Authenticates a client by its token if it sent one and an authenticator is set, otherwise by
    * its certificate.
    */
-  private Caller client(Attributes connection, Metadata headers) throws Refused {
+  private Caller authenticateClient(Attributes connection, Metadata headers)
+      throws RejectedException {
     String token = headers.get(AUTHORIZATION);
     if (tokens != null
         && token != null
         && token.regionMatches(/* ignoreCase= */ true, 0, BEARER, 0, BEARER.length())) {
       return new Caller(Caller.Role.CLIENT, nameOf(tokens, token.substring(BEARER.length())));
     }
-    Caller caller = holder(connection);
+    Caller caller = certificateIdentity(connection);
     if (caller == null) {
-      throw new Refused("a client needs a certificate or a token");
+      throw new RejectedException("a client needs a certificate or a token");
     }
     return caller;
   }
 
-  private static String nameOf(Authenticator judge, String token) throws Refused {
+  private static String nameOf(Authenticator authenticator, String token) throws RejectedException {
     try {
-      return judge.nameOf(token).orElseThrow(() -> new Refused("invalid token"));
+      return authenticator.nameOf(token).orElseThrow(() -> new RejectedException("invalid token"));
     } catch (RuntimeException | Error e) { // Omit the message, which may contain the token.
-      throw new Refused("the authenticator threw " + e.getClass().getName());
+      throw new RejectedException("the authenticator threw " + e.getClass().getName());
     }
   }
 
@@ -259,21 +265,22 @@ public final class AccessControl {
    * Returns the identity in the remote certificate, or null. Rechecks the dates, because the
    * certificate may have expired since the TLS handshake.
    */
-  private static @Nullable Caller holder(Attributes connection) throws Refused {
+  private static @Nullable Caller certificateIdentity(Attributes connection)
+      throws RejectedException {
     X509Certificate certificate = certificate(connection);
     if (certificate == null) {
       return null;
     }
-    String untimely = Certificates.untimely(certificate, Instant.now());
-    if (untimely != null) {
-      throw new Refused(Certificates.refusal(certificate, untimely));
+    String validityProblem = Certificates.validityProblem(certificate, Instant.now());
+    if (validityProblem != null) {
+      throw new RejectedException(Certificates.refusal(certificate, validityProblem));
     }
     Certificates.Name name = Certificates.name(certificate);
     return name == null ? null : name.caller();
   }
 
   /** Returns why the caller may not use the group, or null if it may. */
-  public @Nullable String forbids(Caller caller, GroupId group) {
+  public @Nullable String denialReason(Caller caller, GroupId group) {
     try {
       return authorizer.allows(caller, group)
           ? null
@@ -300,11 +307,11 @@ public final class AccessControl {
       return String.valueOf(refusedHere.get().getMessage());
     }
     // The connection may close before the TLS alert arrives.
-    boolean mayBeOfTls =
+    boolean mayBeTlsFailure =
         !wasOpen
             && status.getCode() == Status.Code.UNAVAILABLE
             && causes.stream().noneMatch(ConnectException.class::isInstance);
-    return formatStatus(status) + (tls != null && mayBeOfTls ? "; " + tls.describeOwn() : "");
+    return formatStatus(status) + (tls != null && mayBeTlsFailure ? "; " + tls.describeOwn() : "");
   }
 
   private static String formatStatus(Status status) {

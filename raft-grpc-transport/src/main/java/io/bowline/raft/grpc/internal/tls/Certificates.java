@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * form {@code bowline://CLUSTER/ROLE/NAME}. DNS plays no part.
  */
 public final class Certificates {
-  static final String FORM =
+  static final String IDENTITY_FORMAT =
       "bowline://CLUSTER/node/ID, bowline://CLUSTER/client/NAME or bowline://CLUSTER/admin/NAME";
 
   private static final int URI_NAME = 6; // RFC 5280 §4.2.1.6
@@ -76,7 +76,7 @@ public final class Certificates {
    * Returns why the certificate is outside its validity period at {@code now}, or null if it is
    * valid.
    */
-  static @Nullable String untimely(X509Certificate certificate, Instant now) {
+  static @Nullable String validityProblem(X509Certificate certificate, Instant now) {
     if (now.isAfter(certificate.getNotAfter().toInstant())) {
       return "it has expired";
     }
@@ -95,7 +95,7 @@ public final class Certificates {
   }
 
   /** Returns the remote side's leaf certificate, or null if it presented none. */
-  public static @Nullable X509Certificate of(@Nullable SSLSession session) {
+  public static @Nullable X509Certificate peerCertificate(@Nullable SSLSession session) {
     try {
       return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
     } catch (SSLPeerUnverifiedException none) {
@@ -120,6 +120,6 @@ public final class Certificates {
   }
 
   private static String quoted(X500Principal principal) {
-    return "'" + InputBounds.text(Ascii.truncate(principal.getName(), 100, "…")) + "'";
+    return "'" + InputBounds.sanitize(Ascii.truncate(principal.getName(), 100, "…")) + "'";
   }
 }

@@ -30,7 +30,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
   private static final String TLS13_AUTH_TYPE = "UNKNOWN";
 
   private final List<X509Certificate> trusted;
-  private final X509TrustManager authorities;
+  private final X509TrustManager pkixTrustManager;
   private final String cluster;
   private final ThrottledWarnings warnings;
 
@@ -43,7 +43,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     }
     TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
     factory.init(store);
-    this.authorities = (X509TrustManager) factory.getTrustManagers()[0];
+    this.pkixTrustManager = (X509TrustManager) factory.getTrustManagers()[0];
     this.cluster = cluster;
     this.trusted = List.copyOf(trusted);
     this.warnings = warnings;
@@ -61,28 +61,28 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
   /** Warns about a leaf that can sign certificates. OpenSSL creates such leaves by default. */
   void warnIfCa(X509Certificate leaf) {
     if (leaf.getBasicConstraints() >= 0) {
-      warnings.warnInSum(
+      warnings.warnUntrusted(
           "leaf certificate has CA:TRUE",
           Certificates.describe(leaf) + ". Reissue it with basicConstraints=CA:FALSE");
     }
   }
 
-  private void check(X509Certificate[] chain, String kind, boolean wasDialled)
+  private void check(X509Certificate[] chain, String authType, boolean asServer)
       throws CertificateException {
-    String problem = problem(chain, kind, wasDialled);
+    String problem = problem(chain, authType, asServer);
     if (problem != null) {
       String message = Certificates.refusal(chain[0], problem);
-      warnings.warnInSum("TLS", message);
+      warnings.warnUntrusted("TLS", message);
       throw new CertificateException(message);
     }
     warnIfCa(chain[0]);
   }
 
-  private @Nullable String problem(X509Certificate[] chain, String kind, boolean wasDialled) {
-    String problem = Certificates.untimely(chain[0], Instant.now());
-    problem = problem == null ? unvouched(chain, kind, wasDialled) : problem;
+  private @Nullable String problem(X509Certificate[] chain, String authType, boolean asServer) {
+    String problem = Certificates.validityProblem(chain[0], Instant.now());
+    problem = problem == null ? chainProblem(chain, authType, asServer) : problem;
     problem = problem == null ? issuerProblem(chain) : problem;
-    return problem == null ? misnamed(Certificates.name(chain[0]), wasDialled) : problem;
+    return problem == null ? identityProblem(Certificates.name(chain[0]), asServer) : problem;
   }
 
   /** Without this rule, a client whose certificate has CA:TRUE could sign itself any identity. */
@@ -96,65 +96,68 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
         .orElse(null);
   }
 
-  private @Nullable String unvouched(X509Certificate[] chain, String kind, boolean wasDialled) {
+  private @Nullable String chainProblem(
+      X509Certificate[] chain, String authType, boolean asServer) {
     try {
-      if (wasDialled) {
-        authorities.checkServerTrusted(chain, kind);
+      if (asServer) {
+        pkixTrustManager.checkServerTrusted(chain, authType);
       } else {
-        authorities.checkClientTrusted(chain, kind);
+        pkixTrustManager.checkClientTrusted(chain, authType);
       }
       return null;
     } catch (CertificateException e) {
       return "it does not chain to a trusted CA ("
-          + InputBounds.text(Throwables.getRootCause(e))
+          + InputBounds.sanitize(Throwables.getRootCause(e))
           + ")";
     }
   }
 
-  private @Nullable String misnamed(Certificates.@Nullable Name name, boolean wasDialled) {
+  private @Nullable String identityProblem(Certificates.@Nullable Name name, boolean asServer) {
     if (name == null) {
-      return "it needs exactly one alternative name " + Certificates.FORM;
+      return "it needs exactly one alternative name " + Certificates.IDENTITY_FORMAT;
     }
     if (!name.cluster().equals(cluster)) {
       return "this is cluster '" + cluster + "'";
     }
-    return wasDialled && name.caller().role() != Caller.Role.NODE
+    return asServer && name.caller().role() != Caller.Role.NODE
         ? "a server must have a node certificate"
         : null;
   }
 
   @Override
-  public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-    check(chain, kind, false);
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket)
+  public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    check(chain, kind, false);
+    check(chain, authType, false);
   }
 
   @Override
-  public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+  public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    check(chain, kind, false);
+    check(chain, authType, false);
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-    check(chain, kind, true);
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket)
+  public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    check(chain, kind, true);
+    check(chain, authType, false);
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+  public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    check(chain, kind, true);
+    check(chain, authType, true);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+      throws CertificateException {
+    check(chain, authType, true);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+      throws CertificateException {
+    check(chain, authType, true);
   }
 
   /**

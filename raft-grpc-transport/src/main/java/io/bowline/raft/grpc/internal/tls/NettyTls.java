@@ -29,17 +29,17 @@ final class NettyTls {
 
   private NettyTls() {}
 
-  static ChannelCredentials dialling(TlsContext tls) {
+  static ChannelCredentials channelCredentials(TlsContext tls) {
     return NettySslContextChannelCredentials.create(context(tls));
   }
 
   /** Creates a server engine. If tokens are accepted, the client certificate is optional. */
-  static SSLEngine answering(TlsContext tls, boolean takesTokens) {
+  static SSLEngine newServerEngine(TlsContext tls, boolean acceptsTokens) {
     SSLEngine engine = tls.sslContext().createSSLEngine();
     SSLParameters wanted =
         new SSLParameters(CIPHERS.toArray(String[]::new), new String[] {"TLSv1.3"});
     wanted.setApplicationProtocols(new String[] {"h2"});
-    if (takesTokens) {
+    if (acceptsTokens) {
       wanted.setWantClientAuth(true);
     } else {
       wanted.setNeedClientAuth(true);
@@ -58,7 +58,7 @@ final class NettyTls {
             ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
             "h2");
     SSLContext newest =
-        new SSLContext(new Newest(tls), tls.sslContext().getProvider(), "TLSv1.3") {};
+        new SSLContext(new ReloadingContextSpi(tls), tls.sslContext().getProvider(), "TLSv1.3") {};
     return new JdkSslContext(
         newest,
         true,
@@ -74,10 +74,10 @@ final class NettyTls {
    * Delegates to the latest credentials, so that a new connection uses the current files and never
    * resumes a session from older ones.
    */
-  private static final class Newest extends SSLContextSpi {
+  private static final class ReloadingContextSpi extends SSLContextSpi {
     private final TlsContext tls;
 
-    Newest(TlsContext tls) {
+    ReloadingContextSpi(TlsContext tls) {
       this.tls = tls;
     }
 

@@ -35,18 +35,18 @@ final class PemParser {
   }
 
   /** Parses a private key and checks that it matches the certificate. */
-  static PrivateKey key(String text, X509Certificate of) throws GeneralSecurityException {
+  static PrivateKey key(String text, X509Certificate certificate) throws GeneralSecurityException {
     Matcher found = KEY.matcher(text);
     if (!found.find()) {
       throw new GeneralSecurityException(
           "has no BEGIN PRIVATE KEY: convert it with `openssl pkcs8 -topk8 -nocrypt`");
     }
-    String kind = of.getPublicKey().getAlgorithm();
+    String kind = certificate.getPublicKey().getAlgorithm();
     PrivateKey key =
         KeyFactory.getInstance(kind)
             .generatePrivate(
                 new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(found.group(1))));
-    if (!isPair(key, of)) {
+    if (!isPair(key, certificate)) {
       throw new GeneralSecurityException(
           "is not the key of the certificate: use a matching key and certificate");
     }

@@ -31,11 +31,12 @@ public final class TlsContext {
   private static final ScheduledThreadPoolExecutor READER = reader();
 
   private final List<TlsCredentials.Source> sources;
-  private final BiFunction<List<TlsCredentials.Text>, ThrottledWarnings, TlsCredentials> parser;
+  private final BiFunction<List<TlsCredentials.FileContent>, ThrottledWarnings, TlsCredentials>
+      parser;
   private final ThrottledWarnings warnings;
   private final GuardedLogger log;
   private volatile TlsCredentials current;
-  private List<TlsCredentials.Text> lastRead;
+  private List<TlsCredentials.FileContent> lastRead;
   private Instant warnedAt = Instant.MIN;
 
   /** Parsed from the latest files but not in use. Checked again because it may become valid. */
@@ -46,7 +47,7 @@ public final class TlsContext {
 
   private TlsContext(
       List<TlsCredentials.Source> sources,
-      BiFunction<List<TlsCredentials.Text>, ThrottledWarnings, TlsCredentials> parser,
+      BiFunction<List<TlsCredentials.FileContent>, ThrottledWarnings, TlsCredentials> parser,
       GuardedLogger log) {
     this.log = log;
     this.warnings = new ThrottledWarnings(log, System::nanoTime);
@@ -108,10 +109,10 @@ public final class TlsContext {
     if (own == null) {
       return "this side has no certificate";
     }
-    String untimely = Certificates.untimely(own, Instant.now());
+    String validityProblem = Certificates.validityProblem(own, Instant.now());
     return "the local certificate identifies "
         + Certificates.describe(own)
-        + (untimely == null ? "" : "; " + untimely);
+        + (validityProblem == null ? "" : "; " + validityProblem);
   }
 
   /** Starts reloading the files every second. Returns an action that stops the reloads. */
@@ -121,13 +122,13 @@ public final class TlsContext {
     return () -> watching.cancel(false);
   }
 
-  private List<TlsCredentials.Text> read() {
+  private List<TlsCredentials.FileContent> read() {
     return sources.stream().map(TlsCredentials.Source::read).toList();
   }
 
   /** Reads the files and switches to them if they are acceptable. Call from one thread only. */
   public void reload() {
-    List<TlsCredentials.Text> files = read();
+    List<TlsCredentials.FileContent> files = read();
     try {
       if (!files.equals(lastRead)) {
         lastRead = files;
@@ -164,7 +165,7 @@ public final class TlsContext {
     boolean newLeafOutsideValidity =
         leaf != null
             && !leaf.equals(current.own())
-            && Certificates.untimely(leaf, Instant.now()) != null;
+            && Certificates.validityProblem(leaf, Instant.now()) != null;
     // If the current chain fails validation too, peers may trust a CA that this side does not, such
     // as a separate CA for clients. Rejecting renewals would then let a working certificate expire.
     return newLeafOutsideValidity || current.problem() == null ? next.problem() : null;

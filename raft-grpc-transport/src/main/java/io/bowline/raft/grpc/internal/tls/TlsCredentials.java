@@ -34,7 +34,7 @@ record TlsCredentials(
     ClusterTrustManager trust,
     List<X509Certificate> chain,
     List<X509Certificate> path) {
-  private static final int MOST_BYTES = 1 << 20;
+  private static final int MAX_FILE_BYTES = 1 << 20;
 
   /** A PEM file and the name of the setting that refers to it. */
   record Source(String field, Path path) {
@@ -42,11 +42,11 @@ record TlsCredentials(
      * Reads the file. An error is returned as part of the result, so that reloads can compare it
      * too.
      */
-    Text read() {
+    FileContent read() {
       try (InputStream in = Files.newInputStream(path)) {
-        return new Text(this, new String(in.readNBytes(MOST_BYTES), ISO_8859_1), null);
+        return new FileContent(this, new String(in.readNBytes(MAX_FILE_BYTES), ISO_8859_1), null);
       } catch (IOException e) {
-        return new Text(
+        return new FileContent(
             this,
             "",
             "cannot be read ("
@@ -57,10 +57,10 @@ record TlsCredentials(
   }
 
   /** The content of a PEM file, or the error from reading it. */
-  record Text(Source source, String pem, @Nullable String unread) {
+  record FileContent(Source source, String pem, @Nullable String readError) {
     /** Parses the content. On failure, adds to {@code problems} and returns null. */
     <T> @Nullable T parse(Parser<T> parser, Problems problems) {
-      String problem = unread;
+      String problem = readError;
       if (problem == null) {
         try {
           return parser.parse(pem);
@@ -68,7 +68,7 @@ record TlsCredentials(
           problem =
               e.getClass() == GeneralSecurityException.class
                   ? e.getMessage()
-                  : "is corrupt or of the wrong type (" + InputBounds.text(e) + ")";
+                  : "is corrupt or of the wrong type (" + InputBounds.sanitize(e) + ")";
         }
       }
       problems.unless(false, "%s=%s %s", source.field(), source.path(), problem);
@@ -91,7 +91,10 @@ record TlsCredentials(
    * Parses the certificate, key and CA files. Throws a ConfigException that lists every problem.
    */
   static TlsCredentials of(
-      Text certificate, Text key, Text authorities, ThrottledWarnings warnings) {
+      FileContent certificate,
+      FileContent key,
+      FileContent authorities,
+      ThrottledWarnings warnings) {
     Problems problems = new Problems("Tls");
     List<X509Certificate> chain = certificate.parse(PemParser::certificates, problems);
     PrivateKey secret =
@@ -102,14 +105,14 @@ record TlsCredentials(
         chain == null || name != null,
         "certificate=%s needs exactly one alternative name %s",
         certificate.source().path(),
-        Certificates.FORM);
+        Certificates.IDENTITY_FORMAT);
     problems.throwIfAny();
     String cluster = requireNonNull(name).cluster();
     return create(secret, requireNonNull(chain), requireNonNull(trusted), cluster, warnings);
   }
 
   /** Parses only the CA file, for a client without a certificate. */
-  static TlsCredentials of(String cluster, Text authorities, ThrottledWarnings warnings) {
+  static TlsCredentials of(String cluster, FileContent authorities, ThrottledWarnings warnings) {
     Problems problems = new Problems("Tls");
     List<X509Certificate> trusted = authorities.parse(PemParser::certificates, problems);
     problems.throwIfAny();

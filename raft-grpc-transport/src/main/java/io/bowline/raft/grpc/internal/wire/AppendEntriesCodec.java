@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * then the log entry frames unchanged. The field order is {@code group}, {@code term}, body; {@link
  * PeerBatchCodec} relies on it.
  */
-final class AppendEntriesCodec implements PeerBatchCodec.Part {
+final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
   private static final int GROUP_TAG =
       tag(PeerPacket.GROUP_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
   private static final int APPEND_TAG =
@@ -103,7 +103,7 @@ final class AppendEntriesCodec implements PeerBatchCodec.Part {
     for (tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
         case AppendEntries.SESSION_FIELD_NUMBER ->
-            replication = InputBounds.small("replication", in.readUInt32());
+            replication = InputBounds.nonNegativeInt("replication", in.readUInt32());
         case AppendEntries.PREV_INDEX_FIELD_NUMBER ->
             prevIndex = number("prev_index", in.readUInt64());
         case AppendEntries.PREV_TERM_FIELD_NUMBER ->
@@ -120,18 +120,18 @@ final class AppendEntriesCodec implements PeerBatchCodec.Part {
     }
     in.popLimit(limit);
     EntryId prev = new EntryId(prevIndex, prevTerm);
-    requirePlausible(term, prev, entries);
+    checkBounds(term, prev, entries);
     return new Packet.Raft(
         group,
         new Message.AppendEntries(
-            PeerBatchCodec.sender(from), term, replication, prev, entries, commit));
+            PeerBatchCodec.requireSender(from), term, replication, prev, entries, commit));
   }
 
   private static EntryBatch batch(byte[] bytes, int from, int to) throws IOException {
     try {
       return EntryBatch.decode(bytes, from, to);
     } catch (CorruptFrameException | IllegalArgumentException e) {
-      throw new IOException("AppendEntries contains corrupt frames: " + InputBounds.text(e), e);
+      throw new IOException("AppendEntries contains corrupt frames: " + InputBounds.sanitize(e), e);
     }
   }
 
@@ -139,15 +139,14 @@ final class AppendEntriesCodec implements PeerBatchCodec.Part {
    * Checks the ranges of the entries' indexes, terms and times. {@link EntryBatch} has already
    * checked checksums and order.
    */
-  private static void requirePlausible(long term, EntryId prev, EntryBatch entries)
-      throws IOException {
+  private static void checkBounds(long term, EntryId prev, EntryBatch entries) throws IOException {
     InputBounds.atMost("prev_term", prev.term(), term);
     if (entries.isEmpty()) {
       return;
     }
-    long first = InputBounds.ordinal("index of the first frame", entries.firstIndex());
+    long first = InputBounds.positive("index of the first frame", entries.firstIndex());
     number("index of the last frame", first + (entries.count() - 1));
-    InputBounds.ordinal("term of the first frame", entries.termAt(first));
+    InputBounds.positive("term of the first frame", entries.termAt(first));
     InputBounds.atMost("term of the last frame", entries.last().term(), term);
     EntryBatch.Cursor frame = entries.cursor();
     if (frame.next()) {

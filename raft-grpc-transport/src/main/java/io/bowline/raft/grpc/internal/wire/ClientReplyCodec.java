@@ -87,7 +87,8 @@ public final class ClientReplyCodec {
       return id + CodedOutputStream.computeMessageSize(REFUSED, refused(refused));
     }
     if (reply instanceof ClientReply.Founded founded) {
-      return id + CodedOutputStream.computeMessageSize(FOUNDED, founding(founded.founding()));
+      return id
+          + CodedOutputStream.computeMessageSize(FOUNDED, convertBootstrapId(founded.founding()));
     }
     if (reply instanceof ClientReply.Members members) {
       return id + CodedOutputStream.computeMessageSize(MEMBERS, members(members));
@@ -95,30 +96,30 @@ public final class ClientReplyCodec {
     throw new AssertionError("cannot encode " + reply);
   }
 
-  private static MemberAddresses members(ClientReply.Members news) {
+  private static MemberAddresses members(ClientReply.Members update) {
     return MemberAddresses.newBuilder()
-        .setFounding(founding(news.founding()))
-        .setIndex(news.index())
-        .addAllAddresses(news.addresses())
+        .setFounding(convertBootstrapId(update.founding()))
+        .setIndex(update.index())
+        .addAllAddresses(update.addresses())
         .build();
   }
 
   private static ClientReply members(MemberAddresses in) throws IOException {
     InputBounds.atMost("member address count", in.getAddressesCount(), Membership.MAX_MEMBERS);
     return new ClientReply.Members(
-        founding(in.getFounding()),
+        convertBootstrapId(in.getFounding()),
         InputBounds.number("index", in.getIndex()),
         in.getAddressesList());
   }
 
-  static io.bowline.raft.grpc.proto.FoundingId founding(FoundingId id) {
+  static io.bowline.raft.grpc.proto.FoundingId convertBootstrapId(FoundingId id) {
     return io.bowline.raft.grpc.proto.FoundingId.newBuilder()
         .setHigh(id.high())
         .setLow(id.low())
         .build();
   }
 
-  static FoundingId founding(io.bowline.raft.grpc.proto.FoundingId in) {
+  static FoundingId convertBootstrapId(io.bowline.raft.grpc.proto.FoundingId in) {
     return new FoundingId(in.getHigh(), in.getLow());
   }
 
@@ -132,7 +133,7 @@ public final class ClientReplyCodec {
     } else if (reply instanceof ClientReply.Refused refused) {
       out.writeMessage(REFUSED, refused(refused));
     } else if (reply instanceof ClientReply.Founded founded) {
-      out.writeMessage(FOUNDED, founding(founded.founding()));
+      out.writeMessage(FOUNDED, convertBootstrapId(founded.founding()));
     } else if (reply instanceof ClientReply.Members members) {
       out.writeMessage(MEMBERS, members(members));
     }
@@ -180,8 +181,8 @@ public final class ClientReplyCodec {
     } else if (refusal instanceof Refusal.OtherFounding other) {
       out.setOtherFounding(
           OtherFounding.newBuilder()
-              .setAsked(founding(other.asked()))
-              .setHere(founding(other.here())));
+              .setAsked(convertBootstrapId(other.asked()))
+              .setHere(convertBootstrapId(other.here())));
     } else {
       throw new AssertionError("cannot encode " + refusal);
     }
@@ -196,7 +197,7 @@ public final class ClientReplyCodec {
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REPLY_TAG) {
-          InputBounds.atMost("replies per message", replies.size() + 1L, InputBounds.ITEMS);
+          InputBounds.atMost("replies per message", replies.size() + 1L, InputBounds.MAX_ITEMS);
           replies.add(reply(in, bytes));
         } else if (tag == HELLO_TAG) {
           hello = ServerHello.parseFrom(in.readByteArray());
@@ -205,7 +206,7 @@ public final class ClientReplyCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed reply: " + InputBounds.text(e), e);
+      throw new IOException("malformed reply: " + InputBounds.sanitize(e), e);
     }
     return new Received(hello, replies);
   }
@@ -240,7 +241,7 @@ public final class ClientReplyCodec {
       return members(members);
     }
     if (founded != null) {
-      return new ClientReply.Founded(id, founding(founded));
+      return new ClientReply.Founded(id, convertBootstrapId(founded));
     }
     return refused == null ? new ClientReply.Unknown(id, unknown) : refused(id, refused);
   }
@@ -271,8 +272,8 @@ public final class ClientReplyCodec {
           case UNCONFIRMED -> new Refusal.Unconfirmed(in.getUnconfirmed());
           case OTHER_FOUNDING ->
               new Refusal.OtherFounding(
-                  founding(in.getOtherFounding().getAsked()),
-                  founding(in.getOtherFounding().getHere()));
+                  convertBootstrapId(in.getOtherFounding().getAsked()),
+                  convertBootstrapId(in.getOtherFounding().getHere()));
           case REFUSAL_NOT_SET ->
               new Refusal.Invalid("refused for a reason that this version does not know");
         };

@@ -81,17 +81,17 @@ public final class ClientRequestCodec {
    * @param group the previous request's group; null before the first request
    * @param key the most recent session key; null if there was none
    */
-  private record Before(@Nullable GroupId group, @Nullable SessionKey key) {
-    static final Before NOTHING = new Before(null, null);
+  private record Inherited(@Nullable GroupId group, @Nullable SessionKey key) {
+    static final Inherited NONE = new Inherited(null, null);
 
-    Before and(ClientRequest request) {
-      SessionKey named = ClientRequestCodec.key(request);
-      boolean isSame = request.group().equals(group) && !isNews(named);
-      return isSame ? this : new Before(request.group(), named == null ? key : named);
+    Inherited after(ClientRequest request) {
+      SessionKey requestKey = ClientRequestCodec.key(request);
+      boolean isSame = request.group().equals(group) && !isNewKey(requestKey);
+      return isSame ? this : new Inherited(request.group(), requestKey == null ? key : requestKey);
     }
 
-    boolean isNews(@Nullable SessionKey named) {
-      return named != null && !named.equals(key);
+    boolean isNewKey(@Nullable SessionKey requestKey) {
+      return requestKey != null && !requestKey.equals(key);
     }
   }
 
@@ -129,11 +129,11 @@ public final class ClientRequestCodec {
   public static OutgoingMessage encode(List<ClientRequest> requests) {
     int[] lengths = new int[requests.size()];
     long total = 0;
-    Before before = Before.NOTHING;
+    Inherited inherited = Inherited.NONE;
     for (int i = 0; i < lengths.length; i++) {
       ClientRequest request = requests.get(i);
-      lengths[i] = length(request, before);
-      before = before.and(request);
+      lengths[i] = length(request, inherited);
+      inherited = inherited.after(request);
       total +=
           CodedOutputStream.computeUInt32SizeNoTag(REQUEST_TAG)
               + CodedOutputStream.computeUInt32SizeNoTag(lengths[i])
@@ -142,11 +142,11 @@ public final class ClientRequestCodec {
     return new Requests(Math.toIntExact(total), requests, lengths);
   }
 
-  private static int length(ClientRequest request, Before before) {
+  private static int length(ClientRequest request, Inherited inherited) {
     int length =
         CodedOutputStream.computeUInt64Size(ID, request.id())
             + CodedOutputStream.computeUInt64Size(TIMEOUT, timeoutNanos(request));
-    if (!request.group().equals(before.group())) {
+    if (!request.group().equals(inherited.group())) {
       length += CodedOutputStream.computeStringSize(GROUP, request.group().value());
     }
     SessionHeader session = session(request);
@@ -156,7 +156,7 @@ public final class ClientRequestCodec {
               + CodedOutputStream.computeUInt64Size(SEQUENCE, session.sequence())
               + CodedOutputStream.computeUInt64Size(LOWEST, session.lowestWanted());
     }
-    if (before.isNews(key(request))) {
+    if (inherited.isNewKey(key(request))) {
       length +=
           CodedOutputStream.computeFixed64Size(KEY_HIGH, 0)
               + CodedOutputStream.computeFixed64Size(KEY_LOW, 0);
@@ -176,10 +176,10 @@ public final class ClientRequestCodec {
             : PeerBatchCodec.length(COMMAND, payload));
   }
 
-  private static void write(CodedOutputStream out, ClientRequest request, Before before)
+  private static void write(CodedOutputStream out, ClientRequest request, Inherited inherited)
       throws IOException {
     out.writeUInt64(ID, request.id());
-    if (!request.group().equals(before.group())) {
+    if (!request.group().equals(inherited.group())) {
       out.writeString(GROUP, request.group().value());
     }
     out.writeUInt64(TIMEOUT, timeoutNanos(request));
@@ -190,7 +190,7 @@ public final class ClientRequestCodec {
       out.writeUInt64(LOWEST, session.lowestWanted());
     }
     SessionKey key = key(request);
-    if (key != null && before.isNews(key)) {
+    if (key != null && inherited.isNewKey(key)) {
       out.writeFixed64(KEY_HIGH, key.high());
       out.writeFixed64(KEY_LOW, key.low());
     }
@@ -217,7 +217,7 @@ public final class ClientRequestCodec {
     FoundingId pinned = request.pinned();
     return pinned == null
         ? Greet.getDefaultInstance()
-        : Greet.newBuilder().setPinned(ClientReplyCodec.founding(pinned)).build();
+        : Greet.newBuilder().setPinned(ClientReplyCodec.convertBootstrapId(pinned)).build();
   }
 
   private static io.bowline.raft.grpc.proto.TraceContext trace(TraceContext trace) {
@@ -235,7 +235,7 @@ public final class ClientRequestCodec {
 
   /** Clamps the timeout to the unsigned wire range. An overdue request gets 0. */
   private static long timeoutNanos(ClientRequest request) {
-    return Math.min(Math.max(0, request.timeoutNanos()), InputBounds.LARGEST);
+    return Math.min(Math.max(0, request.timeoutNanos()), InputBounds.MAX_NUMBER);
   }
 
   /** Decodes a request batch. The payloads refer to {@code bytes} without copying. */
@@ -245,14 +245,14 @@ public final class ClientRequestCodec {
     List<ClientRequest> requests = new ArrayList<>();
     CodedInputStream in = CodedInputStream.newInstance(bytes);
     try {
-      Before before = Before.NOTHING;
+      Inherited inherited = Inherited.NONE;
       int count = 0;
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REQUEST_TAG) {
-          InputBounds.atMost("requests per message", ++count, InputBounds.ITEMS);
-          ClientRequest request = request(in, bytes, before);
+          InputBounds.atMost("requests per message", ++count, InputBounds.MAX_ITEMS);
+          ClientRequest request = request(in, bytes, inherited);
           if (request != null) {
-            before = before.and(request);
+            inherited = inherited.after(request);
             requests.add(request);
             opensSessions |= request instanceof ClientRequest.OpenSession;
           }
@@ -263,21 +263,21 @@ public final class ClientRequestCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed request: " + InputBounds.text(e), e);
+      throw new IOException("malformed request: " + InputBounds.sanitize(e), e);
     }
     return new Received(hello, requests, opensSessions);
   }
 
-  private static @Nullable ClientRequest request(CodedInputStream in, byte[] bytes, Before before)
-      throws IOException {
+  private static @Nullable ClientRequest request(
+      CodedInputStream in, byte[] bytes, Inherited inherited) throws IOException {
     int limit = in.pushLimit(in.readRawVarint32());
     long id = 0;
-    GroupId group = before.group();
+    GroupId group = inherited.group();
     long timeoutNanos = 0;
     long session = 0;
     long sequence = 0;
     long lowestWanted = 0;
-    boolean namesKey = false;
+    boolean hasKey = false;
     long keyHigh = 0;
     long keyLow = 0;
     FoundingId pinned = null;
@@ -298,17 +298,18 @@ public final class ClientRequestCodec {
         case SEQUENCE -> sequence = InputBounds.number("sequence", in.readUInt64());
         case LOWEST -> lowestWanted = InputBounds.number("lowest_wanted", in.readUInt64());
         case KEY_HIGH -> {
-          namesKey = true;
+          hasKey = true;
           keyHigh = in.readFixed64();
         }
         case KEY_LOW -> {
-          namesKey = true;
+          hasKey = true;
           keyLow = in.readFixed64();
         }
         case GREET -> {
           kind = field;
           Greet greet = Greet.parseFrom(in.readByteArray());
-          pinned = greet.hasPinned() ? ClientReplyCodec.founding(greet.getPinned()) : null;
+          pinned =
+              greet.hasPinned() ? ClientReplyCodec.convertBootstrapId(greet.getPinned()) : null;
         }
         case COMMAND, QUERY -> {
           kind = field;
@@ -336,8 +337,8 @@ public final class ClientRequestCodec {
       return new ClientRequest.Query(
           id, group, timeoutNanos, payload, toReadMode(mode, modeValue, foundingHigh, foundingLow));
     }
-    SessionKey known = before.key();
-    SessionKey key = namesKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
+    SessionKey known = inherited.key();
+    SessionKey key = hasKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
     SessionHeader header = new SessionHeader(session, key, sequence, lowestWanted);
     return switch (kind) {
       case COMMAND -> new ClientRequest.Command(id, group, timeoutNanos, header, payload, trace);
@@ -360,13 +361,13 @@ public final class ClientRequestCodec {
 
     @Override
     void encode(CodedOutputStream out) throws IOException {
-      Before before = Before.NOTHING;
+      Inherited inherited = Inherited.NONE;
       for (int i = 0; i < lengths.length; i++) {
         ClientRequest request = requests.get(i);
         out.writeUInt32NoTag(REQUEST_TAG);
         out.writeUInt32NoTag(lengths[i]);
-        write(out, request, before);
-        before = before.and(request);
+        write(out, request, inherited);
+        inherited = inherited.after(request);
       }
     }
   }
@@ -414,7 +415,7 @@ public final class ClientRequestCodec {
           new ReadMode.AtLeast(
               new FoundingId(foundingHigh, foundingLow),
               InputBounds.number("at_least_index", value));
-      case AT_MOST_OLD -> new ReadMode.AtMostOld(InputBounds.ordinal("at_most_old_nanos", value));
+      case AT_MOST_OLD -> new ReadMode.AtMostOld(InputBounds.positive("at_most_old_nanos", value));
       default -> ReadMode.linearizable();
     };
   }

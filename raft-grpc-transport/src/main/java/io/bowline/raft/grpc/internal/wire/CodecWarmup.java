@@ -28,13 +28,13 @@ public final class CodecWarmup {
   private static final AtomicBoolean DONE = new AtomicBoolean();
   private static final NodeId NODE = NodeId.of("rehearsal");
   private static final GroupId GROUP = GroupId.of("rehearsal");
-  private static final FoundingId FOUNDING = new FoundingId(1, 1);
+  private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 1);
   private static final Payload PAYLOAD = Payload.of(new byte[1]);
 
   private CodecWarmup() {}
 
   /** Encodes and decodes sample messages in memory, once per JVM. */
-  public static void once() throws IOException {
+  public static void runOnce() throws IOException {
     if (!DONE.compareAndSet(false, true)) {
       return;
     }
@@ -64,7 +64,7 @@ public final class CodecWarmup {
   private static List<ClientRequest> requests() {
     SessionHeader session = new SessionHeader(1, new SessionKey(1, 1), 1, 1);
     return List.of(
-        new ClientRequest.Greet(1, GROUP, 1, FOUNDING),
+        new ClientRequest.Greet(1, GROUP, 1, BOOTSTRAP_ID),
         new ClientRequest.Command(2, GROUP, 1, session, PAYLOAD),
         new ClientRequest.Query(3, GROUP, 1, PAYLOAD));
   }
@@ -72,8 +72,8 @@ public final class CodecWarmup {
   private static List<ClientReply> replies() {
     String address = "localhost:1";
     return List.of(
-        new ClientReply.Founded(1, FOUNDING),
-        new ClientReply.Members(FOUNDING, 1, List.of(address)),
+        new ClientReply.Founded(1, BOOTSTRAP_ID),
+        new ClientReply.Members(BOOTSTRAP_ID, 1, List.of(address)),
         new ClientReply.Done(2, 1, PAYLOAD),
         new ClientReply.Refused(3, new Refusal.NotLeader(), NODE, address));
   }

@@ -24,46 +24,46 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeCodec {
   private HandshakeCodec() {}
 
-  static void encode(PeerPacket.Builder out, GroupWord word) {
-    String group = word.group().value();
-    if (word instanceof GroupWord.Hello hello) {
+  static void encode(PeerPacket.Builder out, GroupWord message) {
+    String group = message.group().value();
+    if (message instanceof GroupWord.Hello hello) {
       out.setGroupHello(
           GroupHello.newBuilder()
               .setGroup(group)
               .setNumber(hello.number())
-              .setSelf(directory(hello.self()))
+              .setSelf(encodeReplica(hello.self()))
               .setNamed(hello.named()));
-    } else if (word instanceof GroupWord.Answer answer) {
-      GroupAnswer.Builder said =
+    } else if (message instanceof GroupWord.Answer answer) {
+      GroupAnswer.Builder builder =
           GroupAnswer.newBuilder()
               .setGroup(group)
               .setNumber(answer.number())
-              .setSelf(directory(answer.self()))
+              .setSelf(encodeReplica(answer.self()))
               .setNamed(answer.named());
       StartPair remembered = answer.remembered();
       if (remembered != null) {
-        said.setRemembered(pair(remembered));
+        builder.setRemembered(encodeBootId(remembered));
       }
-      out.setGroupAnswer(said);
-    } else if (word instanceof GroupWord.Confirm confirm) {
-      GroupConfirm.Builder said =
+      out.setGroupAnswer(builder);
+    } else if (message instanceof GroupWord.Confirm confirm) {
+      GroupConfirm.Builder builder =
           GroupConfirm.newBuilder().setGroup(group).setNumber(confirm.number());
       StartPair remembered = confirm.remembered();
       if (remembered != null) {
-        said.setRemembered(pair(remembered));
+        builder.setRemembered(encodeBootId(remembered));
       }
-      out.setGroupConfirm(said);
-    } else if (word instanceof GroupWord.Confirmed confirmed) {
+      out.setGroupConfirm(builder);
+    } else if (message instanceof GroupWord.Confirmed confirmed) {
       out.setGroupConfirmed(
           GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()));
-    } else if (word instanceof GroupWord.TooOld old) {
+    } else if (message instanceof GroupWord.TooOld old) {
       out.setGroupTooOld(
           GroupTooOld.newBuilder()
               .setGroup(group)
               .setNumber(old.number())
               .setFeatureLevel(old.featureLevel())
               .setApplicationLevel(old.applicationLevel()));
-    } else if (word instanceof GroupWord.Removed removed) {
+    } else if (message instanceof GroupWord.Removed removed) {
       out.setGroupRemoved(
           GroupRemoved.newBuilder()
               .setGroup(group)
@@ -72,16 +72,16 @@ final class HandshakeCodec {
               .setIncarnationLow(removed.directory().low())
               .setIndex(removed.index()));
     } else {
-      throw new AssertionError("cannot encode " + word);
+      throw new AssertionError("cannot encode " + message);
     }
   }
 
-  private static Directory directory(DirectoryState state) {
+  private static Directory encodeReplica(DirectoryState state) {
     Directory.Builder out =
         Directory.newBuilder()
             .setIncarnationHigh(state.incarnation().high())
             .setIncarnationLow(state.incarnation().low())
-            .setStart(pair(state.start()))
+            .setStart(encodeBootId(state.start()))
             .setFounding(code(state.founding().state()))
             .setListHash(state.listHash())
             .setFeatureLevel(state.featureLevel())
@@ -94,7 +94,7 @@ final class HandshakeCodec {
     return out.build();
   }
 
-  private static io.bowline.raft.grpc.proto.StartPair pair(StartPair pair) {
+  private static io.bowline.raft.grpc.proto.StartPair encodeBootId(StartPair pair) {
     return io.bowline.raft.grpc.proto.StartPair.newBuilder()
         .setCounter(pair.counter())
         .setNonce(pair.nonce())
@@ -130,8 +130,8 @@ final class HandshakeCodec {
     return new GroupWord.TooOld(
         group(in.getGroup()),
         number(in.getNumber()),
-        InputBounds.small("feature_level", in.getFeatureLevel()),
-        InputBounds.small("application_level", in.getApplicationLevel()));
+        InputBounds.nonNegativeInt("feature_level", in.getFeatureLevel()),
+        InputBounds.nonNegativeInt("application_level", in.getApplicationLevel()));
   }
 
   static GroupWord removed(GroupRemoved in) throws IOException {
@@ -139,7 +139,7 @@ final class HandshakeCodec {
         group(in.getGroup()),
         number(in.getNumber()),
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
-        InputBounds.ordinal("removal index", in.getIndex()));
+        InputBounds.positive("removal index", in.getIndex()));
   }
 
   private static GroupId group(String name) throws IOException {
@@ -147,25 +147,25 @@ final class HandshakeCodec {
   }
 
   private static long number(long number) throws IOException {
-    return InputBounds.ordinal("hello number", number);
+    return InputBounds.positive("hello number", number);
   }
 
   private static DirectoryState read(Directory in) throws IOException {
     return new DirectoryState(
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
         read(in.getStart()),
-        founding(in),
+        decodeBootstrapState(in),
         in.getListHash(),
-        InputBounds.small("feature_level", in.getFeatureLevel()),
-        InputBounds.small("application_level", in.getApplicationLevel()),
-        InputBounds.text(in.getAddress()));
+        InputBounds.nonNegativeInt("feature_level", in.getFeatureLevel()),
+        InputBounds.nonNegativeInt("application_level", in.getApplicationLevel()),
+        InputBounds.sanitize(in.getAddress()));
   }
 
   /**
    * Decodes a boot ID. The nonce needs no range check, because it is only compared for equality.
    */
   private static StartPair read(io.bowline.raft.grpc.proto.StartPair in) throws IOException {
-    return new StartPair(InputBounds.ordinal("boot counter", in.getCounter()), in.getNonce());
+    return new StartPair(InputBounds.positive("boot counter", in.getCounter()), in.getNonce());
   }
 
   private static int code(Founding.State state) {
@@ -177,7 +177,7 @@ final class HandshakeCodec {
     };
   }
 
-  private static Founding founding(Directory in) throws IOException {
+  private static Founding decodeBootstrapState(Directory in) throws IOException {
     Membership record = record(in.getRecord());
     return switch (in.getFounding()) {
       case 0 -> new Founding(Founding.State.FRESH, record);
@@ -201,7 +201,7 @@ final class HandshakeCodec {
       }
       return record;
     } catch (RuntimeException e) {
-      throw new IOException("malformed bootstrap record: " + InputBounds.text(e), e);
+      throw new IOException("malformed bootstrap record: " + InputBounds.sanitize(e), e);
     }
   }
 }

@@ -13,7 +13,7 @@ public sealed interface Packet {
   record NodeHello(int protocol, LocalNode node, int connection) implements Packet {}
 
   /** A group handshake message. The sender's later packets identify the group by {@code number}. */
-  record Said(int number, GroupWord word) implements Packet {}
+  record Handshake(int number, GroupWord message) implements Packet {}
 
   /**
    * Rejects a group, or the whole connection if {@code group} is null. {@code notServed} means that
@@ -25,5 +25,5 @@ public sealed interface Packet {
   record Raft(int group, Message message) implements Packet {}
 
   /** A host message: a control message between hosts that belongs to no group. */
-  record Word(Payload bytes) implements Packet {}
+  record HostMessage(Payload bytes) implements Packet {}
 }

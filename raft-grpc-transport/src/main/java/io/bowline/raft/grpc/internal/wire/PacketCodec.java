@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc.internal.wire;
 
+import static io.bowline.raft.grpc.internal.net.InputBounds.nonNegativeInt;
 import static io.bowline.raft.grpc.internal.net.InputBounds.number;
-import static io.bowline.raft.grpc.internal.net.InputBounds.small;
-import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.sender;
+import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.requireSender;
 
 import com.google.protobuf.ByteString;
 import io.bowline.raft.grpc.internal.net.InputBounds;
@@ -51,11 +51,11 @@ public final class PacketCodec {
       body(out, raft.message());
     } else if (packet instanceof Packet.NodeHello hello) {
       out.setNodeHello(nodeHello(hello));
-    } else if (packet instanceof Packet.Word word) {
-      out.setHostWord(ByteString.copyFrom(word.bytes().view()));
-    } else if (packet instanceof Packet.Said said) {
-      out.setGroup(said.number());
-      HandshakeCodec.encode(out, said.word());
+    } else if (packet instanceof Packet.HostMessage content) {
+      out.setHostWord(ByteString.copyFrom(content.bytes().view()));
+    } else if (packet instanceof Packet.Handshake handshake) {
+      out.setGroup(handshake.number());
+      HandshakeCodec.encode(out, handshake.message());
     } else if (packet instanceof Packet.Refused refused) {
       GroupId group = refused.group();
       out.setRefused(
@@ -87,23 +87,25 @@ public final class PacketCodec {
               .setApplied(reply.applied())
               .setFull(reply.full())
               .setPromisedNanos(reply.promisedNanos()));
-    } else if (message instanceof Message.PreVote ask) {
+    } else if (message instanceof Message.PreVote request) {
       out.setPreVote(
-          PreVote.newBuilder().setLastIndex(ask.last().index()).setLastTerm(ask.last().term()));
+          PreVote.newBuilder()
+              .setLastIndex(request.last().index())
+              .setLastTerm(request.last().term()));
     } else if (message instanceof Message.PreVoteReply reply) {
       out.setPreVoteReply(PreVoteReply.newBuilder().setGranted(reply.granted()));
-    } else if (message instanceof Message.RequestVote ask) {
+    } else if (message instanceof Message.RequestVote request) {
       out.setRequestVote(
           RequestVote.newBuilder()
-              .setLastIndex(ask.last().index())
-              .setLastTerm(ask.last().term())
-              .setTransfer(ask.transfer()));
+              .setLastIndex(request.last().index())
+              .setLastTerm(request.last().term())
+              .setTransfer(request.transfer()));
     } else if (message instanceof Message.VoteReply reply) {
       out.setVoteReply(VoteReply.newBuilder().setGranted(reply.granted()));
     } else if (message instanceof Message.TimeoutNow) {
       out.setTimeoutNow(TimeoutNow.getDefaultInstance());
-    } else if (message instanceof Message.ReadIndex ask) {
-      out.setReadIndex(ReadIndex.newBuilder().setQuestion(ask.question()));
+    } else if (message instanceof Message.ReadIndex request) {
+      out.setReadIndex(ReadIndex.newBuilder().setQuestion(request.question()));
     } else if (message instanceof Message.ReadIndexReply reply) {
       out.setReadIndexReply(
           ReadIndexReply.newBuilder().setQuestion(reply.question()).setIndex(reply.index()));
@@ -158,19 +160,19 @@ public final class PacketCodec {
     try {
       return switch (in.getBodyCase()) {
         case NODE_HELLO -> nodeHello(in.getNodeHello());
-        case GROUP_HELLO -> said(in, HandshakeCodec.hello(in.getGroupHello()));
-        case GROUP_ANSWER -> said(in, HandshakeCodec.answer(in.getGroupAnswer()));
-        case GROUP_CONFIRM -> said(in, HandshakeCodec.confirm(in.getGroupConfirm()));
-        case GROUP_CONFIRMED -> said(in, HandshakeCodec.confirmed(in.getGroupConfirmed()));
-        case GROUP_TOO_OLD -> said(in, HandshakeCodec.tooOld(in.getGroupTooOld()));
-        case GROUP_REMOVED -> said(in, HandshakeCodec.removed(in.getGroupRemoved()));
+        case GROUP_HELLO -> handshake(in, HandshakeCodec.hello(in.getGroupHello()));
+        case GROUP_ANSWER -> handshake(in, HandshakeCodec.answer(in.getGroupAnswer()));
+        case GROUP_CONFIRM -> handshake(in, HandshakeCodec.confirm(in.getGroupConfirm()));
+        case GROUP_CONFIRMED -> handshake(in, HandshakeCodec.confirmed(in.getGroupConfirmed()));
+        case GROUP_TOO_OLD -> handshake(in, HandshakeCodec.tooOld(in.getGroupTooOld()));
+        case GROUP_REMOVED -> handshake(in, HandshakeCodec.removed(in.getGroupRemoved()));
         case REFUSED -> refused(in.getRefused());
-        case HOST_WORD -> new Packet.Word(Payload.of(in.getHostWord().toByteArray()));
+        case HOST_WORD -> new Packet.HostMessage(Payload.of(in.getHostWord().toByteArray()));
         case BODY_NOT_SET -> null;
-        default -> new Packet.Raft(in.getGroup(), message(in, sender(from)));
+        default -> new Packet.Raft(in.getGroup(), message(in, requireSender(from)));
       };
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed packet: " + InputBounds.text(e), e);
+      throw new IOException("malformed packet: " + InputBounds.sanitize(e), e);
     }
   }
 
@@ -179,23 +181,23 @@ public final class PacketCodec {
         new LocalNode(
             ClusterId.of(InputBounds.name("cluster", in.getCluster())),
             NodeId.of(InputBounds.name("node", in.getNode())),
-            small("feature_level", in.getFeatureLevel()),
-            small("max_message_bytes", in.getMaxMessageBytes()));
+            nonNegativeInt("feature_level", in.getFeatureLevel()),
+            nonNegativeInt("max_message_bytes", in.getMaxMessageBytes()));
     return new Packet.NodeHello(in.getProtocol(), node, in.getConnection());
   }
 
-  private static Packet said(PeerPacket in, GroupWord word) throws IOException {
+  private static Packet handshake(PeerPacket in, GroupWord content) throws IOException {
     if (in.getGroup() <= 0 || in.getGroup() > InputBounds.MAX_GROUPS) {
       throw new IOException(
           "group number out of range: " + Integer.toUnsignedString(in.getGroup()));
     }
-    return new Packet.Said(in.getGroup(), word);
+    return new Packet.Handshake(in.getGroup(), content);
   }
 
   private static Packet refused(Refused in) throws IOException {
     GroupId group =
         in.getGroup().isEmpty() ? null : GroupId.of(InputBounds.name("group", in.getGroup()));
-    return new Packet.Refused(group, InputBounds.text(in.getReason()), in.getNotServed());
+    return new Packet.Refused(group, InputBounds.sanitize(in.getReason()), in.getNotServed());
   }
 
   private static Message message(PeerPacket in, NodeId from) throws IOException {
@@ -207,7 +209,7 @@ public final class PacketCodec {
           new Message.HeartbeatReply(
               from,
               term,
-              small("replication", in.getHeartbeatReply().getSession()),
+              nonNegativeInt("replication", in.getHeartbeatReply().getSession()),
               number("round", in.getHeartbeatReply().getRound()),
               number("applied", in.getHeartbeatReply().getApplied()),
               in.getHeartbeatReply().getFull(),
@@ -224,7 +226,7 @@ public final class PacketCodec {
           new Message.Rest(
               from,
               term,
-              small("replication", in.getRest().getSession()),
+              nonNegativeInt("replication", in.getRest().getSession()),
               number("round", in.getRest().getRound()),
               number("commit", in.getRest().getCommit()));
       case REST_REPLY ->
@@ -256,14 +258,14 @@ public final class PacketCodec {
     return new Message.Heartbeat(
         from,
         term,
-        small("replication", in.getSession()),
+        nonNegativeInt("replication", in.getSession()),
         number("round", in.getRound()),
         number("commit", in.getCommit()),
         number("lease_nanos", in.getLeaseNanos()));
   }
 
   private static Message appendReply(AppendReply in, NodeId from, long term) throws IOException {
-    InputBounds.atMost("runs", in.getRunsCount(), InputBounds.RUNS);
+    InputBounds.atMost("runs", in.getRunsCount(), InputBounds.MAX_TERM_RUNS);
     List<TermRun> runs = new ArrayList<>(in.getRunsCount());
     for (io.bowline.raft.grpc.proto.TermRun run : in.getRunsList()) {
       runs.add(
@@ -275,7 +277,7 @@ public final class PacketCodec {
     return new Message.AppendReply(
         from,
         term,
-        small("replication", in.getSession()),
+        nonNegativeInt("replication", in.getSession()),
         in.getMatched(),
         number("match_index", in.getMatchIndex()),
         number("last_index", in.getLastIndex()),

@@ -53,22 +53,22 @@ public final class PeerBatchCodec {
       }
       return HEADER_BYTES;
     }
-    if (packet instanceof Packet.Word word) {
-      return HEADER_BYTES + (long) word.bytes().length();
+    if (packet instanceof Packet.HostMessage content) {
+      return HEADER_BYTES + (long) content.bytes().length();
     }
-    if (packet instanceof Packet.Said said) {
-      return HELLO_BYTES + recordBytes(said.word());
+    if (packet instanceof Packet.Handshake handshake) {
+      return HELLO_BYTES + recordBytes(handshake.message());
     }
     return packet instanceof Packet.Refused refused
         ? HELLO_BYTES + 3L * refused.reason().length()
         : HELLO_BYTES;
   }
 
-  private static long recordBytes(GroupWord word) {
+  private static long recordBytes(GroupWord content) {
     DirectoryState self =
-        word instanceof GroupWord.Hello hello
+        content instanceof GroupWord.Hello hello
             ? hello.self()
-            : word instanceof GroupWord.Answer answer ? answer.self() : null;
+            : content instanceof GroupWord.Answer answer ? answer.self() : null;
     if (self == null) {
       return 0;
     }
@@ -78,20 +78,20 @@ public final class PeerBatchCodec {
 
   /** Wraps the packets in one message, which is encoded when gRPC writes it. */
   public static OutgoingMessage encode(List<Packet> packets) {
-    List<Part> parts = new ArrayList<>(packets.size());
+    List<PacketWriter> writers = new ArrayList<>(packets.size());
     long total = 0;
     for (Packet packet : packets) {
-      Part part = part(packet);
-      parts.add(part);
+      PacketWriter writer = writer(packet);
+      writers.add(writer);
       total +=
           CodedOutputStream.computeTagSize(PeerBatch.PACKETS_FIELD_NUMBER)
-              + CodedOutputStream.computeUInt32SizeNoTag(part.byteLength())
-              + part.byteLength();
+              + CodedOutputStream.computeUInt32SizeNoTag(writer.byteLength())
+              + writer.byteLength();
     }
-    return new Batch(Math.toIntExact(total), parts);
+    return new Batch(Math.toIntExact(total), writers);
   }
 
-  private static Part part(Packet packet) {
+  private static PacketWriter writer(Packet packet) {
     if (packet instanceof Packet.Raft raft) {
       if (raft.message() instanceof Message.AppendEntries append) {
         return new AppendEntriesCodec(raft.group(), append);
@@ -101,7 +101,7 @@ public final class PeerBatchCodec {
         return snapshot;
       }
     }
-    return new ProtoPart(PacketCodec.encode(packet));
+    return new ProtobufWriter(PacketCodec.encode(packet));
   }
 
   /**
@@ -119,7 +119,7 @@ public final class PeerBatchCodec {
         in.skipField(tag);
         continue;
       }
-      InputBounds.atMost("packets per message", ++count, InputBounds.ITEMS);
+      InputBounds.atMost("packets per message", ++count, InputBounds.MAX_ITEMS);
       int length = in.readRawVarint32();
       int start = in.getTotalBytesRead();
       in.skipRawBytes(length);
@@ -139,13 +139,13 @@ public final class PeerBatchCodec {
       throws IOException {
     int body = body(bytes, start, length);
     if (body == PeerPacket.APPEND_ENTRIES_FIELD_NUMBER) {
-      sender(from);
+      requireSender(from);
       return AppendEntriesCodec.decode(bytes, start, length, from);
     }
     if (body >= SnapshotCodec.CHUNK && body <= SnapshotCodec.STATE_LOST) {
       return SnapshotCodec.decode(bytes, start, length, from);
     }
-    InputBounds.atMost("packet bytes", length, mostBytes(body));
+    InputBounds.atMost("packet bytes", length, maxPacketBytes(body));
     return PacketCodec.decode(PeerPacket.parser().parseFrom(bytes, start, length), from);
   }
 
@@ -153,7 +153,7 @@ public final class PeerBatchCodec {
    * Returns the size limit for a body type. Unknown types get the handshake limit, because a later
    * version may add handshake messages.
    */
-  private static int mostBytes(int body) {
+  private static int maxPacketBytes(int body) {
     return switch (body) {
       case 0,
           PeerPacket.PRE_VOTE_FIELD_NUMBER,
@@ -170,8 +170,8 @@ public final class PeerBatchCodec {
           PeerPacket.REST_REPLY_FIELD_NUMBER,
           PeerPacket.READ_INDEX_FIELD_NUMBER,
           PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER ->
-          InputBounds.MESSAGE_BYTES;
-      default -> InputBounds.WORD_BYTES;
+          InputBounds.MAX_CONTROL_MESSAGE_BYTES;
+      default -> InputBounds.MAX_HANDSHAKE_BYTES;
     };
   }
 
@@ -189,7 +189,7 @@ public final class PeerBatchCodec {
   }
 
   /** Returns the sender, which is known only from the hello. Throws if no hello has arrived. */
-  static NodeId sender(@Nullable NodeId from) throws IOException {
+  static NodeId requireSender(@Nullable NodeId from) throws IOException {
     if (from == null) {
       throw new IOException("a Raft message came before the hello");
     }
@@ -216,13 +216,13 @@ public final class PeerBatchCodec {
   }
 
   /** A packet that is ready to be written and knows its encoded length. */
-  interface Part {
+  interface PacketWriter {
     int byteLength();
 
     void writeTo(CodedOutputStream out) throws IOException;
   }
 
-  private record ProtoPart(MessageLite message) implements Part {
+  private record ProtobufWriter(MessageLite message) implements PacketWriter {
     @Override
     public int byteLength() {
       return message.getSerializedSize();
@@ -235,19 +235,19 @@ public final class PeerBatchCodec {
   }
 
   private static final class Batch extends OutgoingMessage {
-    private final List<Part> parts;
+    private final List<PacketWriter> writers;
 
-    Batch(int byteLength, List<Part> parts) {
+    Batch(int byteLength, List<PacketWriter> writers) {
       super(byteLength);
-      this.parts = parts;
+      this.writers = writers;
     }
 
     @Override
     void encode(CodedOutputStream out) throws IOException {
-      for (Part part : parts) {
+      for (PacketWriter writer : writers) {
         out.writeTag(PeerBatch.PACKETS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-        out.writeUInt32NoTag(part.byteLength());
-        part.writeTo(out);
+        out.writeUInt32NoTag(writer.byteLength());
+        writer.writeTo(out);
       }
     }
   }

@@ -51,12 +51,12 @@ public final class RpcMethods {
   private RpcMethods() {}
 
   /** Returns the client-side descriptor. */
-  public static MethodDescriptor<OutgoingMessage, byte[]> dialed(String service, String rpc) {
+  public static MethodDescriptor<OutgoingMessage, byte[]> clientMethod(String service, String rpc) {
     return describe(service, rpc, OUT, IN);
   }
 
   /** Returns the server-side descriptor. */
-  public static MethodDescriptor<byte[], OutgoingMessage> served(String service, String rpc) {
+  public static MethodDescriptor<byte[], OutgoingMessage> serverMethod(String service, String rpc) {
     return describe(service, rpc, IN, OUT);
   }
 

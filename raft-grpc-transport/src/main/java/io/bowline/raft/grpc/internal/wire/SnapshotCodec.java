@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * A manual protobuf codec for snapshot chunks and their replies, which avoids copying the chunk
  * data.
  */
-final class SnapshotCodec implements PeerBatchCodec.Part {
+final class SnapshotCodec implements PeerBatchCodec.PacketWriter {
   static final int CHUNK = 18;
   static final int REPLY = 19;
   static final int STATE_LOST = 20;
@@ -65,7 +65,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
   private static SnapshotCodec chunk(int group, Message.SnapshotChunk chunk) throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     CodedOutputStream out = CodedOutputStream.newInstance(body);
-    begin(out, chunk.replication(), chunk.id(), chunk.offset());
+    writeCommonFields(out, chunk.replication(), chunk.id(), chunk.offset());
     out.writeUInt64(SIZE, chunk.size());
     out.writeUInt64(LAST_INDEX, chunk.last().index());
     out.writeUInt64(LAST_TERM, chunk.last().term());
@@ -78,7 +78,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
   private static SnapshotCodec reply(int group, Message.SnapshotReply reply) throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     CodedOutputStream out = CodedOutputStream.newInstance(body);
-    begin(out, reply.replication(), reply.id(), reply.offset());
+    writeCommonFields(out, reply.replication(), reply.id(), reply.offset());
     out.flush();
     return packet(group, reply.term(), REPLY, body.toByteArray(), Payload.EMPTY);
   }
@@ -93,8 +93,8 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
     return packet(group, lost.term(), STATE_LOST, body.toByteArray(), Payload.EMPTY);
   }
 
-  private static void begin(CodedOutputStream out, int replication, SnapshotId id, long offset)
-      throws IOException {
+  private static void writeCommonFields(
+      CodedOutputStream out, int replication, SnapshotId id, long offset) throws IOException {
     out.writeUInt32(REPLICATION, replication);
     out.writeFixed64(ID_HIGH, id.high());
     out.writeFixed64(ID_LOW, id.low());
@@ -142,7 +142,7 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
     }
     int kind = WireFormat.getTagFieldNumber(tag);
     int limit = in.pushLimit(in.readRawVarint32());
-    Message message = body(in, bytes, start, kind, PeerBatchCodec.sender(from), term);
+    Message message = body(in, bytes, start, kind, PeerBatchCodec.requireSender(from), term);
     in.popLimit(limit);
     return new Packet.Raft(group, message);
   }
@@ -156,7 +156,8 @@ final class SnapshotCodec implements PeerBatchCodec.Part {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int field = WireFormat.getTagFieldNumber(tag);
       switch (field) {
-        case REPLICATION -> replication = InputBounds.small("replication", in.readUInt32());
+        case REPLICATION ->
+            replication = InputBounds.nonNegativeInt("replication", in.readUInt32());
         case ID_HIGH, ID_LOW -> numbers[field] = in.readFixed64();
         case OFFSET, SIZE, LAST_INDEX, LAST_TERM ->
             numbers[field] = number("snapshot offset, size, index or term", in.readUInt64());

@@ -13,73 +13,75 @@ import org.junit.jupiter.api.Test;
 /** Tests the per-address limits with a manual clock. */
 class AddressRateLimiterTest {
   private final AtomicLong now = new AtomicLong();
-  private final AddressRateLimiter origins =
+  private final AddressRateLimiter limiter =
       new AddressRateLimiter(TransportBudget.defaults(), false, now::get);
 
-  private void pass(long seconds) {
+  private void advanceSeconds(long seconds) {
     now.addAndGet(TimeUnit.SECONDS.toNanos(seconds) + 1_000);
   }
 
   /** Admits connections that send no hello until one is refused. Returns how many were admitted. */
-  private int silent(String address) {
+  private int admitUntilRefused(String address) {
     for (int count = 0; ; count++) {
       try {
-        origins.admit(address);
-      } catch (AccessControl.Refused refused) {
+        limiter.admit(address);
+      } catch (AccessControl.RejectedException refused) {
         return count;
       }
     }
   }
 
   @Test
-  void aStrangerGetsAFewConnectionsAndThenOneASecond() {
-    assertThat(silent("a")).isEqualTo(16);
-    pass(3);
-    assertThat(silent("a")).isEqualTo(3);
+  void unknownAddressGetsBurstThenOneConnectionPerSecond() {
+    assertThat(admitUntilRefused("a")).isEqualTo(16);
+    advanceSeconds(3);
+    assertThat(admitUntilRefused("a")).isEqualTo(3);
   }
 
   @Test
-  void whoSaysHelloNeverRunsOut() throws Exception {
+  void completedHandshakesReturnTheirTokens() throws Exception {
     for (int i = 0; i < 10_000; i++) {
-      origins.greeted(origins.admit("a"));
+      limiter.onHello(limiter.admit("a"));
     }
-    assertThat(silent("a")).isEqualTo(64);
+    assertThat(admitUntilRefused("a")).isEqualTo(64);
   }
 
   @Test
-  void strangersOfManyAddressesLeaveTheTokensOfPeers() {
-    origins.know("peer");
+  void unknownAddressesCannotDrainPeerTokens() {
+    limiter.markKnown("peer");
 
-    assertThat(IntStream.range(0, 100_000).map(i -> silent("unknown " + i)).sum()).isEqualTo(32);
-    assertThat(silent("peer")).isEqualTo(64);
+    assertThat(IntStream.range(0, 100_000).map(i -> admitUntilRefused("unknown " + i)).sum())
+        .isEqualTo(32);
+    assertThat(admitUntilRefused("peer")).isEqualTo(64);
   }
 
   @Test
-  void anAddressThatIsBarredComesBackAsAStranger() throws Exception {
-    AddressRateLimiter.Token token = origins.admit("a");
-    origins.greeted(token);
+  void bannedAddressIsUnknownAfterBanExpires() throws Exception {
+    AddressRateLimiter.Token token = limiter.admit("a");
+    limiter.onHello(token);
 
-    origins.bar(token.origin());
-    pass(AddressRateLimiter.BARRED_SECONDS - 1);
-    assertThat(silent("a")).isZero();
-    pass(1);
-    assertThat(silent("a")).isPositive();
-    pass(1);
-    assertThat(silent("a")).isEqualTo(1);
+    limiter.ban(token.origin());
+    advanceSeconds(AddressRateLimiter.BAN_SECONDS - 1);
+    assertThat(admitUntilRefused("a")).isZero();
+    advanceSeconds(1);
+    assertThat(admitUntilRefused("a")).isPositive();
+    advanceSeconds(1);
+    assertThat(admitUntilRefused("a")).isEqualTo(1);
   }
 
   @Test
-  void sessionsAreOpenedAtAPace() throws Exception {
-    AddressRateLimiter.Origin origin = origins.admit("a").origin();
+  void sessionOpensAreRateLimited() throws Exception {
+    AddressRateLimiter.Origin origin = limiter.admit("a").origin();
 
-    assertThat(origins.openings(origin, 256)).isZero();
-    assertThat(origins.openings(origin, 100)).isEqualTo(100_000_000);
-    assertThat(origins.openings(origin, 10_000)).isEqualTo(AddressRateLimiter.OPENINGS_AHEAD_NANOS);
-    assertThat(origins.openings(origin, 100)).isEqualTo(200_000_000);
+    assertThat(limiter.reserveSessionOpens(origin, 256)).isZero();
+    assertThat(limiter.reserveSessionOpens(origin, 100)).isEqualTo(100_000_000);
+    assertThat(limiter.reserveSessionOpens(origin, 10_000))
+        .isEqualTo(AddressRateLimiter.MAX_SESSION_BACKLOG_NANOS);
+    assertThat(limiter.reserveSessionOpens(origin, 100)).isEqualTo(200_000_000);
   }
 
   @Test
-  void theAddressesOfOneMachineOfIpv6AreOne() throws Exception {
+  void ipv6AddressesAreGroupedByPrefix() throws Exception {
     assertThat(AddressRateLimiter.name(InetAddress.getByName("2001:db8::1")))
         .isEqualTo(AddressRateLimiter.name(InetAddress.getByName("2001:db8::ff:2")))
         .isEqualTo("2001:0db8:0000:0000::/64");

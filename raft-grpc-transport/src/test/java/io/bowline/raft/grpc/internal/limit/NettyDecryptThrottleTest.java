@@ -10,14 +10,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class NettyDecryptThrottleTest {
-  private final List<Long> rests = new ArrayList<>();
-  private boolean hoards;
+  private final List<Long> pauses = new ArrayList<>();
+  private boolean overThreshold;
   private long now;
 
   /** Each inbound message is a number: the nanoseconds that processing it takes. */
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
-          new NettyDecryptThrottle(() -> hoards, rests::add, () -> now),
+          new NettyDecryptThrottle(() -> overThreshold, pauses::add, () -> now),
           new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext context, Object nanos) {
@@ -26,28 +26,28 @@ class NettyDecryptThrottleTest {
           });
 
   @Test
-  void whoDoesNotHoardNeverRests() {
+  void connectionBelowThresholdIsNotPaused() {
     channel.writeInbound(5_000_000L, 5_000_000L);
 
     assertThat(now).isEqualTo(10_000_000L);
-    assertThat(rests).isEmpty();
+    assertThat(pauses).isEmpty();
   }
 
   @Test
-  void whoHoardsRestsSevenTimesAsLongAsHeWasRead() {
-    hoards = true;
+  void throttledConnectionPausesSevenTimesItsWorkTime() {
+    overThreshold = true;
 
     channel.writeInbound(200_000L, 100_000L, 1_000_000L, 100_000L);
 
-    assertThat(rests).containsExactly(2_100_000L, 7_000_000L);
+    assertThat(pauses).containsExactly(2_100_000L, 7_000_000L);
   }
 
   @Test
-  void aPauseOfTheProcessIsNotHeldAgainstHim() {
-    hoards = true;
+  void pauseIsCappedAfterProcessStall() {
+    overThreshold = true;
 
     channel.writeInbound(1_000_000_000L);
 
-    assertThat(rests).containsExactly(20_000_000L);
+    assertThat(pauses).containsExactly(20_000_000L);
   }
 }

@@ -35,30 +35,30 @@ class ResourcePoolTest {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
   /** A connection with one stream. */
-  private final class Sender implements AcceptedConnection.Wire {
+  private final class Sender implements AcceptedConnection.SocketControl {
     private final AcceptedStream stream;
     private boolean isRead = true;
     private long sent;
 
-    Sender() throws AccessControl.Refused {
-      AcceptedConnection visit =
-          new AcceptedConnection(admission, admission.origins.admit("127.0.0.1"), this);
+    Sender() throws AccessControl.RejectedException {
+      AcceptedConnection connection =
+          new AcceptedConnection(admission, admission.addressLimiter.admit("127.0.0.1"), this);
       stream =
           Objects.requireNonNull(
-              visit.open(admission.clients, new Caller(Caller.Role.CLIENT, "c")));
-      assertThat(stream.greeted()).isTrue();
+              connection.openStream(admission.clients, new Caller(Caller.Role.CLIENT, "c")));
+      assertThat(stream.onHello()).isTrue();
     }
 
     /** Sends frames until reads are paused or the total reaches {@code bytes}. */
     void sendUpTo(long bytes) {
       for (; isRead && sent < bytes; sent += 16_384) {
-        stream.received(16_384);
+        stream.addReceived(16_384);
       }
     }
 
     /** Completes a message of the given size, which releases its bytes. */
     void endMessage(long bytes) {
-      stream.received(-bytes);
+      stream.addReceived(-bytes);
       while (!tasks.isEmpty()) {
         tasks.remove().run();
       }
@@ -75,7 +75,7 @@ class ResourcePoolTest {
     }
 
     @Override
-    public void reads(boolean on) {
+    public void setReading(boolean on) {
       isRead = on;
     }
 
@@ -85,7 +85,7 @@ class ResourcePoolTest {
     }
   }
 
-  private List<Sender> senders(int count) throws AccessControl.Refused {
+  private List<Sender> senders(int count) throws AccessControl.RejectedException {
     timer.close(); // Disable sweeps, so that no connection is evicted.
     List<Sender> all = new ArrayList<>();
     while (all.size() < count) {
@@ -95,7 +95,7 @@ class ResourcePoolTest {
   }
 
   @Test
-  void theSharesOfTheOthersDoNotStopTheOneWhoseTurnItIs() throws AccessControl.Refused {
+  void borrowerCompletesMessageWhileOthersHoldTheirShares() throws AccessControl.RejectedException {
     List<Sender> all = senders(40);
     long message = 48 * MIB;
     all.forEach(
@@ -103,7 +103,7 @@ class ResourcePoolTest {
             sender.sendUpTo(
                 sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
     assertThat(admission.clients.receivedBytes())
-        .isGreaterThan(BUDGET.bytes() + InputBounds.INBOUND_BYTES);
+        .isGreaterThan(BUDGET.bytes() + InputBounds.MAX_INBOUND_BYTES);
 
     for (Sender sender : all) {
       sender.sendUpTo(message);
@@ -116,7 +116,7 @@ class ResourcePoolTest {
   }
 
   @Test
-  void thoseWhoPassTheTurnAroundWithShortMessagesAreBoundedInSum() throws AccessControl.Refused {
+  void totalBytesStayBoundedWhenBorrowersRotate() throws AccessControl.RejectedException {
     List<Sender> all = senders(40);
     all.forEach(sender -> sender.sendUpTo(BUDGET.bytes() / 40));
 
@@ -128,6 +128,6 @@ class ResourcePoolTest {
     }
 
     assertThat(admission.clients.receivedBytes())
-        .isBetween(BUDGET.bytes(), BUDGET.bytes() + InputBounds.INBOUND_BYTES + 2 * MIB);
+        .isBetween(BUDGET.bytes(), BUDGET.bytes() + InputBounds.MAX_INBOUND_BYTES + 2 * MIB);
   }
 }

@@ -16,7 +16,7 @@ class StallDetectorTest {
   private final StallDetector<Integer> detector = new StallDetector<>();
   private final Map<Integer, Sample> pool = new HashMap<>();
 
-  private void line(int length) {
+  private void fillBorrowQueue(int length) {
     pool.put(0, new Sample(State.BORROWING, 0));
     IntStream.range(1, length).forEach(i -> pool.put(i, new Sample(State.PAUSED, 0)));
   }
@@ -32,31 +32,31 @@ class StallDetectorTest {
   }
 
   @Test
-  void aLongLineThatMovesLosesNobody() {
-    line(40);
+  void advancingQueueCausesNoEviction() {
+    fillBorrowQueue(40);
 
-    for (int turn = 0; turn < 40; turn++) {
-      pool.put(turn, new Sample(State.BORROWING, 0));
+    for (int borrower = 0; borrower < 40; borrower++) {
+      pool.put(borrower, new Sample(State.BORROWING, 0));
       assertThat(sweep(StallDetector.MAX_STALLED_SWEEPS - 1)).isEmpty();
-      pool.put(turn, new Sample(State.WITHIN_SHARE, 1));
+      pool.put(borrower, new Sample(State.WITHIN_SHARE, 1));
     }
   }
 
   @Test
-  void ofALineThatStandsOneGoesWithEachSweep() {
-    line(40);
+  void stalledQueueLosesOneConnectionPerSweep() {
+    fillBorrowQueue(40);
 
     assertThat(sweep(StallDetector.MAX_STALLED_SWEEPS)).isEmpty();
     assertThat(sweep(40)).hasSize(40);
   }
 
   @Test
-  void messagesOfOthersDoNotKeepALineThatStands() {
-    line(3);
+  void stalledQueueIsEvictedDespiteProgressElsewhere() {
+    fillBorrowQueue(3);
 
-    for (int mark = 0; mark < StallDetector.MAX_STALLED_SWEEPS + 3; mark++) {
-      pool.put(8, new Sample(State.WITHIN_SHARE, mark));
-      pool.put(9, new Sample(State.NOT_READING, mark));
+    for (int progress = 0; progress < StallDetector.MAX_STALLED_SWEEPS + 3; progress++) {
+      pool.put(8, new Sample(State.WITHIN_SHARE, progress));
+      pool.put(9, new Sample(State.NOT_READING, progress));
       sweep(1);
     }
 
@@ -64,11 +64,11 @@ class StallDetectorTest {
   }
 
   @Test
-  void aLineThatMovesDoesNotKeepOneThatReadsNothing() {
+  void nonReadingConnectionIsEvictedWhileQueueAdvances() {
     pool.put(9, new Sample(State.NOT_READING, 0));
 
-    for (int mark = 0; mark <= StallDetector.MAX_STALLED_SWEEPS; mark++) {
-      pool.put(0, new Sample(State.BORROWING, mark));
+    for (int progress = 0; progress <= StallDetector.MAX_STALLED_SWEEPS; progress++) {
+      pool.put(0, new Sample(State.BORROWING, progress));
       sweep(1);
     }
 

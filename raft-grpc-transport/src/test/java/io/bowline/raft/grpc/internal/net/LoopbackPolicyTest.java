@@ -32,7 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * leaves the machine: remote literals are only validated, and names resolve to the test's server.
  */
 class LoopbackPolicyTest {
-  private final AddressResolverProvider.LookUp systemResolver = AddressResolverProvider.system;
+  private final AddressResolverProvider.HostResolver systemResolver =
+      AddressResolverProvider.system;
   private final List<String> resolvedNames = new CopyOnWriteArrayList<>();
 
   @BeforeEach
@@ -83,10 +84,10 @@ class LoopbackPolicyTest {
     try (CapturedWarnings warnings = new CapturedWarnings();
         TestHost n1 = start("n1");
         TestHost n2 = start("n2")) {
-      n1.knows(n2);
+      n1.setPeers(n2);
 
       await().until(() -> !n1.connected.isEmpty());
-      assertThat(warnings.of("node n1", "neither TLS nor plaintext")).hasSize(1);
+      assertThat(warnings.containing("node n1", "neither TLS nor plaintext")).hasSize(1);
       assertThat(resolvedNames).doesNotContain("localhost");
     }
   }
@@ -98,7 +99,7 @@ class LoopbackPolicyTest {
         TestHost n2 = start("n2")) {
       n1.transport.peers(TestHost.GROUP, Map.of(n2.id, List.of(remoteName(n2))));
 
-      await().until(() -> !warnings.of(remoteName(n2), "not a loopback address").isEmpty());
+      await().until(() -> !warnings.containing(remoteName(n2), "not a loopback address").isEmpty());
       assertThat(resolvedNames).doesNotContain("remote.test");
       assertThat(n2.connected).isEmpty();
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
  * Tests batching, closing and failure handling. A failed buffer must never keep accepting items.
  */
 class StreamSendBufferTest {
-  private static final class Exit implements StreamSendBuffer.Exit<String> {
+  private static final class RecordingSink implements StreamSendBuffer.Sink<String> {
     final List<String> sent = new ArrayList<>();
     final List<Throwable> failures = new ArrayList<>();
 
@@ -35,71 +35,72 @@ class StreamSendBufferTest {
     }
 
     @Override
-    public void failed(Throwable why) {
+    public void onFailure(Throwable why) {
       failures.add(why);
     }
   }
 
-  private final Exit exit = new Exit();
-  private final StreamSendBuffer<String> outbox =
-      new StreamSendBuffer<>(1_000, 1_000, String::length, exit);
+  private final RecordingSink sink = new RecordingSink();
+  private final StreamSendBuffer<String> sendBuffer =
+      new StreamSendBuffer<>(1_000, 1_000, String::length, sink);
 
   @Test
-  void whateverIsThrownWhileAMessageIsEncodedEndsTheStream() {
+  void anyThrowableDuringEncodingClosesBuffer() {
     for (String thrown : List.of("error", "memory", "exception")) {
-      Exit bad = new Exit();
-      StreamSendBuffer<String> box = new StreamSendBuffer<>(1_000, 1_000, String::length, bad);
-      box.offer("before");
+      RecordingSink bad = new RecordingSink();
+      StreamSendBuffer<String> buffer = new StreamSendBuffer<>(1_000, 1_000, String::length, bad);
+      buffer.offer("before");
 
-      box.offer(thrown);
+      buffer.offer(thrown);
 
       assertThat(bad.sent).containsExactly("before");
       assertThat(bad.failures)
           .singleElement()
           .returns("while it is encoded", Throwable::getMessage);
-      assertThat(box.offer("after")).as("offer accepted after %s", thrown).isFalse();
-      assertThat(box.abandon(() -> {})).as("buffer is still open").isFalse();
+      assertThat(buffer.offer("after")).as("offer accepted after %s", thrown).isFalse();
+      assertThat(buffer.abandon(() -> {})).as("buffer is still open").isFalse();
     }
   }
 
   @Test
-  void littleWaitsForTheEndOfABurstAndMuchDoesNot() {
-    StreamSendBuffer<String> box = new StreamSendBuffer<>(1 << 20, 1 << 20, String::length, exit);
+  void smallItemsAreDeferredAndLargeItemsFlush() {
+    StreamSendBuffer<String> buffer =
+        new StreamSendBuffer<>(1 << 20, 1 << 20, String::length, sink);
     DeferredWakeups.run(
         () -> {
-          box.offer("little");
-          assertThat(exit.sent).isEmpty();
-          box.offer("x".repeat(100_000));
-          assertThat(exit.sent).hasSize(2);
-          box.offer("last");
+          buffer.offer("little");
+          assertThat(sink.sent).isEmpty();
+          buffer.offer("x".repeat(100_000));
+          assertThat(sink.sent).hasSize(2);
+          buffer.offer("last");
         });
 
-    assertThat(exit.sent).hasSize(3).endsWith("last");
+    assertThat(sink.sent).hasSize(3).endsWith("last");
   }
 
   @Test
-  void whatIsDroppedIsNotSentAndWhatComesAfterwardsIs() {
-    outbox.hold();
-    outbox.offer("dropped");
-    outbox.drop();
-    outbox.add(List.of("last words"));
-    outbox.release();
+  void clearDiscardsOnlyQueuedItems() {
+    sendBuffer.hold();
+    sendBuffer.offer("dropped");
+    sendBuffer.clear();
+    sendBuffer.add(List.of("last words"));
+    sendBuffer.release();
 
-    assertThat(exit.sent).containsExactly("last words");
-    assertThat(outbox.queuedBytes()).isZero();
+    assertThat(sink.sent).containsExactly("last words");
+    assertThat(sendBuffer.queuedBytes()).isZero();
   }
 
   @Test
-  void aBoxThatEndsSendsWhatWaitsAndIsEndedOnce() {
+  void finishFlushesQueueAndRunsOnlyFirstAction() {
     List<String> ends = new ArrayList<>();
-    outbox.hold();
-    outbox.offer("waits");
+    sendBuffer.hold();
+    sendBuffer.offer("waits");
 
-    assertThat(outbox.finish(() -> ends.add("first"))).isTrue();
-    assertThat(outbox.finish(() -> ends.add("second"))).isTrue();
-    outbox.release();
+    assertThat(sendBuffer.finish(() -> ends.add("first"))).isTrue();
+    assertThat(sendBuffer.finish(() -> ends.add("second"))).isTrue();
+    sendBuffer.release();
 
-    assertThat(exit.sent).containsExactly("waits");
+    assertThat(sink.sent).containsExactly("waits");
     assertThat(ends).containsExactly("first");
   }
 }

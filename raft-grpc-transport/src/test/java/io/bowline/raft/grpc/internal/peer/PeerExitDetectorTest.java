@@ -32,11 +32,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class PeerExitDetectorTest {
   /** A proxy that can close its connections as the kernel does when a process dies. */
-  private static final class Wire implements AutoCloseable {
+  private static final class BreakableLink implements AutoCloseable {
     final Queue<Socket> accepted = new ConcurrentLinkedQueue<>();
     private final TcpProxy relay;
 
-    Wire(TestHost from, TestHost to) throws IOException {
+    BreakableLink(TestHost from, TestHost to) throws IOException {
       relay = new TcpProxy(to.transport.address(), accepted::add);
       from.transport.peers(TestHost.GROUP, Map.of(to.id, List.of(relay.address())));
     }
@@ -66,19 +66,19 @@ class PeerExitDetectorTest {
     }
   }
 
-  private static void soon(Callable<Boolean> condition) {
+  private static void awaitCondition(Callable<Boolean> condition) {
     await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(2)).until(condition);
   }
 
-  private static void connected(TestHost from, TestHost to) {
-    soon(
+  private static void awaitConnected(TestHost from, TestHost to) {
+    awaitCondition(
         () ->
             !from.connected.isEmpty()
                 && from.send(to, new Message.PreVote(from.id, 1, EntryId.ZERO)));
-    soon(() -> !to.received.isEmpty());
+    awaitCondition(() -> !to.received.isEmpty());
   }
 
-  private static void staysWithoutHint(TestHost host) {
+  private static void assertNoExitReported(TestHost host) {
     await()
         .pollInterval(Duration.ofMillis(10))
         .during(Duration.ofMillis(200))
@@ -87,113 +87,114 @@ class PeerExitDetectorTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aControlStreamThatIsResetOrClosedIsTold(boolean byReset) throws IOException {
+  void resetOrClosedControlStreamReportsExit(boolean byReset) throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         TestHost n2 = TestHost.start("n2").serve();
-        Wire there = new Wire(n1, n2)) {
-      connected(n1, n2);
+        BreakableLink there = new BreakableLink(n1, n2)) {
+      awaitConnected(n1, n2);
       assertThat(n1.gone).isEmpty();
 
       there.cut(byReset);
 
-      soon(() -> !n1.gone.isEmpty());
+      awaitCondition(() -> !n1.gone.isEmpty());
       assertThat(n1.gone).containsExactly(new TestHost.Gone(TestHost.GROUP, n2.id, 1, 0));
     }
   }
 
   @Test
-  void theHintWaitsForTheLastStreamThatThePeerHasDialled() throws IOException {
+  void exitIsReportedAfterLastInboundStreamCloses() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         TestHost n2 = TestHost.start("n2").serve();
-        Wire there = new Wire(n1, n2);
-        Wire back = new Wire(n2, n1)) {
-      connected(n1, n2);
-      connected(n2, n1);
+        BreakableLink there = new BreakableLink(n1, n2);
+        BreakableLink back = new BreakableLink(n2, n1)) {
+      awaitConnected(n1, n2);
+      awaitConnected(n2, n1);
 
       there.stop();
-      soon(() -> n1.closed.size() == 2);
-      staysWithoutHint(n1);
+      awaitCondition(() -> n1.closed.size() == 2);
+      assertNoExitReported(n1);
       assertThat(n2.send(n1, new Message.PreVote(n2.id, 2, EntryId.ZERO))).isTrue();
-      soon(() -> n1.received.size() == 2);
+      awaitCondition(() -> n1.received.size() == 2);
       back.stop();
 
-      soon(() -> !n1.gone.isEmpty());
+      awaitCondition(() -> !n1.gone.isEmpty());
       assertThat(n1.gone.element().receivedBefore()).isEqualTo(2);
     }
   }
 
   @Test
-  void aControlStreamThatIsBackTakesItsHintBack() throws IOException {
+  void reconnectCancelsPendingExitReport() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         TestHost n2 = TestHost.start("n2").serve();
-        Wire there = new Wire(n1, n2);
-        Wire back = new Wire(n2, n1)) {
-      connected(n1, n2);
-      connected(n2, n1);
+        BreakableLink there = new BreakableLink(n1, n2);
+        BreakableLink back = new BreakableLink(n2, n1)) {
+      awaitConnected(n1, n2);
+      awaitConnected(n2, n1);
       there.cut(true);
-      soon(() -> n1.opened.size() == 4);
+      awaitCondition(() -> n1.opened.size() == 4);
 
       back.stop();
 
-      soon(() -> n1.closed.size() == 4);
-      staysWithoutHint(n1);
+      awaitCondition(() -> n1.closed.size() == 4);
+      assertNoExitReported(n1);
     }
   }
 
   @Test
-  void aPeerThatClosesIsToldToEachOfItsGroupsAndEachRefusedDialAgain() throws IOException {
+  void exitIsReportedPerGroupAndPerRefusedReconnect() throws IOException {
     GroupId second = GroupId.of("second");
     try (TestHost n1 =
         TestHost.start("n1").serve().serve(second, 1).serve(GroupId.of("without"), 1)) {
       try (TestHost n2 = TestHost.start("n2").serve().serve(second, 1)) {
-        n1.knows(n2).transport.peers(second, Map.of(n2.id, List.of(n2.transport.address())));
-        connected(n1, n2);
-        connected(n2.knows(n1), n1);
+        n1.setPeers(n2).transport.peers(second, Map.of(n2.id, List.of(n2.transport.address())));
+        awaitConnected(n1, n2);
+        awaitConnected(n2.setPeers(n1), n1);
       }
 
-      soon(() -> n1.gone.size() >= 4);
+      awaitCondition(() -> n1.gone.size() >= 4);
 
-      List<TestHost.Gone> told = List.copyOf(n1.gone);
-      assertThat(told.subList(0, 2))
+      List<TestHost.Gone> reports = List.copyOf(n1.gone);
+      assertThat(reports.subList(0, 2))
           .extracting(TestHost.Gone::group)
           .containsExactlyInAnyOrder(TestHost.GROUP, second);
-      assertThat(told).extracting(TestHost.Gone::peer).containsOnly(NodeId.of("n2"));
-      assertThat(told.get(0).connection()).isEqualTo(1);
-      assertThat(told.get(2).connection()).isGreaterThan(1);
+      assertThat(reports).extracting(TestHost.Gone::peer).containsOnly(NodeId.of("n2"));
+      assertThat(reports.get(0).connection()).isEqualTo(1);
+      assertThat(reports.get(2).connection()).isGreaterThan(1);
     }
   }
 
   @Test
-  void whatEitherSideEndsWithAReasonIsNoHint() throws IOException {
+  void gracefulCloseIsNotAnExit() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         TestHost n2 = TestHost.start("n2").serve()) {
-      connected(n1.knows(n2), n2);
+      awaitConnected(n1.setPeers(n2), n2);
 
       n1.transport.reset(TestHost.GROUP, n2.peer(TestHost.GROUP), "reset by the connecting side");
-      soon(() -> n1.connected.size() == 2 && n1.send(n2, new Message.TimeoutNow(n1.id, 1)));
+      awaitCondition(
+          () -> n1.connected.size() == 2 && n1.send(n2, new Message.TimeoutNow(n1.id, 1)));
       n2.transport.reset(TestHost.GROUP, n1.peer(TestHost.GROUP), "reset by the accepting side");
-      soon(() -> n1.connected.size() == 3);
-      n1.knows();
+      awaitCondition(() -> n1.connected.size() == 3);
+      n1.setPeers();
 
-      staysWithoutHint(n1);
+      assertNoExitReported(n1);
     }
   }
 
   @Test
-  void aRefusedHandshakeIsNoHint() throws IOException {
+  void refusedHandshakeIsNotAnExit() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         TestHost n2 =
             TestHost.start("n2", "127.0.0.1:0", ClusterId.of("other"), TestHost.MAX_MESSAGE_BYTES)
                 .serve();
-        Wire there = new Wire(n1, n2)) {
-      soon(() -> there.accepted.size() > 4);
+        BreakableLink there = new BreakableLink(n1, n2)) {
+      awaitCondition(() -> there.accepted.size() > 4);
 
       assertThat(n1.gone).isEmpty();
     }
   }
 
   @Test
-  void aConnectionThatEndsBeforeAnyHelloIsNoHint() throws IOException {
+  void closeBeforeHelloIsNotAnExit() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         ServerSocket mute = new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"))) {
       n1.transport.peers(
@@ -209,7 +210,7 @@ class PeerExitDetectorTest {
 
   /** Uses the real error messages of gRPC's keepalive and of the kernel. */
   @Test
-  void silenceIsNoHint() {
+  void timeoutIsNotAnExit() {
     Status failed = Status.UNAVAILABLE.withDescription("io exception");
 
     assertThat(

@@ -19,19 +19,19 @@ class ConnectionKindProperties {
   }
 
   @Property(tries = 200)
-  void whatIsCalledAReplyTravelsAsOne(@ForAll("messages") Message message) {
+  void isReplyMatchesTypeName(@ForAll("messages") Message message) {
     String name = message.getClass().getSimpleName();
 
     assertThat(ConnectionKind.isReply(message)).as(name).isEqualTo(name.endsWith("Reply"));
   }
 
   @Property(tries = 200)
-  void anAnswerIsOfTheSameKindAsItsQuestion(
+  void replyUsesSameConnectionKindAsRequest(
       @ForAll("messages") Message one, @ForAll("messages") Message other) {
-    String answer = one.getClass().getSimpleName();
-    String question = other.getClass().getSimpleName();
-    if (answer.endsWith("Reply") && question.contains(answer.replace("Reply", ""))) {
-      assertThat(ConnectionKind.of(one)).as(answer).isEqualTo(ConnectionKind.of(other));
+    String reply = one.getClass().getSimpleName();
+    String request = other.getClass().getSimpleName();
+    if (reply.endsWith("Reply") && request.contains(reply.replace("Reply", ""))) {
+      assertThat(ConnectionKind.of(one)).as(reply).isEqualTo(ConnectionKind.of(other));
     }
   }
 }

@@ -50,14 +50,14 @@ class DecoderBoundsTest {
     for (String line : Files.readAllLines(GOLDEN)) {
       String name = line.substring(0, line.indexOf(':'));
       byte[] bytes = HexFormat.of().parseHex(line.substring(name.length() + 2));
-      Message whole =
+      Message original =
           name.startsWith("ClientBatch")
               ? ClientBatch.parseFrom(bytes)
               : name.startsWith("ReplyBatch")
                   ? ReplyBatch.parseFrom(bytes)
                   : PeerBatch.parseFrom(bytes);
-      for (Message bent : bend(whole)) {
-        assertThatThrownBy(() -> decode(bent)).as("%s", bent).isInstanceOf(IOException.class);
+      for (Message mutated : outOfRangeVariants(original)) {
+        assertThatThrownBy(() -> decode(mutated)).as("%s", mutated).isInstanceOf(IOException.class);
         refused++;
       }
     }
@@ -75,49 +75,50 @@ class DecoderBoundsTest {
   }
 
   /** Returns copies of the message, each with one field out of range. */
-  private static List<Message> bend(Message whole) {
-    List<Message> bent = new ArrayList<>();
-    for (FieldDescriptor field : whole.getDescriptorForType().getFields()) {
+  private static List<Message> outOfRangeVariants(Message original) {
+    List<Message> mutated = new ArrayList<>();
+    for (FieldDescriptor field : original.getDescriptorForType().getFields()) {
       if (field.isRepeated()) {
-        for (int i = 0; i < whole.getRepeatedFieldCount(field); i++) {
+        for (int i = 0; i < original.getRepeatedFieldCount(field); i++) {
           int at = i;
-          if (whole.getRepeatedField(field, i) instanceof Message part) {
-            bend(part)
-                .forEach(p -> bent.add(whole.toBuilder().setRepeatedField(field, at, p).build()));
+          if (original.getRepeatedField(field, i) instanceof Message part) {
+            outOfRangeVariants(part)
+                .forEach(
+                    p -> mutated.add(original.toBuilder().setRepeatedField(field, at, p).build()));
           }
         }
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
-        if (whole.hasField(field)) {
-          bend((Message) whole.getField(field))
-              .forEach(p -> bent.add(whole.toBuilder().setField(field, p).build()));
+        if (original.hasField(field)) {
+          outOfRangeVariants((Message) original.getField(field))
+              .forEach(p -> mutated.add(original.toBuilder().setField(field, p).build()));
         }
       } else if (field.getType() == FieldDescriptor.Type.UINT64
-          && (!field.hasPresence() || whole.hasField(field))) {
+          && (!field.hasPresence() || original.hasField(field))) {
         for (long value : new long[] {1L << 62, Long.MAX_VALUE, -1, Long.MIN_VALUE}) {
-          if (isLookedAt(whole)) {
-            bent.add(whole.toBuilder().setField(field, value).build());
+          if (isValidated(original)) {
+            mutated.add(original.toBuilder().setField(field, value).build());
           }
         }
       }
     }
-    return bent;
+    return mutated;
   }
 
   /** Returns false for packets without a term, such as handshakes, whose term field is ignored. */
-  private static boolean isLookedAt(Message whole) {
-    return !(whole instanceof PeerPacket packet) || packet.getTerm() != 0;
+  private static boolean isValidated(Message original) {
+    return !(original instanceof PeerPacket packet) || packet.getTerm() != 0;
   }
 
   @Test
-  void theLargestNumberIsTaken() throws IOException {
-    long most = (1L << 62) - 1;
+  void acceptsMaximumNumber() throws IOException {
+    long max = (1L << 62) - 1;
     PeerPacket packet =
         PeerPacket.newBuilder()
-            .setTerm(most)
-            .setHeartbeat(Heartbeat.newBuilder().setRound(most).setCommit(most))
+            .setTerm(max)
+            .setHeartbeat(Heartbeat.newBuilder().setRound(max).setCommit(max))
             .build();
 
-    assertThat(decode(packet)).singleElement().asString().contains("term=" + most);
+    assertThat(decode(packet)).singleElement().asString().contains("term=" + max);
   }
 
   @Test
@@ -131,7 +132,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void packetsRunsAndRequestsAreCounted() {
+  void packetRunAndRequestCountsAreLimited() {
     PeerBatch.Builder packets = PeerBatch.newBuilder();
     ClientBatch.Builder requests = ClientBatch.newBuilder();
     AppendReply.Builder runs = AppendReply.newBuilder();
@@ -153,7 +154,7 @@ class DecoderBoundsTest {
 
   /** An empty term run takes two bytes on the wire but forty in memory. */
   @Test
-  void whatAPacketMayTakeIsKnownBeforeItIsRead() {
+  void packetSizeIsCheckedBeforeParsing() {
     AppendReply.Builder runs = AppendReply.newBuilder();
     for (int i = 0; i <= 8_192; i++) {
       runs.addRuns(TermRun.getDefaultInstance());
@@ -164,7 +165,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void aRaftMessageBeforeTheHelloIsNotEvenRead() {
+  void rejectsRaftMessageBeforeHello() {
     byte[] early = batch(PeerPacket.newBuilder().setPreVote(PreVote.getDefaultInstance()).build());
 
     assertThatThrownBy(() -> PeerBatchCodec.decode(early, null))
@@ -172,7 +173,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void namesAndReasonsAreCutBeforeTheyAreQuoted() throws IOException {
+  void namesAndReasonsAreSanitized() throws IOException {
     String flood = "x\n".repeat(1_000_000).substring(0, 100_000);
     PeerPacket hello =
         PeerPacket.newBuilder().setNodeHello(NodeHello.newBuilder().setNode(flood)).build();
@@ -189,7 +190,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void aFoundingRecordThatCannotBeReadEndsTheStream() {
+  void rejectsMalformedBootstrapRecord() {
     for (int bytes = 1; bytes < 40; bytes++) {
       GroupHello.Builder hello = GroupHello.newBuilder().setGroup("g").setNumber(1);
       hello.getSelfBuilder().setFounding(1).setRecord(ByteString.copyFrom(new byte[bytes]));

@@ -57,31 +57,31 @@ class HelloValidatorTest {
   }
 
   @Test
-  void theWrongClusterIsRefusedWithAReasonThatBothSidesLogOnce() throws IOException {
+  void wrongClusterIsRefusedAndLoggedOncePerSide() throws IOException {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2", ClusterId.of("other"), TestHost.MAX_MESSAGE_BYTES).serve();
 
-    n1.knows(n2);
+    n1.setPeers(n2);
 
     String reason = "n1 belongs to cluster 'test', but n2 belongs to cluster 'other'";
-    await().until(() -> warnings.of("refused a peer", reason).size() == 1);
-    await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused by a peer", reason).size() == 1);
     clock.advanceGradually(SEVERAL_ATTEMPTS);
-    assertThat(warnings.of(reason)).hasSize(2);
+    assertThat(warnings.containing(reason)).hasSize(2);
     assertThat(n1.send(n2, vote(n1))).isFalse();
     assertThat(n1.connected).isEmpty();
   }
 
   @Test
-  void whoAnswersInPlaceOfAnotherIsRefused() throws IOException {
+  void unexpectedNodeIdIsRefused() throws IOException {
     TestHost n1 = start("n1").serve();
     TestHost n3 = start("n3").serve();
 
     n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n2"), List.of(n3.transport.address())));
 
     String reason = "expected n2 but reached n3";
-    await().until(() -> warnings.of("refused a peer", reason).size() == 1);
-    await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused by a peer", reason).size() == 1);
     assertThat(
             n1.transport.send(
                 TestHost.GROUP,
@@ -91,12 +91,12 @@ class HelloValidatorTest {
   }
 
   @Test
-  void aNodeThatFindsItselfAtAPeersAddressRefuses() throws IOException {
+  void connectionToSelfIsRefused() throws IOException {
     TestHost n1 = start("n1").serve();
 
     n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n2"), List.of(n1.transport.address())));
 
-    await().until(() -> !warnings.of("both sides have node ID n1").isEmpty());
+    await().until(() -> !warnings.containing("both sides have node ID n1").isEmpty());
   }
 
   @Test
@@ -119,66 +119,66 @@ class HelloValidatorTest {
   }
 
   @Test
-  void aStrangerToTheGroupIsRefusedWithAReasonThatBothSidesLogOnce() throws IOException {
+  void nonMemberIsRefusedAndLoggedOncePerSide() throws IOException {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
     String reason = "n1 is not a member of main";
-    n2.judge = directory -> reason;
+    n2.refusalPolicy = directory -> reason;
 
-    n1.knows(n2);
+    n1.setPeers(n2);
 
-    await().until(() -> warnings.of("refused a peer", reason).size() == 1);
-    await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused by a peer", reason).size() == 1);
     clock.advanceGradually(SEVERAL_ATTEMPTS);
-    assertThat(warnings.of(reason)).hasSize(2);
+    assertThat(warnings.containing(reason)).hasSize(2);
     assertThat(n1.send(n2, vote(n1))).isFalse();
     assertThat(n1.connected).isEmpty();
   }
 
   @Test
-  void whoeverIsRefusedIsWelcomeWhenTheReasonIsGone() throws IOException {
+  void refusedHandshakeIsRetriedUntilAccepted() throws IOException {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
-    n2.judge = directory -> "not yet";
-    n1.knows(n2);
-    await().until(() -> !warnings.of("refused by a peer", "not yet").isEmpty());
+    n2.refusalPolicy = directory -> "not yet";
+    n1.setPeers(n2);
+    await().until(() -> !warnings.containing("refused by a peer", "not yet").isEmpty());
 
-    n2.judge = directory -> null;
+    n2.refusalPolicy = directory -> null;
 
     clock.advanceUntil(() -> !n1.connected.isEmpty());
     clock.advanceUntil(() -> n1.send(n2, vote(n1)));
   }
 
   @Test
-  void theDiallerRefusesAsWell() throws IOException {
+  void connectingSideCanRefuseHandshake() throws IOException {
     TestHost n1 = start("n1").serve();
     TestHost n2 = start("n2").serve();
     String reason = "start counter 1 is under 5: a restored copy";
-    n1.judge = directory -> directory.start().counter() < 5 ? reason : null;
+    n1.refusalPolicy = directory -> directory.start().counter() < 5 ? reason : null;
 
-    n1.knows(n2);
+    n1.setPeers(n2);
 
-    await().until(() -> warnings.of("refused a peer", reason).size() == 1);
-    await().until(() -> warnings.of("refused by a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused a peer", reason).size() == 1);
+    await().until(() -> warnings.containing("refused by a peer", reason).size() == 1);
     assertThat(n1.connected).isEmpty();
     // The refused node cannot send replies either.
     assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1))).isFalse();
   }
 
   @Test
-  void aRestoredCopyNeverTakesTheRepliesOfTheRealOne() throws IOException {
+  void restoredCopyDoesNotReceiveOriginalsReplies() throws IOException {
     TestHost n2 = start("n2").serve();
-    n2.judge = directory -> directory.start().counter() < 5 ? "a restored copy" : null;
+    n2.refusalPolicy = directory -> directory.start().counter() < 5 ? "a restored copy" : null;
     TestHost real = start("n1");
     real.serve(TestHost.GROUP, 5);
-    real.knows(n2);
+    real.setPeers(n2);
     await().until(() -> real.send(n2, vote(real)));
     TestHost copy = start("n1");
     copy.serve(TestHost.GROUP, 4);
 
-    copy.knows(n2);
+    copy.setPeers(n2);
 
-    await().until(() -> !warnings.of("refused by a peer", "a restored copy").isEmpty());
+    await().until(() -> !warnings.containing("refused by a peer", "a restored copy").isEmpty());
     assertThat(n2.send(real, new Message.PreVoteReply(n2.id, 1, true))).isTrue();
     await().until(() -> real.messages().size() == 1);
     assertThat(copy.received).isEmpty();
@@ -186,12 +186,12 @@ class HelloValidatorTest {
   }
 
   @Test
-  void aGroupThatIsServedLaterIsGreetedThen() throws IOException {
+  void handshakeCompletesWhenGroupOpensLater() throws IOException {
     TestHost n1 = start("n1").serve();
     TestHost n2 = start("n2");
-    n1.knows(n2);
+    n1.setPeers(n2);
     TestHost n3 = start("n3").serve();
-    n1.knows(n2, n3);
+    n1.setPeers(n2, n3);
     await().until(() -> n1.connected.size() == 1);
     assertThat(n1.send(n2, vote(n1))).isFalse();
 
@@ -199,7 +199,7 @@ class HelloValidatorTest {
 
     await().until(() -> n1.send(n2, vote(n1)));
     await().until(() -> n2.messages().size() == 1);
-    assertThat(warnings.of("refused")).isEmpty();
+    assertThat(warnings.containing("refused")).isEmpty();
   }
 
   /**
@@ -208,7 +208,7 @@ class HelloValidatorTest {
    */
   @Test
   @Tag("slow")
-  void aGroupThatOpensInTheInstantItIsAskedForIsGreeted() throws IOException {
+  void handshakeCompletesWhenGroupOpensConcurrently() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     GroupId other = GroupId.of("keeps-the-connections");
@@ -221,24 +221,24 @@ class HelloValidatorTest {
       CompletableFuture<Void> opening = new CompletableFuture<>();
       n2.transport.closeGroup(TestHost.GROUP);
       n1.transport.closeGroup(TestHost.GROUP);
-      Thread opener = new Thread(() -> openWhenAsked(n2, start, opening), "opener");
+      Thread opener = new Thread(() -> openAfterDelay(n2, start, opening), "opener");
       opener.start();
       n1.serve(TestHost.GROUP, round);
-      n1.knows(n2);
+      n1.setPeers(n2);
 
       await()
           .alias("round " + round)
           .pollInterval(Duration.ofMillis(2))
           .until(
               () ->
-                  n1.connected.stream().anyMatch(c -> c.directory().start().counter() == start)
+                  n1.connected.stream().anyMatch(c -> c.replicaState().start().counter() == start)
                       && n1.send(n2, vote(n1)));
       opening.join();
     }
   }
 
   /** Opens the group slightly later in each round, to cover different timings of the race. */
-  private static void openWhenAsked(TestHost host, int round, CompletableFuture<Void> opened) {
+  private static void openAfterDelay(TestHost host, int round, CompletableFuture<Void> opened) {
     long until = System.nanoTime() + round * 5_000L;
     while (System.nanoTime() < until) {
       Thread.onSpinWait();
@@ -255,7 +255,7 @@ class HelloValidatorTest {
     n2.serve(second, 3);
     n2.serve();
     n1.serve(second, 2);
-    n1.knows(n2);
+    n1.setPeers(n2);
     n1.transport.peers(second, Map.of(n2.id, List.of(n2.transport.address())));
     await().until(() -> n1.connected.size() == 2);
 
@@ -267,10 +267,10 @@ class HelloValidatorTest {
   }
 
   @Test
-  void aClosedGroupPassesNoMessageAndARestartedOneIsConnectedAnew() throws IOException {
+  void closedGroupDisconnectsAndReconnectsWhenReopened() throws IOException {
     TestHost n1 = start("n1").serve();
     TestHost n2 = start("n2").serve();
-    n1.knows(n2);
+    n1.setPeers(n2);
     await().until(() -> n1.connected.size() == 1);
     await().until(() -> n1.send(n2, vote(n1)));
 
@@ -280,16 +280,16 @@ class HelloValidatorTest {
 
     await().until(() -> n1.connected.size() == 2);
     assertThat(n1.connected)
-        .extracting(c -> c.directory().start().counter())
+        .extracting(c -> c.replicaState().start().counter())
         .containsExactly(1L, 2L);
     await().until(() -> n1.send(n2, vote(n1)));
   }
 
   @Test
-  void whatCannotBeMeantEndsTheStreamAndIsToldAtBothEnds() throws IOException {
+  void inconsistentMessageClosesStreamAndIsLoggedOnBothSides() throws IOException {
     TestHost n1 = start("n1").serve();
     TestHost n2 = start("n2").serve();
-    n1.knows(n2);
+    n1.setPeers(n2);
     await().until(() -> n1.send(n2, vote(n1)));
     await().until(() -> n2.received.size() == 1);
 
@@ -299,9 +299,10 @@ class HelloValidatorTest {
         .until(
             () ->
                 !warnings
-                    .of("invalid message from a peer", "a later term than the message")
+                    .containing("invalid message from a peer", "a later term than the message")
                     .isEmpty());
-    await().until(() -> !warnings.of("peer gone", "a later term than the message").isEmpty());
+    await()
+        .until(() -> !warnings.containing("peer gone", "a later term than the message").isEmpty());
     assertThat(n2.received).hasSize(1);
     await().until(() -> n1.send(n2, vote(n1)));
   }

@@ -57,13 +57,13 @@ final class RecordArbitraries {
     }
     Class<?> raw = (Class<?>) type;
     if (raw == long.class) {
-      return Arbitraries.longs().between(0, InputBounds.LARGEST);
+      return Arbitraries.longs().between(0, InputBounds.MAX_NUMBER);
     } else if (raw == int.class) {
       return Arbitraries.integers().between(0, Integer.MAX_VALUE);
     } else if (raw == boolean.class) {
       return Arbitraries.of(true, false);
     } else if (raw == String.class) {
-      return Arbitraries.strings().ofMinLength(1).ofMaxLength(100).map(InputBounds::text);
+      return Arbitraries.strings().ofMinLength(1).ofMaxLength(100).map(InputBounds::sanitize);
     } else if (raw == NodeId.class) {
       return NAMES.map(NodeId::of);
     } else if (raw == GroupId.class) {
@@ -82,15 +82,15 @@ final class RecordArbitraries {
           Founding.written(RECORD),
           Founding.complete(RECORD));
     } else if (raw == StartPair.class) {
-      return Combinators.combine(ordinals(), Arbitraries.longs()).as(StartPair::new);
+      return Combinators.combine(positiveNumbers(), Arbitraries.longs()).as(StartPair::new);
     } else if (raw == ReadMode.AtMostOld.class) {
       return Arbitraries.longs()
           .between(1, Duration.ofDays(365).toNanos())
           .map(ReadMode.AtMostOld::new);
-    } else if (raw == Packet.Said.class) {
+    } else if (raw == Packet.Handshake.class) {
       return Combinators.combine(
               Arbitraries.integers().between(1, InputBounds.MAX_GROUPS), any(GroupWord.class))
-          .as((number, word) -> new Packet.Said(number, (GroupWord) word));
+          .as((number, handshake) -> new Packet.Handshake(number, (GroupWord) handshake));
     } else if (raw == Message.AppendEntries.class) {
       return append();
     } else if (raw.isSealed()) {
@@ -102,8 +102,8 @@ final class RecordArbitraries {
     throw new AssertionError("no generator for " + raw + ": add one to RecordArbitraries");
   }
 
-  private static Arbitrary<Long> ordinals() {
-    return Arbitraries.longs().between(1, InputBounds.LARGEST);
+  private static Arbitrary<Long> positiveNumbers() {
+    return Arbitraries.longs().between(1, InputBounds.MAX_NUMBER);
   }
 
   /**
@@ -112,11 +112,11 @@ final class RecordArbitraries {
   private static Arbitrary<Message.AppendEntries> append() {
     return Combinators.combine(
             NAMES.map(NodeId::of),
-            Arbitraries.longs().between(1L << 40, InputBounds.LARGEST),
+            Arbitraries.longs().between(1L << 40, InputBounds.MAX_NUMBER),
             Arbitraries.integers().between(0, Integer.MAX_VALUE),
             Arbitraries.longs().between(0, 1L << 40),
             batch(),
-            ordinals())
+            positiveNumbers())
         .as(
             (from, term, replication, before, entries, commit) ->
                 new Message.AppendEntries(
@@ -134,7 +134,7 @@ final class RecordArbitraries {
       boolean isNumber =
           GroupWord.class.isAssignableFrom(type)
               && List.of("number", "index").contains(component.getName());
-      Arbitrary<?> value = isNumber ? ordinals() : any(component.getGenericType());
+      Arbitrary<?> value = isNumber ? positiveNumbers() : any(component.getGenericType());
       values.add(value.asGeneric());
       types.add(component.getType());
     }

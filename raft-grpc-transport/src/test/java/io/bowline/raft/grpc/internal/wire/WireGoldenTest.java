@@ -72,12 +72,12 @@ class WireGoldenTest {
             .build();
     return List.of(
         new Packet.NodeHello(2, node, 2),
-        new Packet.Said(1, new GroupWord.Hello(GROUP, 7, directory(Founding.FRESH))),
-        new Packet.Said(
-            2, new GroupWord.Answer(GROUP, 7, directory(Founding.complete(RECORD)), remembered)),
-        new Packet.Said(2, new GroupWord.TooOld(GROUP, 7, 2, 3)),
-        new Packet.Said(1, new GroupWord.Confirm(GROUP, 7, remembered)),
-        new Packet.Said(2, new GroupWord.Confirmed(GROUP, 7)),
+        new Packet.Handshake(1, new GroupWord.Hello(GROUP, 7, replicaState(Founding.FRESH))),
+        new Packet.Handshake(
+            2, new GroupWord.Answer(GROUP, 7, replicaState(Founding.complete(RECORD)), remembered)),
+        new Packet.Handshake(2, new GroupWord.TooOld(GROUP, 7, 2, 3)),
+        new Packet.Handshake(1, new GroupWord.Confirm(GROUP, 7, remembered)),
+        new Packet.Handshake(2, new GroupWord.Confirmed(GROUP, 7)),
         new Packet.Refused(GROUP, "a stranger", false),
         raft(new Message.PreVote(N1, 6, LAST)),
         raft(new Message.PreVoteReply(N1, 6, true)),
@@ -105,13 +105,13 @@ class WireGoldenTest {
         raft(new Message.ReleaseReply(N1, 6)),
         raft(new Message.ReadIndex(N1, 6, 77)),
         raft(new Message.ReadIndexReply(N1, 6, 77, 299)),
-        new Packet.Said(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)),
+        new Packet.Handshake(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)),
         raft(new Message.Rest(N1, 6, 2, 77, 299)),
         raft(new Message.RestReply(N1, 6, 77)),
-        new Packet.Word(Payload.of(new byte[] {1, 2, 3})));
+        new Packet.HostMessage(Payload.of(new byte[] {1, 2, 3})));
   }
 
-  private static DirectoryState directory(Founding founding) {
+  private static DirectoryState replicaState(Founding founding) {
     return new DirectoryState(
         new Incarnation(-2, 99), new StartPair(12, -3), founding, -4, 1, "10.0.0.1:4000");
   }
@@ -176,15 +176,15 @@ class WireGoldenTest {
     Object named = packet;
     if (packet instanceof Packet.Raft raft) {
       named = raft.message();
-    } else if (packet instanceof Packet.Said said) {
-      named = said.word();
+    } else if (packet instanceof Packet.Handshake handshake) {
+      named = handshake.message();
     }
     return sampleName(named.getClass());
   }
 
   /** Returns the label of a type in the golden file, which calls a host message "Word". */
   private static String sampleName(Class<?> type) {
-    return type == Packet.Word.class ? "Word" : type.getSimpleName();
+    return type == Packet.HostMessage.class ? "Word" : type.getSimpleName();
   }
 
   private static byte[] golden(String name) throws IOException {
@@ -197,7 +197,7 @@ class WireGoldenTest {
   }
 
   @Test
-  void messagesAreWrittenAsTheFirstVersionWroteThem() throws IOException {
+  void encodingMatchesGoldenFile() throws IOException {
     List<String> lines = new ArrayList<>();
     samples()
         .forEach(
@@ -215,7 +215,7 @@ class WireGoldenTest {
   }
 
   @Test
-  void messagesOfTheFirstVersionAreRead() throws IOException {
+  void decodesGoldenFile() throws IOException {
     for (Packet packet : packets()) {
       assertThat(PeerBatchCodec.decode(golden(name(packet)), N1))
           .usingRecursiveComparison()
@@ -237,7 +237,9 @@ class WireGoldenTest {
         .containsAll(names(GroupWord.class))
         .containsAll(
             names(Packet.class).stream()
-                .filter(name -> !name.equals("Raft") && !name.equals(sampleName(Packet.Said.class)))
+                .filter(
+                    name ->
+                        !name.equals("Raft") && !name.equals(sampleName(Packet.Handshake.class)))
                 .toList());
     assertThat(requests().stream().map(r -> r.getClass().getSimpleName()))
         .containsAll(names(ClientRequest.class));
@@ -262,7 +264,7 @@ class WireGoldenTest {
   }
 
   @Test
-  void whatANewerNodeSaysBesideIsSkipped() throws IOException {
+  void unknownFieldsAreSkipped() throws IOException {
     byte[] unknownBody = HexFormat.of().parseHex("0a07080110069a0600"); // field 99 of a packet
     byte[] unknownField = HexFormat.of().parseHex("9206021234"); // field 98 of the batch
 

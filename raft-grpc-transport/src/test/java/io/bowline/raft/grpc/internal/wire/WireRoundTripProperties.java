@@ -48,7 +48,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 300)
-  void packetsComeBackAsTheyWere(@ForAll("packets") List<Packet> packets) throws IOException {
+  void packetsRoundTrip(@ForAll("packets") List<Packet> packets) throws IOException {
     byte[] bytes = drained(PeerBatchCodec.encode(packets));
 
     // The sender comes from the connection and is not encoded in each message.
@@ -61,7 +61,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 500)
-  void everyMessageComesBackAsItWas(@ForAll("messages") Message message) throws IOException {
+  void messagesRoundTrip(@ForAll("messages") Message message) throws IOException {
     Packet packet = new Packet.Raft(3, message);
     byte[] bytes = drained(PeerBatchCodec.encode(List.of(packet)));
 
@@ -72,8 +72,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 300)
-  void everyRequestComesBackAsItWas(@ForAll("requests") List<ClientRequest> requests)
-      throws IOException {
+  void requestsRoundTrip(@ForAll("requests") List<ClientRequest> requests) throws IOException {
     byte[] bytes = drained(ClientRequestCodec.encode(requests));
 
     assertThat(ClientRequestCodec.decode(bytes).requests()).isEqualTo(requests);
@@ -84,7 +83,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 300)
-  void everyReplyComesBackAsItWas(@ForAll("replies") List<ClientReply> replies) throws IOException {
+  void repliesRoundTrip(@ForAll("replies") List<ClientReply> replies) throws IOException {
     byte[] bytes = drained(ClientReplyCodec.encode(replies));
 
     assertThat(ClientReplyCodec.decode(bytes).replies()).isEqualTo(replies);
@@ -95,7 +94,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 500)
-  void damagedBytesAreRefusedAndNothingElseHappens(
+  void corruptInputThrowsOnlyIoException(
       @ForAll("messages") Message message, @ForAll int at, @ForAll byte with, @ForAll boolean cut) {
     byte[] bytes = drained(PeerBatchCodec.encode(List.of(new Packet.Raft(3, message))));
     int place = Math.floorMod(at, bytes.length);
@@ -110,7 +109,7 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 100)
-  void whoDoesNotDrainReadsTheSameBytes(@ForAll("messages") Message message) throws IOException {
+  void readAndDrainProduceSameBytes(@ForAll("messages") Message message) throws IOException {
     Packet packet = new Packet.Raft(3, message);
     OutgoingMessage read = PeerBatchCodec.encode(List.of(packet));
     int announced = read.available();

@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A child JVM with modified classes at the front of its class path. It reports results in lines
- * that start with {@link #MARK}, and exits when its parent does.
+ * that start with {@link #MESSAGE_PREFIX}, and exits when its parent does.
  */
 final class ChildJvm implements AutoCloseable {
   /** Distinguishes messages for the parent from the output of tests and libraries. */
-  static final String MARK = "@@";
+  static final String MESSAGE_PREFIX = "@@";
 
   /** CPU time without a message after which the child counts as hung. */
-  private static final Duration SILENT_WORK = Duration.ofSeconds(40);
+  private static final Duration CPU_TIMEOUT = Duration.ofSeconds(40);
 
   /**
    * Wall-clock time without a message after which the child counts as hung. It is long to tolerate
    * a busy machine.
    */
-  private static final Duration SILENCE = Duration.ofMinutes(10);
+  private static final Duration WALL_TIMEOUT = Duration.ofMinutes(10);
 
   private final Process process;
   private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
@@ -46,14 +46,16 @@ final class ChildJvm implements AutoCloseable {
   static ChildJvm start(
       List<Path> classes, Path directory, ProcessBuilder.Redirect errors, List<String> main)
       throws IOException {
-    List<String> command = new ArrayList<>(java(classes));
+    List<String> command = new ArrayList<>(javaCommand(classes));
     command.addAll(main);
     ProcessBuilder builder = new ProcessBuilder(command).redirectError(errors);
     return new ChildJvm(builder.directory(directory.toFile()).start());
   }
 
-  /** Returns a {@code java} command that prepends {@code classes} to this JVM's class path. */
-  static List<String> java(List<Path> classes) {
+  /**
+   * Returns a {@code javaCommand} command that prepends {@code classes} to this JVM's class path.
+   */
+  static List<String> javaCommand(List<Path> classes) {
     StringBuilder path = new StringBuilder();
     for (Path folder : classes) {
       path.append(folder.toAbsolutePath()).append(File.pathSeparator);
@@ -82,22 +84,22 @@ final class ChildJvm implements AutoCloseable {
    * Waits for the child's next message and returns its fields. Returns an empty list if the child
    * exited, or null if it hangs.
    */
-  @Nullable List<String> words() throws InterruptedException {
+  @Nullable List<String> receive() throws InterruptedException {
     long since = System.nanoTime();
-    Duration before = worked();
+    Duration before = cpuTime();
     while (true) {
       String line = lines.poll(1, TimeUnit.SECONDS);
       if (line != null) {
         return line.isEmpty() ? List.of() : List.of(line.split("\t", -1));
       }
-      if (worked().minus(before).compareTo(SILENT_WORK) > 0
-          || System.nanoTime() - since > SILENCE.toNanos()) {
+      if (cpuTime().minus(before).compareTo(CPU_TIMEOUT) > 0
+          || System.nanoTime() - since > WALL_TIMEOUT.toNanos()) {
         return null;
       }
     }
   }
 
-  private Duration worked() {
+  private Duration cpuTime() {
     return process.info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
@@ -105,8 +107,8 @@ final class ChildJvm implements AutoCloseable {
   private void read() {
     try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
-        if (line.startsWith(MARK)) {
-          lines.add(line.substring(MARK.length()));
+        if (line.startsWith(MESSAGE_PREFIX)) {
+          lines.add(line.substring(MESSAGE_PREFIX.length()));
         }
       }
     } catch (IOException e) {
@@ -121,13 +123,13 @@ final class ChildJvm implements AutoCloseable {
   }
 
   /** Sends a message to the parent. Called in the child. */
-  static void say(String... words) {
-    System.out.println(MARK + String.join("\t", words));
+  static void sendToParent(String... fields) {
+    System.out.println(MESSAGE_PREFIX + String.join("\t", fields));
     System.out.flush();
   }
 
   /** Sends a line to the child. */
-  void tell(String line) throws IOException {
+  void send(String line) throws IOException {
     Writer out = process.outputWriter(StandardCharsets.UTF_8);
     out.write(line + "\n");
     out.flush();
@@ -137,19 +139,19 @@ final class ChildJvm implements AutoCloseable {
    * Returns a queue of the parent's lines, and halts this JVM when the parent exits. Called in the
    * child.
    */
-  static BlockingQueue<String> listen() {
-    BlockingQueue<String> heard = new LinkedBlockingQueue<>();
-    Thread watch = new Thread(() -> listen(heard), "parent-watch");
+  static BlockingQueue<String> listenToParent() {
+    BlockingQueue<String> received = new LinkedBlockingQueue<>();
+    Thread watch = new Thread(() -> listenToParent(received), "parent-watch");
     watch.setDaemon(true);
     watch.start();
-    return heard;
+    return received;
   }
 
-  private static void listen(BlockingQueue<String> heard) {
+  private static void listenToParent(BlockingQueue<String> received) {
     InputStreamReader parent = new InputStreamReader(System.in, StandardCharsets.UTF_8);
     try (BufferedReader in = new BufferedReader(parent)) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
-        heard.add(line);
+        received.add(line);
       }
     } catch (IOException e) {
       // Treat a read error as the parent's exit.

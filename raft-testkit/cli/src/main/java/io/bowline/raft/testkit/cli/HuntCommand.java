@@ -85,9 +85,9 @@ final class HuntCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
-    List<SeededBug> bugs = chosen();
+    List<SeededBug> bugs = selectedBugs();
     if (blocks < 1 || blocks > 99 || limitSeconds < 1) {
-      throw wrong(
+      throw usageError(
           "--blocks="
               + blocks
               + " --limit="
@@ -95,10 +95,10 @@ final class HuntCommand implements Callable<Integer> {
               + ": --blocks must be 1 to 99, and --limit at least 1");
     }
     if (workers < 1) {
-      throw wrong("--workers=" + workers + ": must be at least 1");
+      throw usageError("--workers=" + workers + ": must be at least 1");
     }
     if (html != null && bugs.size() != 1) {
-      throw wrong("--html=" + html + " needs exactly one bug: select it with --only=ID");
+      throw usageError("--html=" + html + " needs exactly one bug: select it with --only=ID");
     }
     Map<String, HuntResult> known = readResults();
     if (fresh) {
@@ -106,26 +106,28 @@ final class HuntCommand implements Callable<Integer> {
       write(known);
     }
     Path work = results.resolveSibling("hunted");
-    huntUnknown(bugs, known, work);
+    huntRemaining(bugs, known, work);
     Path file = html;
     HuntResult result = known.get(bugs.get(0).id());
     if (file != null && result != null && result.found()) {
-      new Hunt(root, work, blocks, limitSeconds, line -> {}).draw(bugs.get(0), result, file);
+      new BugHunter(root, work, blocks, limitSeconds, line -> {})
+          .writeTimeline(bugs.get(0), result, file);
     }
     return print(bugs, known);
   }
 
-  private void huntUnknown(List<SeededBug> bugs, Map<String, HuntResult> known, Path work)
+  private void huntRemaining(List<SeededBug> bugs, Map<String, HuntResult> known, Path work)
       throws InterruptedException, ExecutionException {
-    List<SeededBug> unknown = bugs.stream().filter(bug -> !isOf(bug, known.get(bug.id()))).toList();
-    try (ProgressBar bar = Progress.bar("hunt", bugs.size(), "");
-        Workers threads = new Workers(workers)) {
+    List<SeededBug> unknown =
+        bugs.stream().filter(bug -> !isCurrentResult(bug, known.get(bug.id()))).toList();
+    try (ProgressBar bar = ProgressBars.bar("hunt", bugs.size(), "");
+        WorkerPool threads = new WorkerPool(workers)) {
       bar.stepTo(bugs.size() - unknown.size());
-      Hunt hunt = new Hunt(root, work, blocks, limitSeconds, bar::setExtraMessage);
+      BugHunter hunt = new BugHunter(root, work, blocks, limitSeconds, bar::setExtraMessage);
       for (SeededBug bug : unknown) {
         threads.start(
             () -> {
-              keep(known, hunt.hunt(bug));
+              saveResult(known, hunt.hunt(bug));
               return bar.step();
             });
       }
@@ -133,40 +135,40 @@ final class HuntCommand implements Callable<Integer> {
     }
   }
 
-  private static boolean isOf(SeededBug bug, @Nullable HuntResult result) {
-    return result != null && result.edit().equals(HuntResult.editOf(bug));
+  private static boolean isCurrentResult(SeededBug bug, @Nullable HuntResult result) {
+    return result != null && result.edit().equals(HuntResult.patchChecksum(bug));
   }
 
-  private synchronized void keep(Map<String, HuntResult> known, HuntResult result)
+  private synchronized void saveResult(Map<String, HuntResult> known, HuntResult result)
       throws IOException {
     known.put(result.id(), result);
     write(known);
   }
 
-  private List<SeededBug> chosen() throws IOException {
-    String problem = Hunt.problem(root);
+  private List<SeededBug> selectedBugs() throws IOException {
+    String problem = BugHunter.validateRoot(root);
     if (problem != null) {
-      throw wrong(problem);
+      throw usageError(problem);
     }
     Path folder = root.resolve(catalogue);
     if (!Files.isDirectory(folder)) {
-      throw wrong("--catalogue=" + catalogue + ": there is no folder " + folder);
+      throw usageError("--catalogue=" + catalogue + ": there is no folder " + folder);
     }
     try {
       List<SeededBug> all = SeededBugs.read(folder);
       for (String id : only) {
         if (all.stream().noneMatch(bug -> bug.id().equals(id))) {
           List<String> ids = all.stream().map(SeededBug::id).toList();
-          throw wrong("--only=" + id + ": there is no such bug; choose from " + ids);
+          throw usageError("--only=" + id + ": there is no such bug; choose from " + ids);
         }
       }
       return all.stream().filter(bug -> only.isEmpty() || only.contains(bug.id())).toList();
     } catch (SeededBugException e) {
-      throw wrong(String.valueOf(e.getMessage()));
+      throw usageError(String.valueOf(e.getMessage()));
     }
   }
 
-  private CommandLine.ParameterException wrong(String what) {
+  private CommandLine.ParameterException usageError(String what) {
     return new CommandLine.ParameterException(spec.commandLine(), what);
   }
 
@@ -179,7 +181,7 @@ final class HuntCommand implements Callable<Integer> {
           known.put(result.id(), result);
         }
       } catch (IllegalArgumentException e) {
-        throw wrong("--results=" + results + ": " + e.getMessage() + "; name another file");
+        throw usageError("--results=" + results + ": " + e.getMessage() + "; name another file");
       }
     }
     return known;

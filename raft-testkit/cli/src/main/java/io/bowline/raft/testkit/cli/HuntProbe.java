@@ -21,10 +21,10 @@ final class HuntProbe {
 
   /** Takes the CPU seconds per block, followed by the first seed of each block. */
   public static void main(String[] args) {
-    ChildJvm.listen();
-    double most = Double.parseDouble(args[0]);
+    ChildJvm.listenToParent();
+    double limitSeconds = Double.parseDouble(args[0]);
     for (int i = 1; i < args.length; i++) {
-      hunt(LongStream.range(Long.parseLong(args[i]), Long.MAX_VALUE), most);
+      hunt(LongStream.range(Long.parseLong(args[i]), Long.MAX_VALUE), limitSeconds);
     }
     System.exit(0);
   }
@@ -33,24 +33,24 @@ final class HuntProbe {
    * Runs seeds until a check fails or the time limit passes. Reports the mutants that each run
    * reaches.
    */
-  static void hunt(LongStream seeds, double most) {
-    double began = seconds();
+  static void hunt(LongStream seeds, double limitSeconds) {
+    double began = cpuSeconds();
     long runs = 0;
     for (PrimitiveIterator.OfLong all = seeds.iterator();
-        all.hasNext() && seconds() - began < most; ) {
+        all.hasNext() && cpuSeconds() - began < limitSeconds; ) {
       long seed = all.nextLong();
       runs++;
       CampaignFailure failure = Campaign.builder().seeds(seed, seed).run().failure();
       if (failure != null) {
-        say(FOUND, runs, seconds() - began, failure.check(), firstLine(failure));
+        report(FOUND, runs, cpuSeconds() - began, failure.check(), firstLine(failure));
         return;
       }
-      say(ALIVE, runs, seconds() - began, "", String.join(",", MutantSwitch.takeReached()));
+      report(ALIVE, runs, cpuSeconds() - began, "", String.join(",", MutantSwitch.takeReached()));
     }
-    say(NOTHING, runs, seconds() - began, "", "");
+    report(NOTHING, runs, cpuSeconds() - began, "", "");
   }
 
-  private static double seconds() {
+  private static double cpuSeconds() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() / 1e9;
   }
 
@@ -58,8 +58,9 @@ final class HuntProbe {
     return failure.message().lines().findFirst().orElse("").replace('\t', ' ');
   }
 
-  private static void say(String what, long seeds, double seconds, String check, String message) {
+  private static void report(
+      String what, long seeds, double seconds, String check, String message) {
     String time = String.format(Locale.ROOT, "%.3f", seconds);
-    ChildJvm.say(what, Long.toString(seeds), time, check, message);
+    ChildJvm.sendToParent(what, Long.toString(seeds), time, check, message);
   }
 }

@@ -45,7 +45,7 @@ record HuntResult(
     return sorted.isEmpty() ? 0 : sorted.get(sorted.size() / 2);
   }
 
-  static String editOf(SeededBug bug) {
+  static String patchChecksum(SeededBug bug) {
     CRC32 crc = new CRC32();
     crc.update(bug.edits().toString().getBytes(java.nio.charset.StandardCharsets.UTF_8));
     return String.format(Locale.ROOT, "%08x", crc.getValue());
@@ -70,13 +70,13 @@ record HuntResult(
         parts[0],
         parts[1],
         parts[2],
-        words(parts[3]).stream().map(Long::valueOf).toList(),
-        words(parts[4]).stream().map(Double::valueOf).toList(),
+        splitList(parts[3]).stream().map(Long::valueOf).toList(),
+        splitList(parts[4]).stream().map(Double::valueOf).toList(),
         Boolean.parseBoolean(parts[5]),
         parts[6]);
   }
 
-  private static List<String> words(String text) {
+  private static List<String> splitList(String text) {
     return text.isEmpty() ? List.of() : Arrays.asList(text.split(",", -1));
   }
 

@@ -35,7 +35,7 @@ final class MergeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<Summary> parts;
+    List<CampaignPartSummary> parts;
     try {
       parts = read();
     } catch (IOException e) {
@@ -44,29 +44,30 @@ final class MergeCommand implements Callable<Integer> {
     }
     CampaignReport sum = sum(parts);
     System.out.print(sum.format());
-    List<String> wrong = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     for (int part = 0; part < parts.get(0).parts(); part++) {
       int wanted = part;
-      Optional<Summary> found = parts.stream().filter(one -> one.part() == wanted).findFirst();
+      Optional<CampaignPartSummary> found =
+          parts.stream().filter(one -> one.part() == wanted).findFirst();
       if (found.isEmpty()) {
-        wrong.add("part " + part + " has no summary: run it again");
+        problems.add("part " + part + " has no summary: run it again");
       }
       found
-          .map(Summary::failure)
-          .ifPresent(failure -> wrong.add("part " + wanted + ": " + failure));
+          .map(CampaignPartSummary::failure)
+          .ifPresent(failure -> problems.add("part " + wanted + ": " + failure));
     }
-    wrong.forEach(System.out::println);
-    return wrong.isEmpty() && sum.passed() ? 0 : 1;
+    problems.forEach(System.out::println);
+    return problems.isEmpty() && sum.passed() ? 0 : 1;
   }
 
-  private List<Summary> read() throws IOException {
-    List<Summary> parts = new ArrayList<>();
+  private List<CampaignPartSummary> read() throws IOException {
+    List<CampaignPartSummary> parts = new ArrayList<>();
     try (Stream<Path> files =
         Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
       for (Path file : files.filter(one -> one.toString().endsWith(".json")).sorted().toList()) {
-        Summary next = Summary.read(file);
+        CampaignPartSummary next = CampaignPartSummary.read(file);
         if (parts.stream()
-            .anyMatch(other -> !other.isBeside(next) || other.part() == next.part())) {
+            .anyMatch(other -> !other.isSameCampaign(next) || other.part() == next.part())) {
           throw new IOException(
               file
                   + " belongs to another campaign or duplicates a part: use a separate "
@@ -86,23 +87,23 @@ final class MergeCommand implements Callable<Integer> {
    * Returns the report, including the hash, that a single process would have produced. The wall
    * time is the slowest part's.
    */
-  private static CampaignReport sum(List<Summary> parts) {
+  private static CampaignReport sum(List<CampaignPartSummary> parts) {
     return new CampaignReport(
         parts.get(0).first(),
         parts.get(0).last(),
-        parts.stream().mapToLong(Summary::runs).sum(),
-        parts.stream().mapToLong(Summary::simulatedNanos).sum(),
-        parts.stream().mapToLong(Summary::events).sum(),
-        parts.stream().mapToLong(Summary::operations).sum(),
-        sum(parts, Summary::faults),
-        sum(parts, Summary::marks),
+        parts.stream().mapToLong(CampaignPartSummary::runs).sum(),
+        parts.stream().mapToLong(CampaignPartSummary::simulatedNanos).sum(),
+        parts.stream().mapToLong(CampaignPartSummary::events).sum(),
+        parts.stream().mapToLong(CampaignPartSummary::operations).sum(),
+        sum(parts, CampaignPartSummary::faults),
+        sum(parts, CampaignPartSummary::marks),
         parts.stream().mapToLong(part -> Long.parseUnsignedLong(part.hash(), 16)).sum(),
-        parts.stream().mapToLong(Summary::wallNanos).max().orElseThrow(),
+        parts.stream().mapToLong(CampaignPartSummary::wallNanos).max().orElseThrow(),
         null);
   }
 
   private static SortedMap<String, Long> sum(
-      List<Summary> parts, Function<Summary, Map<String, Long>> counts) {
+      List<CampaignPartSummary> parts, Function<CampaignPartSummary, Map<String, Long>> counts) {
     SortedMap<String, Long> sum = new TreeMap<>();
     parts.forEach(
         part -> counts.apply(part).forEach((name, count) -> sum.merge(name, count, Long::sum)));

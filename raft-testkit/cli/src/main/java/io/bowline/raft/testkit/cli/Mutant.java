@@ -13,7 +13,7 @@ import java.util.zip.CRC32;
  * @param line the first line, counted from 1
  * @param start offset of the first replaced character
  * @param end offset after the last replaced character
- * @param put the replacement text
+ * @param replacement the replacement text
  * @param before the affected lines without leading and trailing whitespace
  * @param after the same lines after the edit
  */
@@ -24,7 +24,7 @@ record Mutant(
     int line,
     int start,
     int end,
-    String put,
+    String replacement,
     String before,
     String after) {
 
@@ -39,20 +39,20 @@ record Mutant(
   }
 
   String apply(String text) {
-    return text.substring(0, start) + put + text.substring(end);
+    return text.substring(0, start) + replacement + text.substring(end);
   }
 
   /**
    * Applies the edit behind a {@link MutantSwitch} condition, so it takes effect only while {@code
    * number} is enabled.
    */
-  String applyAsleep(String text, int number) {
+  String applySwitchable(String text, int number) {
     String old = text.substring(start, end);
     String isOn = MutantSwitch.class.getName() + ".isOn(" + number + ")";
     String both =
         operator == Operator.DROPPED
             ? "{ if (!" + isOn + ") { " + old + " } }"
-            : "(" + isOn + " ? (" + put + ") : (" + old + "))";
+            : "(" + isOn + " ? (" + replacement + ") : (" + old + "))";
     return text.substring(0, start) + both + text.substring(end);
   }
 
@@ -69,7 +69,7 @@ record Mutant(
   }
 
   /** Returns the package relative to {@code io.bowline.raft}, such as {@code storage.log}. */
-  String folder() {
+  String packageName() {
     String name = className();
     return name.substring(0, name.lastIndexOf('.')).replace("io.bowline.raft.", "");
   }

@@ -12,12 +12,12 @@ final class MutantProbe {
 
   /** Takes the CPU seconds per mutant. Each input line has a mutant number followed by seeds. */
   public static void main(String[] args) throws InterruptedException {
-    BlockingQueue<String> lines = ChildJvm.listen();
-    double most = Double.parseDouble(args[0]);
+    BlockingQueue<String> lines = ChildJvm.listenToParent();
+    double limitSeconds = Double.parseDouble(args[0]);
     while (true) { // the JVM halts when the parent exits
-      String[] words = lines.take().split(" ", -1);
-      MutantSwitch.wake(Integer.parseInt(words[0]));
-      HuntProbe.hunt(Arrays.stream(words).skip(1).mapToLong(Long::parseLong), most);
+      String[] fields = lines.take().split(" ", -1);
+      MutantSwitch.enable(Integer.parseInt(fields[0]));
+      HuntProbe.hunt(Arrays.stream(fields).skip(1).mapToLong(Long::parseLong), limitSeconds);
     }
   }
 }

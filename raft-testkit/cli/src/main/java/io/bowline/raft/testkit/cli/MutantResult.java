@@ -7,11 +7,11 @@ import java.util.Locale;
  *
  * @param key the mutant's key
  * @param verdict whether and how the mutant was killed
- * @param by the check or test that killed it
+ * @param killedBy the check or test that killed it
  * @param seconds CPU time spent on simulation
- * @param where the source location, for display
+ * @param location the source location, for display
  */
-record MutantResult(String key, Verdict verdict, String by, double seconds, String where) {
+record MutantResult(String key, Verdict verdict, String killedBy, double seconds, String location) {
   /** Whether and how a mutant was killed. The names are stored in the results file. */
   enum Verdict {
     /** The mutant does not compile. */
@@ -25,7 +25,7 @@ record MutantResult(String key, Verdict verdict, String by, double seconds, Stri
 
   String line() {
     String took = String.format(Locale.ROOT, "%.1f", seconds);
-    return String.join("\t", key, verdict.name(), by, took, where);
+    return String.join("\t", key, verdict.name(), killedBy, took, location);
   }
 
   /** Parses the output of {@link #line}. */

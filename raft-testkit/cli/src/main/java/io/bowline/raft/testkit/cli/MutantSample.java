@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
 final class MutantSample {
   private final List<Mutant> queue;
   private final int size;
-  private final JudgedMutants judged;
+  private final EquivalentMutants equivalents;
   private final Path results;
   private final Map<String, MutantResult> known = new LinkedHashMap<>();
   private int next;
-  private int open;
+  private int inProgress;
   private final Set<Mutant> drawn = new HashSet<>();
 
-  private MutantSample(List<Mutant> queue, int size, JudgedMutants judged, Path results) {
+  private MutantSample(List<Mutant> queue, int size, EquivalentMutants equivalents, Path results) {
     this.queue = queue;
     this.size = size;
-    this.judged = judged;
+    this.equivalents = equivalents;
     this.results = results;
   }
 
@@ -56,7 +56,8 @@ final class MutantSample {
   }
 
   /** Creates a sample and loads any saved results. */
-  static MutantSample of(List<Mutant> all, long seed, int size, JudgedMutants judged, Path results)
+  static MutantSample of(
+      List<Mutant> all, long seed, int size, EquivalentMutants equivalents, Path results)
       throws IOException {
     Map<Mutant, Long> places = new LinkedHashMap<>();
     for (Mutant mutant : all) {
@@ -65,7 +66,7 @@ final class MutantSample {
     }
     List<Mutant> queue = new ArrayList<>(all);
     queue.sort(Comparator.comparing((Mutant mutant) -> places.getOrDefault(mutant, 0L)));
-    MutantSample sample = new MutantSample(queue, size, judged, results);
+    MutantSample sample = new MutantSample(queue, size, equivalents, results);
     if (Files.exists(results)) {
       for (String line : Files.readAllLines(results)) {
         MutantResult result = MutantResult.parse(line);
@@ -78,17 +79,17 @@ final class MutantSample {
   /** Returns the mutants still to be tested, plus spares to replace any that do not compile. */
   synchronized List<Mutant> upcoming() {
     return queue.stream()
-        .limit(Math.min(size + size / 2L, MutantSwitch.NUMBERS - 1))
-        .filter(mutant -> !known.containsKey(mutant.key()) && judged.reason(mutant) == null)
+        .limit(Math.min(size + size / 2L, MutantSwitch.NUMBER_LIMIT - 1))
+        .filter(mutant -> !known.containsKey(mutant.key()) && equivalents.reason(mutant) == null)
         .toList();
   }
 
   /** Whether a mutant of the sample is still to be tried. */
   synchronized boolean hasUntried() {
-    for (; drawn.size() + open < size && next < queue.size(); next++) {
+    for (; drawn.size() + inProgress < size && next < queue.size(); next++) {
       Mutant mutant = queue.get(next);
       MutantResult result = known.get(mutant.key());
-      if (result == null && judged.reason(mutant) == null) {
+      if (result == null && equivalents.reason(mutant) == null) {
         return true;
       }
       if (result == null || result.verdict() != Verdict.NONE) {
@@ -106,13 +107,13 @@ final class MutantSample {
     if (!hasUntried()) {
       return null;
     }
-    open++;
+    inProgress++;
     return queue.get(next++);
   }
 
   /** Saves a result. A mutant that does not compile does not count towards the sample size. */
-  synchronized void ended(Mutant mutant, MutantResult result) throws IOException {
-    open--;
+  synchronized void recordResult(Mutant mutant, MutantResult result) throws IOException {
+    inProgress--;
     known.put(result.key(), result);
     if (result.verdict() != Verdict.NONE) {
       drawn.add(mutant);
@@ -125,12 +126,12 @@ final class MutantSample {
    * Discards the results of surviving mutants so that they are retested. Also rewrites the file, so
    * an interrupted retest can resume.
    */
-  synchronized void forgetLived() throws IOException {
+  synchronized void resetSurvivors() throws IOException {
     known.values().removeIf(result -> result.verdict() == Verdict.LIVED);
     Files.write(results, known.values().stream().map(MutantResult::line).toList());
   }
 
-  synchronized int done() {
+  synchronized int finishedCount() {
     return drawn.size();
   }
 

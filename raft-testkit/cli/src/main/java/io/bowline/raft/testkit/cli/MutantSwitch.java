@@ -12,27 +12,27 @@ public final class MutantSwitch {
   static final String PROPERTY = "bowline.mutant";
 
   /** Exclusive upper bound of mutant numbers. */
-  static final int NUMBERS = 1 << 16;
+  static final int NUMBER_LIMIT = 1 << 16;
 
-  private static final boolean[] reached = new boolean[NUMBERS];
-  private static int awake = Integer.getInteger(PROPERTY, 0);
+  private static final boolean[] reached = new boolean[NUMBER_LIMIT];
+  private static int enabled = Integer.getInteger(PROPERTY, 0);
 
   private MutantSwitch() {}
 
   /** Marks the mutant as reached and returns whether it is enabled. */
   public static boolean isOn(int number) {
     reached[number] = true;
-    return awake == number;
+    return enabled == number;
   }
 
-  static void wake(int number) {
-    awake = number;
+  static void enable(int number) {
+    enabled = number;
   }
 
   /** Returns the numbers of the mutants reached since the last call. */
   static List<String> takeReached() {
     List<String> numbers = new ArrayList<>();
-    for (int number = 1; number < NUMBERS; number++) {
+    for (int number = 1; number < NUMBER_LIMIT; number++) {
       if (reached[number]) {
         reached[number] = false;
         numbers.add(Integer.toString(number));

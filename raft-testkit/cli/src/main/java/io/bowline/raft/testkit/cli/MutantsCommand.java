@@ -96,117 +96,121 @@ final class MutantsCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     List<Path> folders = folders();
     if (size < 1 || limitSeconds < 1 || workers < 1) {
-      throw wrong("--sample, --limit and --workers must be at least 1");
+      throw usageError("--sample, --limit and --workers must be at least 1");
     }
-    String problem = tests.equals("none") ? null : UnitTests.problem(root.resolve(tests));
+    String problem =
+        tests.equals("none") ? null : UnitTestRunner.validateSetup(root.resolve(tests));
     if (problem != null) {
-      throw wrong(problem);
+      throw usageError(problem);
     }
-    long from = seed == null ? Campaign.freshSeed() : seed;
-    System.out.println("sampling with seed " + from + "; repeat with --seed " + from);
+    long sampleSeed = seed == null ? Campaign.freshSeed() : seed;
+    System.out.println("sampling with seed " + sampleSeed + "; repeat with --seed " + sampleSeed);
     List<Mutant> all = MutantSample.all(root, folders);
-    JudgedMutants judged = judged();
-    MutantSample sample = sample(all, from, judged);
+    EquivalentMutants equivalents = readEquivalents();
+    MutantSample sample = sample(all, sampleSeed, equivalents);
     if (sample.hasUntried()) {
       hunt(sample);
     }
-    MutantTable table = new MutantTable(sample, judged, judged.gone(all));
+    MutationReport table = new MutationReport(sample, equivalents, equivalents.staleEntries(all));
     System.out.print(table);
-    return table.holds() ? 0 : 1;
+    return table.passed() ? 0 : 1;
   }
 
   private List<Path> folders() {
-    String problem = Hunt.problem(root);
+    String problem = BugHunter.validateRoot(root);
     if (problem != null) {
-      throw wrong(problem);
+      throw usageError(problem);
     }
     List<Path> folders = new ArrayList<>();
     for (String name : packages) {
       Path folder = root.resolve("raft-core/src/main/java/io/bowline/raft").resolve(name);
       if (!Files.isDirectory(folder)) {
-        throw wrong("--packages=" + name + ": there is no folder " + folder);
+        throw usageError("--packages=" + name + ": there is no folder " + folder);
       }
       folders.add(folder);
     }
     return folders;
   }
 
-  private JudgedMutants judged() throws IOException {
+  private EquivalentMutants readEquivalents() throws IOException {
     try {
-      return JudgedMutants.read(root.resolve(equivalent));
+      return EquivalentMutants.read(root.resolve(equivalent));
     } catch (IllegalArgumentException e) {
-      throw wrong("--equivalent=" + e.getMessage());
+      throw usageError("--equivalent=" + e.getMessage());
     }
   }
 
-  private MutantSample sample(List<Mutant> all, long from, JudgedMutants judged)
+  private MutantSample sample(List<Mutant> all, long sampleSeed, EquivalentMutants equivalents)
       throws IOException {
     Path parent = results.toAbsolutePath().getParent();
     if (parent != null) {
       Files.createDirectories(parent);
     }
     try {
-      MutantSample sample = MutantSample.of(all, from, size, judged, results);
+      MutantSample sample = MutantSample.of(all, sampleSeed, size, equivalents, results);
       if (again) {
-        sample.forgetLived();
+        sample.resetSurvivors();
       }
       return sample;
     } catch (IllegalArgumentException e) {
-      throw wrong("--results=" + results + ": " + e.getMessage() + "; name another file");
+      throw usageError("--results=" + results + ": " + e.getMessage() + "; name another file");
     }
   }
 
-  private @Nullable UnitTests tests(SleepingMutants asleep) throws IOException {
+  private @Nullable UnitTestRunner tests(SwitchableMutants switchable) throws IOException {
     if (tests.equals("none")) {
       return null;
     }
-    KnownTests known = KnownTests.read(results.resolveSibling("mutants-tests.json"), asleep);
-    return new UnitTests(root.resolve("raft-core"), root.resolve(tests), known, testLimitSeconds);
+    MutantCoverageCache known =
+        MutantCoverageCache.read(results.resolveSibling("mutants-tests.json"), switchable);
+    return new UnitTestRunner(
+        root.resolve("raft-core"), root.resolve(tests), known, testLimitSeconds);
   }
 
   private void hunt(MutantSample sample)
       throws IOException, InterruptedException, ExecutionException {
     Path work = results.resolveSibling("mutated");
-    Hunt hunt = new Hunt(root, work, 1, limitSeconds, line -> {});
-    try (ProgressBar bar = Progress.bar("mutants", size, "");
-        Workers threads = new Workers(workers)) {
+    BugHunter hunt = new BugHunter(root, work, 1, limitSeconds, line -> {});
+    try (ProgressBar bar = ProgressBars.bar("mutants", size, "");
+        WorkerPool threads = new WorkerPool(workers)) {
       bar.setExtraMessage("compiles");
-      SleepingMutants asleep =
-          SleepingMutants.compile(root, work.resolve("asleep"), sample.upcoming());
+      SwitchableMutants switchable =
+          SwitchableMutants.compile(root, work.resolve("asleep"), sample.upcoming());
       bar.setExtraMessage("measuring mutant coverage");
-      UnitTests unitTests = tests(asleep);
+      UnitTestRunner unitTests = tests(switchable);
       if (unitTests != null) {
-        unitTests.surveys(asleep, workers).forEach(threads::start);
+        unitTests.baselineTasks(switchable, workers).forEach(threads::start);
       }
-      SeedReach reach = SeedReach.survey(hunt, asleep);
+      SeedCoverage reach = SeedCoverage.measure(hunt, switchable);
       threads.await();
       for (int i = 0; i < workers; i++) {
         threads.start(
             () -> {
-              work(sample, new MutantHunt(root, work, hunt, asleep, reach, unitTests), bar);
+              runWorker(
+                  sample, new MutantRunner(root, work, hunt, switchable, reach, unitTests), bar);
               return null;
             });
       }
       threads.await();
-      bar.stepTo(sample.done());
+      bar.stepTo(sample.finishedCount());
     } finally {
-      Hunt.delete(work);
+      BugHunter.delete(work);
     }
   }
 
-  private static void work(MutantSample sample, MutantHunt attempts, ProgressBar bar)
+  private static void runWorker(MutantSample sample, MutantRunner attempts, ProgressBar bar)
       throws IOException, InterruptedException {
     try (attempts) {
       for (Mutant mutant = sample.take(); mutant != null; mutant = sample.take()) {
-        bar.stepTo(sample.done());
+        bar.stepTo(sample.finishedCount());
         MutantResult result = attempts.attempt(mutant);
-        sample.ended(mutant, result);
-        bar.setExtraMessage(result.where() + " " + result.verdict() + " " + result.by());
+        sample.recordResult(mutant, result);
+        bar.setExtraMessage(result.location() + " " + result.verdict() + " " + result.killedBy());
       }
     }
   }
 
-  private CommandLine.ParameterException wrong(String what) {
+  private CommandLine.ParameterException usageError(String what) {
     return new CommandLine.ParameterException(spec.commandLine(), what);
   }
 }

@@ -65,7 +65,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
   private final CompilationUnitTree unit;
   private final SourcePositions positions;
   private final List<Mutant> found = new ArrayList<>();
-  private final Map<String, Integer> times = new HashMap<>();
+  private final Map<String, Integer> occurrences = new HashMap<>();
   private String type = "";
   private String method = "";
   private List<String> constants = List.of();
@@ -220,7 +220,7 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
           add(Operator.OPERAND, tree, textOf(right));
         }
         case PLUS, MINUS, MULTIPLY, DIVIDE, REMAINDER, AND, OR, LEFT_SHIFT, RIGHT_SHIFT -> {
-          if (!speaks(tree)) {
+          if (!isStringConcatenation(tree)) {
             add(Operator.OPERAND, tree, textOf(left));
           }
         }
@@ -232,9 +232,10 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
     return super.visitBinary(tree, null);
   }
 
-  private static boolean speaks(Tree tree) {
+  private static boolean isStringConcatenation(Tree tree) {
     if (tree instanceof BinaryTree sum) {
-      return speaks(sum.getLeftOperand()) || speaks(sum.getRightOperand());
+      return isStringConcatenation(sum.getLeftOperand())
+          || isStringConcatenation(sum.getRightOperand());
     }
     return tree instanceof LiteralTree literal && literal.getValue() instanceof String;
   }
@@ -255,8 +256,8 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
   @Override
   public @Nullable Void visitExpressionStatement(
       ExpressionStatementTree tree, @Nullable Void unused) {
-    ExpressionTree does = tree.getExpression();
-    if (does instanceof MethodInvocationTree call) {
+    ExpressionTree expression = tree.getExpression();
+    if (expression instanceof MethodInvocationTree call) {
       String called = call.getMethodSelect().toString();
       if (called.startsWith("log.") || called.startsWith("Invariant.")) {
         return null;
@@ -264,9 +265,9 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
       if (!called.equals("super") && !called.equals("this")) {
         add(Operator.DROPPED, tree, ";");
       }
-    } else if (does instanceof AssignmentTree
-        || does instanceof CompoundAssignmentTree
-        || does instanceof UnaryTree) {
+    } else if (expression instanceof AssignmentTree
+        || expression instanceof CompoundAssignmentTree
+        || expression instanceof UnaryTree) {
       add(Operator.DROPPED, tree, ";");
     }
     return super.visitExpressionStatement(tree, null);
@@ -297,32 +298,32 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
     return text.substring(startOf(tree), endOf(tree));
   }
 
-  private void add(Operator operator, Tree tree, String put) {
+  private void add(Operator operator, Tree tree, String replacement) {
     int start = startOf(tree);
     int end = endOf(tree);
     int lineStart = text.lastIndexOf('\n', start) + 1;
     int lineEnd = text.indexOf('\n', end);
     String head = text.substring(lineStart, start);
     String tail = text.substring(end, lineEnd < 0 ? text.length() : lineEnd);
-    String before = lines(head + text.substring(start, end) + tail);
-    String after = lines(head + put + tail);
+    String before = stripLines(head + text.substring(start, end) + tail);
+    String after = stripLines(head + replacement + tail);
     String place = type + "." + method;
-    int time = times.merge(place + "\n" + before + "\n" + after, 1, Integer::sum);
+    int occurrence = occurrences.merge(place + "\n" + before + "\n" + after, 1, Integer::sum);
     found.add(
         new Mutant(
             file,
-            time == 1 ? place : place + " " + time,
+            occurrence == 1 ? place : place + " " + occurrence,
             operator,
             (int) unit.getLineMap().getLineNumber(start),
             start,
             end,
-            put,
+            replacement,
             before,
             after));
   }
 
   /** Strips each line, so that indentation does not affect comparisons. */
-  private static String lines(String text) {
+  private static String stripLines(String text) {
     return String.join("\n", text.lines().map(String::strip).toList());
   }
 }

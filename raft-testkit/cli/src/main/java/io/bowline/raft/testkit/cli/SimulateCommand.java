@@ -120,7 +120,7 @@ final class SimulateCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     requireOneSource();
     if (nodes < 0 || nodes > RunPlan.MAX_NODES) {
-      throw wrong(
+      throw usageError(
           "--nodes="
               + nodes
               + ": must be 1 to "
@@ -128,22 +128,22 @@ final class SimulateCommand implements Callable<Integer> {
               + ", or 0 to let the seed decide");
     }
     if (workers < 1) {
-      throw wrong("--workers=" + workers + ": must be at least 1");
+      throw usageError("--workers=" + workers + ": must be at least 1");
     }
     if (seeds == null && (parts != 1 || summary != null)) {
-      throw wrong("--parts and --summary require --seeds");
+      throw usageError("--parts and --summary require --seeds");
     }
-    Aftermath aftermath = new Aftermath(html, shrink, output);
-    String again = replay;
-    if (again != null) {
-      return aftermath.replay(Replays.plan(again, nodes, areas(), spec));
+    FailureReporter reporter = new FailureReporter(html, shrink, output);
+    String replayArgument = replay;
+    if (replayArgument != null) {
+      return reporter.replay(ReplayArguments.plan(replayArgument, nodes, areas(), spec));
     }
     CampaignReport report = campaign();
     System.out.print(report.format());
     summarize(report);
     CampaignFailure failure = report.failure();
     if (failure != null) {
-      aftermath.show(failure);
+      reporter.reportFailure(failure);
     } else if (!report.missing().isEmpty()) {
       System.out.println(
           "required coverage points not reached: " + String.join(", ", report.missing()));
@@ -154,7 +154,8 @@ final class SimulateCommand implements Callable<Integer> {
   private void requireOneSource() {
     int given = (seeds == null ? 0 : 1) + (minutes == null ? 0 : 1) + (replay == null ? 0 : 1);
     if (given != 1) {
-      throw wrong(given + " of --seeds, --minutes and --replay are given: specify exactly one");
+      throw usageError(
+          given + " of --seeds, --minutes and --replay are given: specify exactly one");
     }
   }
 
@@ -165,25 +166,25 @@ final class SimulateCommand implements Callable<Integer> {
     Double time = minutes;
     if (time != null) {
       if (!(time > 0)) {
-        throw wrong("--minutes=" + time + ": must be positive, such as --minutes 0.5");
+        throw usageError("--minutes=" + time + ": must be positive, such as --minutes 0.5");
       }
       first = Campaign.freshSeed();
       total = (long) (time * 60);
       campaign.during(first, Duration.ofMillis((long) (time * 60_000)));
     } else {
-      long[] block = ownPart();
+      long[] block = seedRangeOfPart();
       first = block[0];
       total = block[1] - block[0] + 1;
       campaign.seeds(block[0], block[1]);
     }
     System.out.println(String.format(Locale.ROOT, "seeds from 0x%X on", first));
-    try (ProgressBar bar = Progress.bar("simulate", total, time == null ? " runs" : " s")) {
-      campaign.progress(state -> tell(bar, state, time != null));
+    try (ProgressBar bar = ProgressBars.bar("simulate", total, time == null ? " runs" : " s")) {
+      campaign.progress(state -> updateProgress(bar, state, time != null));
       return campaign.run();
     }
   }
 
-  private static void tell(ProgressBar bar, CampaignProgress state, boolean byTime) {
+  private static void updateProgress(ProgressBar bar, CampaignProgress state, boolean byTime) {
     bar.stepTo(byTime ? state.wallNanos() / 1_000_000_000L : state.runs());
     bar.setExtraMessage(
         String.format(
@@ -195,13 +196,13 @@ final class SimulateCommand implements Callable<Integer> {
             state.operations()));
   }
 
-  private long[] ownPart() {
-    long[] all = block(String.valueOf(seeds));
+  private long[] seedRangeOfPart() {
+    long[] all = parseSeedRange(String.valueOf(seeds));
     if (parts == 1) {
       return all;
     }
     if (parts < 1 || parts - 1 > all[1] - all[0] || part < 0 || part >= parts) {
-      throw wrong(
+      throw usageError(
           "--part="
               + part
               + " of --parts="
@@ -210,22 +211,23 @@ final class SimulateCommand implements Callable<Integer> {
               + "0 and --parts minus 1");
     }
     return new long[] {
-      Summary.firstOf(all[0], all[1], part, parts),
-      Summary.firstOf(all[0], all[1], part + 1, parts) - 1
+      CampaignPartSummary.firstSeedOf(all[0], all[1], part, parts),
+      CampaignPartSummary.firstSeedOf(all[0], all[1], part + 1, parts) - 1
     };
   }
 
   private void summarize(CampaignReport report) throws IOException {
     if (summary != null) {
-      long[] all = block(String.valueOf(seeds));
+      long[] all = parseSeedRange(String.valueOf(seeds));
       String options =
           (nodes == 0 ? "" : " --nodes " + nodes)
               + (only.isEmpty() ? "" : " --only " + String.join(",", only));
-      Summary.of(all[0], all[1], parts == 1 ? 0 : part, parts, options, report).write(summary);
+      CampaignPartSummary.of(all[0], all[1], parts == 1 ? 0 : part, parts, options, report)
+          .write(summary);
     }
   }
 
-  private long[] block(String text) {
+  private long[] parseSeedRange(String text) {
     String[] ends = text.split("\\.\\.", -1);
     try {
       long from = Long.decode(ends[0].strip());
@@ -234,9 +236,10 @@ final class SimulateCommand implements Callable<Integer> {
         return new long[] {from, to};
       }
     } catch (NumberFormatException e) {
-      throw wrong("--seeds=" + text + ": " + e.getMessage() + "; expected a range such as 1..1000");
+      throw usageError(
+          "--seeds=" + text + ": " + e.getMessage() + "; expected a range such as 1..1000");
     }
-    throw wrong("--seeds=" + text + ": expected an ascending range such as 0x1000..0x13FF");
+    throw usageError("--seeds=" + text + ": expected an ascending range such as 0x1000..0x13FF");
   }
 
   private Set<FaultArea> areas() {
@@ -248,13 +251,14 @@ final class SimulateCommand implements Callable<Integer> {
               .filter(a -> wanted.length() >= 3 && a.name().startsWith(wanted))
               .findFirst()
               .orElseThrow(
-                  () -> wrong("--only=" + word + " is not a fault area: choose from " + AREAS));
+                  () ->
+                      usageError("--only=" + word + " is not a fault area: choose from " + AREAS));
       areas.add(area);
     }
     return areas.isEmpty() ? EnumSet.allOf(FaultArea.class) : areas;
   }
 
-  private CommandLine.ParameterException wrong(String what) {
+  private CommandLine.ParameterException usageError(String what) {
     return new CommandLine.ParameterException(spec.commandLine(), what);
   }
 }

@@ -64,36 +64,36 @@ final class SpeedCommand implements Callable<Integer> {
           spec.commandLine(),
           given + ": --seconds and --rounds must be at least 1, and --first at least 0");
     }
-    List<CampaignReport> counted = new ArrayList<>();
-    List<Frames.Share> dearest;
-    double alone;
-    try (ProgressBar bar = Progress.bar("speed", rounds + 3L, " rounds")) {
+    List<CampaignReport> reports = new ArrayList<>();
+    List<MethodProfiler.HotMethod> hottest;
+    double queueEventsPerSecond;
+    try (ProgressBar bar = ProgressBars.bar("speed", rounds + 3L, " rounds")) {
       bar.setExtraMessage("warm-up");
-      counted.add(round()); // warm-up, excluded from the results below
+      reports.add(round()); // warm-up, excluded from the results below
       for (int i = 0; i < rounds; i++) {
         bar.step().setExtraMessage("round " + (i + 1));
-        counted.add(round());
+        reports.add(round());
       }
       bar.step().setExtraMessage("profile");
-      dearest = Frames.of(this::round);
+      hottest = MethodProfiler.profile(this::round);
       bar.step().setExtraMessage("queue alone");
       QueueAlone.eventsPerSecond(1_000_000_000L);
-      alone = QueueAlone.eventsPerSecond(3_000_000_000L);
+      queueEventsPerSecond = QueueAlone.eventsPerSecond(3_000_000_000L);
       bar.step();
     }
-    for (CampaignReport report : counted) {
+    for (CampaignReport report : reports) {
       CampaignFailure failure = report.failure();
       if (failure != null) {
         System.out.println(failure.message());
-        say("replay   simulate --replay 0x%X", failure.plan().seed());
+        printLine("replay   simulate --replay 0x%X", failure.plan().seed());
         return 1;
       }
     }
-    counted.remove(0);
-    counted.forEach(SpeedCommand::print);
-    print(counted.stream().sorted(Comparator.comparing(CampaignReport::eventsPerSecond)).toList());
-    say("queue alone  %,11.0f events/s", alone);
-    dearest.forEach(frame -> say("%10.1f %%  %s", frame.percent(), frame.method()));
+    reports.remove(0);
+    reports.forEach(SpeedCommand::print);
+    print(reports.stream().sorted(Comparator.comparing(CampaignReport::eventsPerSecond)).toList());
+    printLine("queue alone  %,11.0f events/s", queueEventsPerSecond);
+    hottest.forEach(frame -> printLine("%10.1f %%  %s", frame.percent(), frame.method()));
     return 0;
   }
 
@@ -103,7 +103,7 @@ final class SpeedCommand implements Callable<Integer> {
 
   private static void print(CampaignReport report) {
     double simulatedSeconds = report.simulatedNanos() / 1e9;
-    say(
+    printLine(
         "round        %,11.0f events/s  %.2f simulated hours a minute  %.0f operations and %.0f"
             + " events a simulated second  %,d runs",
         report.eventsPerSecond(),
@@ -115,13 +115,13 @@ final class SpeedCommand implements Callable<Integer> {
 
   private static void print(List<CampaignReport> sorted) {
     CampaignReport median = sorted.get(sorted.size() / 2);
-    say(
+    printLine(
         "median       %,11.0f events/s  %.2f simulated hours a minute",
         median.eventsPerSecond(),
         median.simulatedNanos() / NANOS_PER_HOUR / (median.wallNanos() / 60e9));
   }
 
-  private static void say(String format, Object... arguments) {
+  private static void printLine(String format, Object... arguments) {
     System.out.println(String.format(Locale.ROOT, format, arguments));
   }
 }

@@ -19,7 +19,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
  * retried once, so that a flaky failure does not kill the mutant.
  */
 final class TestProbe {
-  static final String HOLDS = "holds";
+  static final String PASSES = "holds";
   static final String FAILS = "fails";
   static final String HANGS = "does not end";
 
@@ -27,24 +27,24 @@ final class TestProbe {
 
   /** Reads lines from the parent, each with a timeout in milliseconds and a test's unique ID. */
   public static void main(String[] args) throws InterruptedException {
-    BlockingQueue<String> lines = ChildJvm.listen();
+    BlockingQueue<String> lines = ChildJvm.listenToParent();
     Launcher launcher = LauncherFactory.create();
     while (true) { // the JVM halts when the parent exits
-      String[] words = lines.take().split(" ", 2);
-      long millis = Long.parseLong(words[0]);
-      String verdict = run(launcher, words[1], millis);
-      ChildJvm.say(verdict.equals(FAILS) ? run(launcher, words[1], millis) : verdict);
+      String[] fields = lines.take().split(" ", 2);
+      long millis = Long.parseLong(fields[0]);
+      String verdict = run(launcher, fields[1], millis);
+      ChildJvm.sendToParent(verdict.equals(FAILS) ? run(launcher, fields[1], millis) : verdict);
     }
   }
 
   private static String run(Launcher launcher, String id, long millis) throws InterruptedException {
-    SummaryGeneratingListener heard = new SummaryGeneratingListener();
+    SummaryGeneratingListener listener = new SummaryGeneratingListener();
     LauncherDiscoveryRequest request = request(DiscoverySelectors.selectUniqueId(id));
-    FutureTask<Boolean> test = new FutureTask<>(() -> launcher.execute(request, heard), true);
+    FutureTask<Boolean> test = new FutureTask<>(() -> launcher.execute(request, listener), true);
     new Thread(test, "test").start();
     try {
       test.get(millis, TimeUnit.MILLISECONDS);
-      return heard.getSummary().getFailures().isEmpty() ? HOLDS : FAILS;
+      return listener.getSummary().getFailures().isEmpty() ? PASSES : FAILS;
     } catch (ExecutionException e) {
       return FAILS; // JUnit rethrows OutOfMemoryError
     } catch (TimeoutException e) {

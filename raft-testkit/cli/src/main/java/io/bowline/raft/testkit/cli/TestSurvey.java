@@ -20,8 +20,8 @@ final class TestSurvey implements TestExecutionListener {
   /** The running test method. All cases of a parameterized method count as one test. */
   private @Nullable TestIdentifier running;
 
-  private long beganNanos;
-  private boolean holds;
+  private long startNanos;
+  private boolean passed;
 
   private TestSurvey(String testClass) {
     this.testClass = testClass;
@@ -29,12 +29,12 @@ final class TestSurvey implements TestExecutionListener {
 
   /** Takes the names of the test classes. */
   public static void main(String[] args) {
-    ChildJvm.listen();
+    ChildJvm.listenToParent();
     Launcher launcher = LauncherFactory.create();
     for (String name : args) {
       launcher.execute(
           TestProbe.request(DiscoverySelectors.selectClass(name)), new TestSurvey(name));
-      ChildJvm.say(name);
+      ChildJvm.sendToParent(name);
     }
     Runtime.getRuntime().halt(0); // do not wait for threads leaked by tests
   }
@@ -43,20 +43,20 @@ final class TestSurvey implements TestExecutionListener {
   public void executionStarted(TestIdentifier test) {
     if (running == null && test.getSource().orElse(null) instanceof MethodSource) {
       running = test;
-      beganNanos = System.nanoTime();
-      holds = true;
+      startNanos = System.nanoTime();
+      passed = true;
     }
   }
 
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-    holds &= result.getStatus() != TestExecutionResult.Status.FAILED;
+    passed &= result.getStatus() != TestExecutionResult.Status.FAILED;
     if (test.equals(running)) {
       running = null;
       String reached = String.join(",", MutantSwitch.takeReached());
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-      if (holds) {
-        ChildJvm.say(testClass, test.getUniqueId(), Long.toString(millis), reached);
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+      if (passed) {
+        ChildJvm.sendToParent(testClass, test.getUniqueId(), Long.toString(millis), reached);
       }
     }
   }

@@ -21,7 +21,7 @@ class HuntCommandTest {
    * the saved result.
    */
   @Test
-  void aBugIsFoundAndKept() throws IOException {
+  void detectsBugAndReusesSavedResult() throws IOException {
     Path results = temp.resolve("hunt.tsv");
 
     Output first = hunt(results);
@@ -41,7 +41,7 @@ class HuntCommandTest {
   }
 
   @Test
-  void aBugThatNobodyFindsIsToldWithWhatWasTried() throws IOException {
+  void reportsUndetectedBugWithSeedCount() throws IOException {
     Path catalogue = temp.resolve("bugs");
     Files.createDirectories(catalogue);
     Files.writeString(
@@ -68,18 +68,19 @@ class HuntCommandTest {
   }
 
   @Test
-  void wrongUsageNamesTheOptionTheValueAndTheWayOut() throws IOException {
+  void usageErrorsNameOptionValueAndRemedy() throws IOException {
     Path broken = temp.resolve("broken.tsv");
     Files.writeString(broken, "no result\n");
 
-    assertWrong("--root=" + temp + " has no raft-core/src/main/java", "--root", temp.toString());
-    assertWrong("--only=E999: there is no such bug", "--root", ROOT, "--only", "E999");
-    assertWrong("--catalogue=none: there is no folder", "--root", ROOT, "--catalogue", "none");
-    assertWrong("name another file", "--root", ROOT, "--results", broken.toString());
-    assertWrong("select it with --only=ID", "--root", ROOT, "--html", "a.html");
+    assertUsageError(
+        "--root=" + temp + " has no raft-core/src/main/java", "--root", temp.toString());
+    assertUsageError("--only=E999: there is no such bug", "--root", ROOT, "--only", "E999");
+    assertUsageError("--catalogue=none: there is no folder", "--root", ROOT, "--catalogue", "none");
+    assertUsageError("name another file", "--root", ROOT, "--results", broken.toString());
+    assertUsageError("select it with --only=ID", "--root", ROOT, "--html", "a.html");
   }
 
-  private static void assertWrong(String expected, String... args) {
+  private static void assertUsageError(String expected, String... args) {
     String[] all = new String[args.length + 1];
     all[0] = "hunt";
     System.arraycopy(args, 0, all, 1, args.length);

@@ -46,7 +46,7 @@ class MergeCommandTest {
   }
 
   @Test
-  void allPartsGiveWhatOneProcessGivesAndFewerFail() {
+  void mergeRequiresAllPartsAndMatchesSingleProcess() {
     run(0, 1, 3);
     Output early = merge();
     run(2);
@@ -59,13 +59,13 @@ class MergeCommandTest {
         .isEqualTo(sums(simulate()));
   }
 
-  private static Summary summary(int part, int parts, @Nullable String failure) {
-    return new Summary(
+  private static CampaignPartSummary summary(int part, int parts, @Nullable String failure) {
+    return new CampaignPartSummary(
         1, 9, part, parts, "", 1, 1, 1, 1, new TreeMap<>(), new TreeMap<>(), "1", 1, failure);
   }
 
   @Test
-  void whatOnePartHasFoundFailsTheWhole() throws IOException {
+  void failureInOnePartFailsMerge() throws IOException {
     summary(0, 2, null).write(summaries);
     summary(1, 2, "ONE_VOTE_PER_TERM broken").write(summaries);
 
@@ -74,7 +74,7 @@ class MergeCommandTest {
   }
 
   @Test
-  void whatIsNotOfThisCampaignIsRefused() throws IOException {
+  void rejectsMissingMismatchedAndMalformedSummaries() throws IOException {
     assertThat(merge().err()).contains("holds no summary");
     summary(0, 2, null).write(summaries);
     summary(1, 3, null).write(summaries);

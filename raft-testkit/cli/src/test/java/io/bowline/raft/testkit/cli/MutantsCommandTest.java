@@ -45,7 +45,7 @@ class MutantsCommandTest {
   }
 
   @Test
-  void whatWasTriedIsNotTriedAgain() throws IOException {
+  void reusesSavedResults() throws IOException {
     Output first = mutants("--sample", "2");
     List<String> two = Files.readAllLines(temp.resolve("r.tsv"));
     Output same = mutants("--sample", "2");
@@ -62,11 +62,11 @@ class MutantsCommandTest {
 
   /** Every mutant in the sample is declared equivalent, so none is run. */
   @Test
-  void whatWasJudgedIsNotTried() throws IOException {
+  void skipsEquivalentMutants() throws IOException {
     Path folder = root().resolve("raft-core/src/main/java/io/bowline/raft/model");
     StringBuilder judged = new StringBuilder("# why\n");
     for (Mutant mutant : MutantSample.all(temp, List.of(folder))) {
-      judged.append(JudgedMutants.text(mutant)).append("\nbecause it is a test\n\n");
+      judged.append(EquivalentMutants.text(mutant)).append("\nbecause it is a test\n\n");
     }
     Files.writeString(temp.resolve("same"), judged + "in A.gone\n-a\n+b\nbecause it was\n");
 
@@ -79,7 +79,7 @@ class MutantsCommandTest {
   }
 
   @Test
-  void wrongUsageNamesTheOptionTheValueAndTheWayOut() throws IOException {
+  void usageErrorsNameOptionValueAndRemedy() throws IOException {
     Files.writeString(temp.resolve("broken"), "no result\n");
 
     assertThat(mutants("--sample", "0").err()).contains("--sample, --limit and --workers");
@@ -93,9 +93,9 @@ class MutantsCommandTest {
   }
 
   @Test
-  void packagesWithinAPackageAreMutatedToo() throws IOException {
+  void mutatesSubpackages() throws IOException {
     List<Mutant> all = MutantSample.all(root(), List.of(temp.resolve("raft-core/src/main/java")));
 
-    assertThat(all).isNotEmpty().allMatch(mutant -> mutant.folder().equals("model"));
+    assertThat(all).isNotEmpty().allMatch(mutant -> mutant.packageName().equals("model"));
   }
 }

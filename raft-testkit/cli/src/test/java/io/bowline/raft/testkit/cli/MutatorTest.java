@@ -14,7 +14,7 @@ class MutatorTest {
 
   /** Logging, messages and invariant checks must not be mutated. */
   @Test
-  void eachSlipIsMadeWhereItCanBe() throws IOException {
+  void appliesEveryMutationOperator() throws IOException {
     String text =
         """
         package a.b;
@@ -68,7 +68,7 @@ class MutatorTest {
   }
 
   @Test
-  void anEditReplacesItsOwnTextAlone() throws IOException {
+  void mutantReplacesOnlyItsOwnRange() throws IOException {
     String text = "class A {\n  boolean yes(int of) {\n    return of > 1;\n  }\n}\n";
 
     assertThat(mutants(text).stream().map(mutant -> mutant.apply(text)))
@@ -80,7 +80,7 @@ class MutatorTest {
 
   /** Identical edits are distinguished by occurrence number, not by line. */
   @Test
-  void aMutantIsKnownByItsTextWhileCodeMoves() throws IOException {
+  void mutantKeyIsStableWhenCodeMoves() throws IOException {
     String method = "  void go() {\n    stop();\n    stop();\n  }\n";
     List<Mutant> before = mutants("class A {\n" + method + "}\n");
     List<Mutant> after = mutants("class A {\n  int other;\n\n" + method.indent(2) + "}\n");
@@ -96,16 +96,16 @@ class MutatorTest {
    * combined.
    */
   @Test
-  void aSleepingMutantKeepsTheOldTextBesideTheNewOne() throws IOException {
+  void switchableMutantKeepsOriginalCode() throws IOException {
     String text = "class A {\n  boolean yes(int of) {\n    go();\n    return of > 1;\n  }\n}\n";
     List<Mutant> all = mutants(text);
     Mutant dropped = all.get(0);
     Mutant constant = all.get(1);
     String isOn = MutantSwitch.class.getName() + ".isOn(7)";
 
-    assertThat(dropped.applyAsleep(text, 7))
+    assertThat(dropped.applySwitchable(text, 7))
         .isEqualTo(text.replace("go();", "{ if (!" + isOn + ") { go(); } }"));
-    assertThat(constant.applyAsleep(text, 7))
+    assertThat(constant.applySwitchable(text, 7))
         .isEqualTo(text.replace("of > 1", "(" + isOn + " ? (true) : (of > 1))"));
     assertThat(constant.overlaps(dropped)).isFalse();
     assertThat(constant.overlaps(all.get(2))).isTrue();

@@ -16,7 +16,7 @@ class SimulateCommandTest {
   @TempDir Path temp;
 
   @Test
-  void aBlockThatHoldsEndsWithItsSummary() {
+  void passingSeedRangePrintsSummary() {
     Output output =
         Output.of("simulate", "--seeds", "0x60..0x61", "--nodes", "3", "--workers", "2");
 
@@ -26,7 +26,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void onlyFaultsOfTheAreasThatWereNamedStrike() {
+  void injectsFaultsOnlyInSelectedAreas() {
     Output output = Output.of("simulate", "--seeds", "1..3", "--only", "clock,cli", "--nodes", "3");
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
@@ -34,7 +34,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void aReplayIsDrawn() throws IOException {
+  void replayWritesHtmlTimeline() throws IOException {
     Path html = temp.resolve("made/61.html");
     Output output =
         Output.of("simulate", "--replay", "0x61", "--nodes", "3", "--html", html.toString());
@@ -45,7 +45,7 @@ class SimulateCommandTest {
   }
 
   @Test
-  void aKeptPlanIsReplayed() throws IOException {
+  void replaysPlanFile() throws IOException {
     Path plan = temp.resolve("kept.plan");
     Files.writeString(
         plan, "# seed=0x61 nodes=3 clients=1 operations=5\n1s for 1s Crash node=n1\n");
@@ -74,7 +74,7 @@ class SimulateCommandTest {
         "simulate --colour|--colour",
         "paint|paint"
       })
-  void wrongUsageNamesTheOptionTheValueAndTheWayOut(String line, String expected) {
+  void usageErrorsNameOptionValueAndRemedy(String line, String expected) {
     Output output = Output.of(line.split(" ", -1));
 
     assertThat(output.exit()).isEqualTo(2);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DurableStateModel {
   /** Number of recent durable regions kept as targets for corruption faults. */
-  private static final int KEPT = 64;
+  private static final int MAX_REGIONS = 64;
 
   /** Upper bound, because each log block occupies at least one sector. */
   private static final int BLOCKS_IN_A_PAGE = SimulatedFile.PAGE / SimulatedFile.SECTOR;
@@ -73,16 +73,16 @@ public final class DurableStateModel {
   private final SimulatedDisk disk;
   private final ArrayDeque<Overwritten> overwritten = new ArrayDeque<>();
   private final ArrayDeque<Write> pending = new ArrayDeque<>();
-  private final List<Region> proven = new ArrayList<>();
+  private final List<Region> durableRegions = new ArrayList<>();
   private @Nullable Write current;
   private LogTermModel log = new LogTermModel();
   private Ballot ballot = Ballot.NONE;
   private long logWrites;
   private boolean mayHaveLost;
   private boolean down;
-  private boolean aside;
-  private boolean ballotRotten;
-  private boolean endMayBeSpoilt;
+  private boolean writingMetadata;
+  private boolean ballotCorrupted;
+  private boolean tailMayBeCorrupt;
 
   public DurableStateModel(SimulatedDisk disk) {
     this.disk = disk;
@@ -92,7 +92,7 @@ public final class DurableStateModel {
    * Starts observing disk writes. Snapshot files are excluded because installations are reported
    * separately.
    */
-  public void looksOn() {
+  public void startObserving() {
     Path snapshots = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     disk.watch(
         path -> path.startsWith(Names.DIRECTORY) && !path.startsWith(snapshots), this::wrote);
@@ -100,48 +100,48 @@ public final class DurableStateModel {
 
   // Storage calls.
 
-  public void begins(Ballot next) {
-    begins(new Write(next, List.of(), 0));
+  public void beginWrite(Ballot next) {
+    beginWrite(new Write(next, List.of(), 0));
   }
 
-  public void begins(List<EntryBatch> batches) {
+  public void beginWrite(List<EntryBatch> batches) {
     List<TermRun> runs = new ArrayList<>();
     long bytes = 1;
     for (EntryBatch batch : batches) {
       runs.addAll(batch.termRuns());
       bytes += batch.byteLength();
     }
-    begins(new Write(null, runs, bytes));
+    beginWrite(new Write(null, runs, bytes));
   }
 
-  private void begins(Write write) {
+  private void beginWrite(Write write) {
     current = write;
     pending.add(write);
   }
 
   /** Replaces the log with the entries covered by a durable snapshot. */
-  public void beginsWith(LogTermModel snapshot) {
-    settle();
+  public void resetToSnapshot(LogTermModel snapshot) {
+    applyDurableWrites();
     replaced(snapshot, ballot);
   }
 
   /** Stops attributing disk writes to the previous storage call. */
-  public void beginsSync() {
+  public void detachCurrentWrite() {
     current = null;
   }
 
   /**
    * Sets whether the current disk writes are identity or peer metadata, which this model ignores.
    */
-  public void aside(boolean now) {
-    aside = now;
+  public void writingMetadata(boolean now) {
+    writingMetadata = now;
   }
 
   /** Attributes a written byte range to the current storage call. */
   void wrote(SimulatedFile file, long from, long to, long bytes) {
     // A recycled file is rewritten from the start, which invalidates its old regions.
-    proven.removeIf(before -> before.file() == file && before.from() >= from);
-    if (current != null && !aside) {
+    durableRegions.removeIf(before -> before.file() == file && before.from() >= from);
+    if (current != null && !writingMetadata) {
       current.regions.add(new Region(file, from, to));
       current.writtenBytes += bytes;
     }
@@ -150,12 +150,12 @@ public final class DurableStateModel {
   // Durable state.
 
   public LogTermModel log() {
-    settle();
+    applyDurableWrites();
     return log;
   }
 
   public Ballot ballot() {
-    settle();
+    applyDurableWrites();
     return ballot;
   }
 
@@ -164,25 +164,25 @@ public final class DurableStateModel {
    * copy reaches the disk before the second (durability F5).
    */
   public boolean mayBeRead(Ballot read) {
-    settle();
+    applyDurableWrites();
     return read.equals(ballot) || pending.stream().anyMatch(write -> read.equals(write.ballot));
   }
 
-  private void settle() {
+  private void applyDurableWrites() {
     if (down) {
       return; // After a crash no page is dirty, so lost writes would look durable.
     }
     for (Write first = pending.peek(); first != null && isOnDisk(first); first = pending.peek()) {
       pending.remove();
-      believe(first);
+      markDurable(first);
     }
   }
 
-  private void believe(Write write) {
+  private void markDurable(Write write) {
     if (write.ballot == null) {
-      proven.addAll(write.regions);
-      while (proven.size() > KEPT) {
-        proven.remove(0);
+      durableRegions.addAll(write.regions);
+      while (durableRegions.size() > MAX_REGIONS) {
+        durableRegions.remove(0);
       }
     }
     if (write.ballot != null) {
@@ -208,7 +208,8 @@ public final class DurableStateModel {
       return false;
     }
     for (Region region : write.regions) {
-      if (!region.file().isOnDisk(region.from(), region.to()) || !disk.isNamed(region.file())) {
+      if (!region.file().isOnDisk(region.from(), region.to())
+          || !disk.hasDurableName(region.file())) {
         return false;
       }
     }
@@ -218,26 +219,26 @@ public final class DurableStateModel {
   // Crashes, corruption and recovery.
 
   /** Allows the next recovery to find the log's last page corrupted, as by a torn write. */
-  public void endMayBeSpoilt() {
-    endMayBeSpoilt = true;
+  public void allowCorruptTail() {
+    tailMayBeCorrupt = true;
   }
 
   /**
    * Whether losing blocks of the last page could leave the recovered log. If a lost block had
    * overwritten entries, the old entries reappear.
    */
-  private boolean isLeftOf(LogTermModel candidate, LogTermModel found) {
-    return isBeginOf(found, candidate)
-        || overwritten.stream().anyMatch(before -> isBeginOf(found, before.log()));
+  private boolean isExplainedByTailLoss(LogTermModel candidate, LogTermModel found) {
+    return isPrefixOf(found, candidate)
+        || overwritten.stream().anyMatch(before -> isPrefixOf(found, before.log()));
   }
 
-  private boolean isBeginOf(LogTermModel found, LogTermModel candidate) {
-    return found.last() == 0 || candidate.holds(found.last(), found.lastTerm());
+  private boolean isPrefixOf(LogTermModel found, LogTermModel candidate) {
+    return found.last() == 0 || candidate.contains(found.last(), found.lastTerm());
   }
 
   /** Records a crash. Set {@code lossy} if writes that were not fsynced may be lost. */
   public void crashed(boolean lossy) {
-    settle();
+    applyDurableWrites();
     mayHaveLost |= lossy;
     current = null;
     down = true;
@@ -246,7 +247,7 @@ public final class DurableStateModel {
   /** Resets the model to the contents of a replacement disk. */
   public void replaced(LogTermModel held, Ballot vote) {
     pending.clear();
-    proven.clear();
+    durableRegions.clear();
     overwritten.clear();
     current = null;
     log = held.copy();
@@ -257,14 +258,14 @@ public final class DurableStateModel {
    * Whether there is a block to corrupt: one that a later block from the same process proves
    * durable.
    */
-  public boolean canRot() {
-    settle();
-    return proven.size() > 2;
+  public boolean canCorruptBlock() {
+    applyDurableWrites();
+    return durableRegions.size() > 2;
   }
 
   /** Whether all writes are durable, so that the page cache and the disk agree. */
-  public boolean rests() {
-    settle();
+  public boolean isFullyDurable() {
+    applyDurableWrites();
     return pending.isEmpty();
   }
 
@@ -272,26 +273,27 @@ public final class DurableStateModel {
    * Reserves the term-and-vote file for corruption. Succeeds only once, and only while the node is
    * up and not writing that file.
    */
-  public boolean ballotRests() {
-    settle();
-    boolean rests = !down && !ballotRotten && pending.stream().noneMatch(w -> w.ballot != null);
-    ballotRotten |= rests;
-    return rests;
+  public boolean tryReserveBallotCorruption() {
+    applyDurableWrites();
+    boolean isFullyDurable =
+        !down && !ballotCorrupted && pending.stream().noneMatch(w -> w.ballot != null);
+    ballotCorrupted |= isFullyDurable;
+    return isFullyDurable;
   }
 
   /**
    * Corrupts a durable block. Mode 0 flips bits in one byte, 1 zeroes the block, and 2 overwrites
    * it with the newest block.
    */
-  public void rot(int how, Prng random) {
-    Region place = proven.get(random.nextInt(proven.size() - 2));
-    Region other = proven.get(proven.size() - 1);
-    if (how == 0) {
+  public void corruptBlock(int mode, Prng random) {
+    Region place = durableRegions.get(random.nextInt(durableRegions.size() - 2));
+    Region other = durableRegions.get(durableRegions.size() - 1);
+    if (mode == 0) {
       long at = place.from() + random.nextLong(place.to() - place.from());
       place.file().damage(at, new byte[] {(byte) (1 + random.nextInt(255))}, true);
     } else {
       byte[] bytes = new byte[(int) (place.to() - place.from())];
-      if (how == 2) {
+      if (mode == 2) {
         other.file().read(ByteBuffer.wrap(bytes), other.from());
       }
       place.file().damage(place.from(), bytes, false);
@@ -300,16 +302,16 @@ public final class DurableStateModel {
 
   /** Simulates a misdirected write: zeroes one durable block and writes its bytes over another. */
   public void misdirect(Prng random) {
-    int from = random.nextInt(proven.size() - 2);
-    Region place = proven.get(from);
-    int onto = random.nextInt(proven.size() - 2);
-    Region other = proven.get(onto);
+    int from = random.nextInt(durableRegions.size() - 2);
+    Region place = durableRegions.get(from);
+    int onto = random.nextInt(durableRegions.size() - 2);
+    Region other = durableRegions.get(onto);
     byte[] bytes = new byte[(int) (place.to() - place.from())];
     place.file().read(ByteBuffer.wrap(bytes), place.from());
     place.file().damage(place.from(), new byte[bytes.length], false);
     if (onto != from) { // Stay within the target, because the newest block may follow it.
-      long most = Math.min(bytes.length, other.to() - other.from());
-      other.file().damage(other.from(), Arrays.copyOf(bytes, (int) most), false);
+      long length = Math.min(bytes.length, other.to() - other.from());
+      other.file().damage(other.from(), Arrays.copyOf(bytes, (int) length), false);
     }
   }
 
@@ -317,7 +319,7 @@ public final class DurableStateModel {
     return down;
   }
 
-  private void marks(LogTermModel found, Ballot vote, Marks marks) {
+  private void recordCoverage(LogTermModel found, Ballot vote, Marks marks) {
     if (pending.isEmpty()) {
       return;
     }
@@ -341,9 +343,10 @@ public final class DurableStateModel {
    * @param before the entry just before the first recovered entry
    * @return the violation, or {@code null} if there is none
    */
-  public @Nullable String recovered(LogTermModel found, EntryId before, Ballot vote, Marks marks) {
-    settle();
-    marks(found, vote, marks);
+  public @Nullable String checkRecovery(
+      LogTermModel found, EntryId before, Ballot vote, Marks marks) {
+    applyDurableWrites();
+    recordCoverage(found, vote, marks);
     Ballot known = ballot;
     LogTermModel candidate = log.copy();
     boolean agrees = candidate.isSameAs(found) && known.equals(vote);
@@ -360,11 +363,11 @@ public final class DurableStateModel {
     boolean isInstalled =
         before.index() > 0
             && found.last() == before.index()
-            && !candidate.holds(before.index(), before.term());
+            && !candidate.contains(before.index(), before.term());
     marks.hitIf(isInstalled, SnapshotCoverage.RECOVERED_BEFORE_INSTALL);
     agrees |= isInstalled && known.equals(vote);
-    agrees |= endMayBeSpoilt && isLeftOf(candidate, found) && known.equals(vote);
-    endMayBeSpoilt = false;
+    agrees |= tailMayBeCorrupt && isExplainedByTailLoss(candidate, found) && known.equals(vote);
+    tailMayBeCorrupt = false;
     String wrong =
         agrees
             ? null
@@ -381,7 +384,7 @@ public final class DurableStateModel {
                 + " and "
                 + known;
     pending.clear();
-    proven.clear();
+    durableRegions.clear();
     current = null;
     log = found.copy();
     ballot = vote;

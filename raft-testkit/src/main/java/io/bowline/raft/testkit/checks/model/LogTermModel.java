@@ -48,7 +48,7 @@ public final class LogTermModel {
     return terms[at];
   }
 
-  public boolean holds(long index, long term) {
+  public boolean contains(long index, long term) {
     return term != 0 && termAt(index) == term;
   }
 

@@ -56,15 +56,15 @@ public final class MemberIncarnations {
   }
 
   /** Records that a replica completed bootstrap with this record (identity 4). */
-  public void founded(Membership record) {
-    if (!record.equals(founding())) {
+  public void onBootstrapped(Membership record) {
+    if (!record.equals(bootstrapRecord())) {
       history.clear();
       history.add(new Committed(0, record, simulation.now()));
     }
   }
 
   /** Returns the completed bootstrap record, or null if there is none yet. */
-  public @Nullable Membership founding() {
+  public @Nullable Membership bootstrapRecord() {
     return history.isEmpty() ? null : history.get(0).membership();
   }
 
@@ -77,7 +77,7 @@ public final class MemberIncarnations {
 
   /** Records the memberships committed since the previous commit index, {@code before}. */
   public void committed(long before) {
-    for (MembershipAt at : in(log, before, log.last())) {
+    for (MembershipAt at : inLog(log, before, log.last())) {
       history.add(new Committed(at.id().index(), at.membership(), simulation.now()));
     }
   }
@@ -99,8 +99,8 @@ public final class MemberIncarnations {
   }
 
   /** Returns the log's memberships after the first index and up to the second, oldest first. */
-  public List<MembershipAt> in(LogTermModel some, long behind, long upTo) {
-    return between(behind, upTo, id -> some.holds(id.index(), id.term()));
+  public List<MembershipAt> inLog(LogTermModel nodeLog, long afterIndex, long upTo) {
+    return between(afterIndex, upTo, id -> nodeLog.contains(id.index(), id.term()));
   }
 
   /**
@@ -111,12 +111,12 @@ public final class MemberIncarnations {
     return between(
         0,
         entry.index() - 1,
-        id -> id.term() == entry.term() || leaders.holds(id.index(), id.term()));
+        id -> id.term() == entry.term() || leaders.contains(id.index(), id.term()));
   }
 
   /** Returns the memberships in any log after the first index and up to the second. */
-  public List<MembershipAt> all(long behind, long upTo) {
-    return upTo < behind ? List.of() : between(behind, upTo, id -> true);
+  public List<MembershipAt> all(long afterIndex, long upTo) {
+    return upTo < afterIndex ? List.of() : between(afterIndex, upTo, id -> true);
   }
 
   /** Returns the uncommitted memberships that can still commit. */
@@ -124,13 +124,13 @@ public final class MemberIncarnations {
     return between(log.last(), Long.MAX_VALUE - 1, id -> id.term() >= log.lastTerm());
   }
 
-  private List<MembershipAt> between(long behind, long upTo, Predicate<EntryId> isMeant) {
+  private List<MembershipAt> between(long afterIndex, long upTo, Predicate<EntryId> filter) {
     List<MembershipAt> found = new ArrayList<>();
     written
-        .subMap(new EntryId(behind + 1, 0), new EntryId(upTo + 1, 0))
+        .subMap(new EntryId(afterIndex + 1, 0), new EntryId(upTo + 1, 0))
         .forEach(
             (id, membership) -> {
-              if (isMeant.test(id)) {
+              if (filter.test(id)) {
                 found.add(new MembershipAt(id, membership));
               }
             });
@@ -141,14 +141,14 @@ public final class MemberIncarnations {
    * Returns the log's last membership up to the index, or else the bootstrap record. Null before
    * bootstrap.
    */
-  public @Nullable Membership inForce(LogTermModel some, long upTo) {
+  public @Nullable Membership effectiveAt(LogTermModel nodeLog, long upTo) {
     for (Map.Entry<EntryId, Membership> one : written.descendingMap().entrySet()) {
       EntryId id = one.getKey();
-      if (id.index() <= upTo && some.holds(id.index(), id.term())) {
+      if (id.index() <= upTo && nodeLog.contains(id.index(), id.term())) {
         return one.getValue();
       }
     }
-    return founding();
+    return bootstrapRecord();
   }
 
   /**
@@ -170,13 +170,13 @@ public final class MemberIncarnations {
   /**
    * Whether no change is in progress: the committed membership is not joint and none is pending.
    */
-  public boolean rests() {
+  public boolean isStable() {
     Membership now = committed();
     return now == null || (!now.isJoint() && pending().isEmpty());
   }
 
   /** Returns the minimum of a setting over the initial settings and all membership entries. */
-  public long least(GroupSettings initial, ToLongFunction<GroupSettings> bound) {
+  public long minSetting(GroupSettings initial, ToLongFunction<GroupSettings> bound) {
     return written.values().stream()
         .map(Membership::settings)
         .mapToLong(bound)
@@ -184,16 +184,16 @@ public final class MemberIncarnations {
   }
 
   /** Whether any membership entry ever sent or written contains the replica. */
-  public boolean everNamed(Peer directory) {
+  public boolean wasEverMember(Peer replica) {
     return written.values().stream()
-        .anyMatch(membership -> ReferenceQuorum.names(membership, directory));
+        .anyMatch(membership -> ReferenceQuorum.contains(membership, replica));
   }
 
   /** Returns the index of the committed entry that removed the replica, or 0 if there is none. */
-  public long removedAt(Peer directory) {
+  public long removedAt(Peer replica) {
     for (int at = 1; at < history.size(); at++) {
-      if (ReferenceQuorum.names(history.get(at - 1).membership(), directory)
-          && !ReferenceQuorum.names(history.get(at).membership(), directory)) {
+      if (ReferenceQuorum.contains(history.get(at - 1).membership(), replica)
+          && !ReferenceQuorum.contains(history.get(at).membership(), replica)) {
         return history.get(at).index();
       }
     }

@@ -20,7 +20,7 @@ public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}
 
   /** Finds the member's replica in another membership. Returns null if it is absent. */
-  public static @Nullable Member same(Membership other, Member member) {
+  public static @Nullable Member findReplica(Membership other, Member member) {
     return other.members().stream()
         .filter(one -> Objects.equals(one.peer(), member.peer()))
         .findFirst()
@@ -32,13 +32,15 @@ public final class MembershipTransitionRules {
    *
    * @param earlier all preceding memberships, starting with the bootstrap record
    */
-  public static @Nullable String wrong(List<Membership> earlier, long index, Membership after) {
+  public static @Nullable String findViolation(
+      List<Membership> earlier, long index, Membership after) {
     Membership before = earlier.get(earlier.size() - 1);
-    String wrong = before.isJoint() ? wrongEnd(before, after) : wrongBeginning(before, after);
-    wrong = wrong != null ? wrong : wrongRemovals(before, index, after);
+    String violation =
+        before.isJoint() ? checkAfterJoint(before, after) : checkAfterStable(before, after);
+    violation = violation != null ? violation : checkRemovals(before, index, after);
     for (Member member : after.members()) {
-      if (same(before, member) == null
-          && earlier.stream().anyMatch(one -> same(one, member) != null)) {
+      if (findReplica(before, member) == null
+          && earlier.stream().anyMatch(one -> findReplica(one, member) != null)) {
         return member.peer() + " was added again after its removal";
       }
       if (after.members().stream()
@@ -48,10 +50,10 @@ public final class MembershipTransitionRules {
         return "two node IDs share the address " + member.address();
       }
     }
-    return wrong;
+    return violation;
   }
 
-  private static @Nullable String wrongEnd(Membership joint, Membership after) {
+  private static @Nullable String checkAfterJoint(Membership joint, Membership after) {
     List<Member> left =
         joint.members().stream()
             .filter(member -> member.role() != Role.LEAVING)
@@ -67,7 +69,7 @@ public final class MembershipTransitionRules {
         : "a joint configuration is not followed by its target configuration";
   }
 
-  private static @Nullable String wrongBeginning(Membership before, Membership after) {
+  private static @Nullable String checkAfterStable(Membership before, Membership after) {
     List<Member> old = ReferenceQuorum.outgoing(after);
     List<Member> voters = ReferenceQuorum.incoming(before);
     if (old.size() != voters.size()
@@ -78,18 +80,18 @@ public final class MembershipTransitionRules {
       return "the voters change without a majority of the old ones";
     }
     for (Member member : after.members()) {
-      if (member.role() != Role.LEARNER && same(before, member) == null) {
+      if (member.role() != Role.LEARNER && findReplica(before, member) == null) {
         return member.id() + " became a voter without being a learner first";
       }
     }
     return null;
   }
 
-  private static @Nullable String wrongRemovals(Membership before, long index, Membership after) {
+  private static @Nullable String checkRemovals(Membership before, long index, Membership after) {
     List<Removal> all = new ArrayList<>(before.removed());
     for (Member member : before.members()) {
       Incarnation directory = member.incarnation();
-      if (directory != null && same(after, member) == null) {
+      if (directory != null && findReplica(after, member) == null) {
         all.add(new Removal(directory, index));
       }
     }

@@ -15,7 +15,7 @@ public final class PauseTracker {
   private final Simulation simulation;
   private final List<Span> spans = new ArrayList<>();
   private final long[] frozen = new long[32];
-  private final long[] clockGoesSince = new long[32];
+  private final long[] clockRunningSince = new long[32];
   private int nodes;
 
   public PauseTracker(Simulation simulation) {
@@ -40,7 +40,7 @@ public final class PauseTracker {
   }
 
   /** Records that the machine's clock stops for this duration while its processes keep running. */
-  public void clockStands(int slot, long nanos) {
+  public void clockStoppedFor(int slot, long nanos) {
     long from = simulation.now();
     for (Span before : spans) {
       from = before.slot == slot ? Math.max(from, before.until) : from;
@@ -52,16 +52,18 @@ public final class PauseTracker {
    * Records that the machine's clock is stopped until the given time, whether or not its processes
    * run.
    */
-  public void clockStandsUntil(int slot, long time) {
-    clockGoesSince[slot] = Math.max(clockGoesSince[slot], time);
+  public void clockStoppedUntil(int slot, long time) {
+    clockRunningSince[slot] = Math.max(clockRunningSince[slot], time);
   }
 
   /**
    * Whether any node that may have served the caller has had a stopped clock since the given time.
    */
-  public boolean mayHaveStoodSince(int caller, long time) {
+  public boolean clockMayHaveStoppedSince(int caller, long time) {
     long goesSince =
-        caller < nodes ? clockGoesSince[caller] : Arrays.stream(clockGoesSince).max().orElse(0);
+        caller < nodes
+            ? clockRunningSince[caller]
+            : Arrays.stream(clockRunningSince).max().orElse(0);
     return goesSince > Math.max(0, time);
   }
 
@@ -69,8 +71,8 @@ public final class PauseTracker {
    * Returns the elapsed time, excluding pauses and clock stops. {@code frozenBefore} is the
    * machine's total pause time at {@code since}.
    */
-  public long ran(int slot, long since, long frozenBefore) {
-    return simulation.now() - since - (frozen[slot] - frozenBefore) - clockStood(slot, since);
+  public long runningNanos(int slot, long since, long frozenBefore) {
+    return simulation.now() - since - (frozen[slot] - frozenBefore) - stoppedNanos(slot, since);
   }
 
   /** Whether a timeout was exceeded, allowing for a 5% slow clock and scheduling delay. */
@@ -79,17 +81,17 @@ public final class PauseTracker {
   }
 
   /** Returns how long the machine's clock has been stopped since the given time. */
-  private long clockStood(int slot, long since) {
+  private long stoppedNanos(int slot, long since) {
     long stood = 0;
     for (Span span : spans) {
-      stood += span.slot == slot ? span.within(since, simulation.now()) : 0;
+      stood += span.slot == slot ? span.overlap(since, simulation.now()) : 0;
     }
     return stood;
   }
 
   /** An interval during which a machine's clock was stopped. */
   private record Span(int slot, long from, long until) {
-    long within(long begin, long end) {
+    long overlap(long begin, long end) {
       return Math.max(0, Math.min(end, until) - Math.max(begin, from));
     }
   }

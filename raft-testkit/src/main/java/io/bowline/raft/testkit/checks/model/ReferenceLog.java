@@ -34,7 +34,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   }
 
   /** Number of recent reply objects kept for failure messages. */
-  private static final int MOST_REPLIES = 4096;
+  private static final int MAX_REPLIES = 4096;
 
   private final Simulation simulation;
   private final Served<C, R> application;
@@ -42,7 +42,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   private long[] entries = new long[1024];
   private long[] states = new long[1024];
   private long[] replies = new long[1024];
-  private long[] kept = new long[1024]; // length and hash of each reply
+  private long[] replySummaries = new long[1024]; // length and hash of each reply
   private long[] indexBySerial = new long[1024];
   private long[] refused = new long[1024];
   private long[] firstSlots = new long[1024];
@@ -50,7 +50,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   private long lastIndex;
   private int longestReply;
   private long lastTime;
-  private long effective;
+  private long appliedCount;
   private long appliedHash;
 
   public ReferenceLog(Simulation simulation, Served<C, R> application) {
@@ -66,12 +66,12 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
 
   @Override
   public int hash(long index) {
-    return (int) kept[(int) index];
+    return (int) replySummaries[(int) index];
   }
 
   @Override
   public int length(long index) {
-    return (int) (kept[(int) index] >>> Integer.SIZE);
+    return (int) (replySummaries[(int) index] >>> Integer.SIZE);
   }
 
   /** The bytes of the longest reply. */
@@ -85,35 +85,35 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   }
 
   /** How many commands took effect. */
-  public long effective() {
-    return effective;
+  public long appliedCount() {
+    return appliedCount;
   }
 
   /** Checks and records a command that a node applied, with its reply. */
   public void applied(int slot, Applied applied, C command, R reply) {
     long index = applied.index();
-    entries = grown(entries, index);
-    states = grown(states, index);
-    replies = grown(replies, index);
+    entries = ensureCapacity(entries, index);
+    states = ensureCapacity(states, index);
+    replies = ensureCapacity(replies, index);
     int at = (int) index;
     byte[] encoded = encoded(reply);
     long checksum = simulation.checksum(encoded);
     appliedHash = Prng.mix(Prng.mix(appliedHash * 31 + checksum) + applied.state());
     if (entries[at] == 0) {
-      first(applied, command, reply);
+      checkFirstApplication(applied, command, reply);
       entries[at] = applied.entry();
       states[at] = applied.state();
       replies[at] = checksum;
       remember(slot, index, reply);
-      kept = grown(kept, index);
+      replySummaries = ensureCapacity(replySummaries, index);
       int hash = Payload.of(encoded).hashCode();
-      kept[at] = (long) encoded.length << Integer.SIZE | (hash & 0xffffffffL);
+      replySummaries[at] = (long) encoded.length << Integer.SIZE | (hash & 0xffffffffL);
       return;
     }
     if (entries[at] != applied.entry()) {
       throw simulation.failure(
           "STATE_MACHINE_SAFETY",
-          name(slot) + " applied another command at " + index + told(command));
+          name(slot) + " applied another command at " + index + commandSuffix(command));
     }
     if (states[at] != applied.state()) {
       throw simulation.failure(
@@ -121,13 +121,13 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
           name(slot)
               + " has another state after "
               + index
-              + told(command)
+              + commandSuffix(command)
               + "; its hash is "
               + applied.state()
               + " and it replied "
               + reply
               + ", where "
-              + firstAt(index)
+              + describeFirstReply(index)
               + " with the hash "
               + states[at]);
     }
@@ -139,23 +139,23 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
               + reply
               + " at "
               + index
-              + told(command)
+              + commandSuffix(command)
               + "; "
-              + firstAt(index));
+              + describeFirstReply(index));
     }
   }
 
   private void remember(int slot, long index, R reply) {
-    firstSlots = grown(firstSlots, index);
+    firstSlots = ensureCapacity(firstSlots, index);
     firstSlots[(int) index] = slot;
     newestReplies.put(index, reply);
-    if (newestReplies.size() > MOST_REPLIES) {
+    if (newestReplies.size() > MAX_REPLIES) {
       newestReplies.remove(newestReplies.keySet().iterator().next());
     }
   }
 
   /** Describes the reply of the first node that applied the entry. */
-  private String firstAt(long index) {
+  private String describeFirstReply(long index) {
     R reply = newestReplies.get(index);
     return name((int) firstSlots[(int) index])
         + " had replied "
@@ -175,7 +175,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     return "n" + (slot + 1);
   }
 
-  private static String told(Object command) {
+  private static String commandSuffix(Object command) {
     return ": " + command;
   }
 
@@ -185,9 +185,9 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     return bytes;
   }
 
-  private void first(Applied applied, C command, R reply) {
+  private void checkFirstApplication(Applied applied, C command, R reply) {
     long index = applied.index();
-    indexBySerial = grown(indexBySerial, applied.serial());
+    indexBySerial = ensureCapacity(indexBySerial, applied.serial());
     int serial = (int) applied.serial();
     if (indexBySerial[serial] != 0) {
       throw simulation.failure(
@@ -198,7 +198,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     if (applied.timeNanos() < lastTime) {
       throw simulation.failure(
           "REPLICATED_TIME",
-          "replicated time fell below " + lastTime + " at index " + index + told(command));
+          "replicated time fell below " + lastTime + " at index " + index + commandSuffix(command));
     }
     lastTime = applied.timeNanos();
     indexBySerial[serial] = index;
@@ -214,7 +214,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
               + oracle.describe(index - 1, new Request<>(command, false)));
     }
     lastIndex = Math.max(lastIndex, index);
-    effective++;
+    appliedCount++;
   }
 
   private void requireNotRefused(long serial, long index) {
@@ -247,7 +247,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
 
   /** Records a definite rejection. The command must never take effect. */
   public void refused(long serial) {
-    refused = grown(refused, serial);
+    refused = ensureCapacity(refused, serial);
     refused[(int) serial] = 1;
     requireNotRefused(serial, indexOf(serial));
   }
@@ -258,13 +258,13 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   }
 
   /** Describes the model's state and expected reply at the index, for a failure message. */
-  public String whyNot(long index, C query) {
+  public String describeExpected(long index, C query) {
     return oracle == null
         ? "there is no model"
         : oracle.describe(index, new Request<>(query, true));
   }
 
-  private static long[] grown(long[] array, long index) {
+  private static long[] ensureCapacity(long[] array, long index) {
     return index < array.length
         ? array
         : Arrays.copyOf(array, (int) Math.max(array.length * 2L, index + 1));

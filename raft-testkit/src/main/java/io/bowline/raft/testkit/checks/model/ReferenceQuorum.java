@@ -35,37 +35,37 @@ public final class ReferenceQuorum {
    * Returns the voter sets that each need a majority: two if the membership is joint, otherwise
    * one.
    */
-  public static List<List<Member>> sides(Membership membership) {
+  public static List<List<Member>> voterSets(Membership membership) {
     return membership.isJoint()
         ? List.of(incoming(membership), outgoing(membership))
         : List.of(incoming(membership));
   }
 
   /** Whether the condition holds for a majority of every voter set. */
-  public static boolean agree(Membership membership, Predicate<Member> isSo) {
-    return sides(membership).stream().allMatch(voters -> agree(voters, isSo));
+  public static boolean hasMajority(Membership membership, Predicate<Member> condition) {
+    return voterSets(membership).stream().allMatch(voters -> hasMajority(voters, condition));
   }
 
   /** Whether the condition holds for a majority of the voters. */
-  public static boolean agree(List<Member> voters, Predicate<Member> isSo) {
-    return count(voters, isSo) > voters.size() / 2;
+  public static boolean hasMajority(List<Member> voters, Predicate<Member> condition) {
+    return count(voters, condition) > voters.size() / 2;
   }
 
-  public static int count(List<Member> members, Predicate<Member> isSo) {
+  public static int count(List<Member> members, Predicate<Member> condition) {
     int count = 0;
     for (Member member : members) {
-      count += isSo.test(member) ? 1 : 0;
+      count += condition.test(member) ? 1 : 0;
     }
     return count;
   }
 
   /** Whether the member has the replica's node ID and incarnation (identity 13). */
-  public static boolean is(Member member, Peer directory) {
-    return directory.equals(member.peer());
+  public static boolean isReplica(Member member, Peer replica) {
+    return replica.equals(member.peer());
   }
 
   /** Whether the replica is a member. */
-  public static boolean names(Membership membership, Peer directory) {
-    return membership.members().stream().anyMatch(member -> is(member, directory));
+  public static boolean contains(Membership membership, Peer replica) {
+    return membership.members().stream().anyMatch(member -> isReplica(member, replica));
   }
 }

@@ -40,12 +40,12 @@ public final class RequestedMembershipChange {
 
   private final Map<NodeId, String> moved = new TreeMap<>();
   private final Map<NodeId, MemberChange.Describe> described = new TreeMap<>();
-  private final Set<Integer> askedOf = new TreeSet<>();
+  private final Set<Integer> sentTo = new TreeSet<>();
   private @Nullable GroupSettings settings;
   private long readIndex;
   private int calls;
   private boolean decided;
-  private boolean over;
+  private boolean finished;
 
   /**
    * Creates a request based on the membership that the operator has read.
@@ -59,15 +59,15 @@ public final class RequestedMembershipChange {
     this.readIndex = readIndex;
     this.forced = forced;
     this.askedAt = askedAt;
-    changes.forEach(this::note);
+    changes.forEach(this::recordChange);
   }
 
   /** Whether this request was sent to the slot and removes or demotes the given ID. */
-  public boolean unseats(int slot, NodeId id) {
-    return askedOf.contains(slot) && (removed.containsKey(id) || roles.get(id) == Role.LEARNER);
+  public boolean revokesVote(int slot, NodeId id) {
+    return sentTo.contains(slot) && (removed.containsKey(id) || roles.get(id) == Role.LEARNER);
   }
 
-  private void note(MemberChange change) {
+  private void recordChange(MemberChange change) {
     if (change instanceof MemberChange.AddVoter add) {
       added.put(add.id(), add.address());
       roles.put(add.id(), Role.VOTER);
@@ -82,7 +82,7 @@ public final class RequestedMembershipChange {
     } else if (change instanceof MemberChange.RemoveLearner remove) {
       removed.put(remove.id(), Role.LEARNER);
     } else if (change instanceof MemberChange.Replace replace) {
-      note(replace);
+      recordChange(replace);
     } else if (change instanceof MemberChange.Move move) {
       moved.put(move.id(), move.address());
     } else if (change instanceof MemberChange.Describe describe) {
@@ -95,7 +95,7 @@ public final class RequestedMembershipChange {
     }
   }
 
-  private void note(MemberChange.Replace replace) {
+  private void recordChange(MemberChange.Replace replace) {
     Member old = base.member(replace.old());
     added.put(replace.id(), replace.address());
     boolean votes = old == null || old.role() != Role.LEARNER;
@@ -127,13 +127,13 @@ public final class RequestedMembershipChange {
   }
 
   /** Records the expected membership index that a node reported using. */
-  public void wasRead(long index) {
+  public void setExpectedIndex(long index) {
     readIndex = index;
   }
 
   /** Records that the request was sent to the node. */
-  public void askOf(int slot) {
-    askedOf.add(slot);
+  public void recordSentTo(int slot) {
+    sentTo.add(slot);
     calls++;
   }
 
@@ -148,22 +148,22 @@ public final class RequestedMembershipChange {
   }
 
   /** Whether the request was sent only once and its joint configuration was appended. */
-  public boolean isDecidedAtOnce() {
+  public boolean wasAppendedOnOnlyAttempt() {
     return decided && calls == 1;
   }
 
   /** Marks the request as finished, so it must cause no further entries. */
   public void end() {
-    over = true;
+    finished = true;
   }
 
   /** Whether the node may still append an entry for this request. */
   public boolean mayBeDoneBy(int slot) {
-    return !over && askedOf.contains(slot);
+    return !finished && sentTo.contains(slot);
   }
 
   /** Whether the other request asks for the same changes. */
-  public boolean isLike(RequestedMembershipChange other) {
+  public boolean hasSameChanges(RequestedMembershipChange other) {
     return changes.equals(other.changes);
   }
 
@@ -185,7 +185,7 @@ public final class RequestedMembershipChange {
   /**
    * Returns the voters after the change. Added nodes have no incarnation and so match any replica.
    */
-  public Membership plan() {
+  public Membership plannedVoters() {
     Map<NodeId, Member> voters = new TreeMap<>();
     ReferenceQuorum.incoming(base).forEach(voter -> voters.put(voter.id(), voter.as(Role.VOTER)));
     voters.keySet().removeIf(id -> removed.get(id) == Role.VOTER);
@@ -203,7 +203,7 @@ public final class RequestedMembershipChange {
   }
 
   /** Whether the request removes this member, as opposed to its replacement with the same ID. */
-  private boolean goes(Member member) {
+  private boolean removes(Member member) {
     if (!isRenewed(member.id())) {
       return removed.get(member.id()) == member.role();
     }
@@ -216,23 +216,23 @@ public final class RequestedMembershipChange {
   }
 
   /** Whether the membership contains all requested changes. */
-  public boolean isTrueOf(Membership done) {
+  public boolean isSatisfiedBy(Membership done) {
     return !done.isJoint()
-        && done.members().stream().noneMatch(this::goes)
+        && done.members().stream().noneMatch(this::removes)
         && all(added, done, (member, address) -> member.address().equals(address))
         && all(moved, done, (member, address) -> member.address().equals(address))
         && all(roles, done, (member, role) -> member.role() == role)
         && all(described, done, RequestedMembershipChange::isDescribed)
-        && (settings == null || hasBounds(done.settings(), settings));
+        && (settings == null || haveSameLimits(done.settings(), settings));
   }
 
   private static <V> boolean all(
-      Map<NodeId, V> wished, Membership done, BiPredicate<Member, V> isSo) {
-    return wished.entrySet().stream()
+      Map<NodeId, V> requested, Membership done, BiPredicate<Member, V> condition) {
+    return requested.entrySet().stream()
         .allMatch(
             one -> {
               Member member = done.member(one.getKey());
-              return member != null && isSo.test(member, one.getValue());
+              return member != null && condition.test(member, one.getValue());
             });
   }
 
@@ -243,7 +243,7 @@ public final class RequestedMembershipChange {
   }
 
   /** Compares the settings except for the levels, which simulated operators do not change. */
-  public static boolean hasBounds(GroupSettings one, GroupSettings other) {
+  public static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()
         && one.maxSessions() == other.maxSessions()
         && one.maxRepliesPerSession() == other.maxRepliesPerSession()
@@ -257,26 +257,27 @@ public final class RequestedMembershipChange {
    */
   public boolean explains(Membership before, Membership after) {
     for (Member old : before.members()) {
-      Member now = MembershipTransitionRules.same(after, old);
+      Member now = MembershipTransitionRules.findReplica(after, old);
       boolean wasAnAttempt = isRenewed(old.id()) && old.role() == Role.LEARNER;
-      if (now == null ? !goes(old) && !wasAnAttempt : !explains(old, now)) {
+      if (now == null ? !removes(old) && !wasAnAttempt : !explains(old, now)) {
         return false;
       }
     }
     for (Member now : after.members()) {
-      if (MembershipTransitionRules.same(before, now) == null && !comes(before, now)) {
+      if (MembershipTransitionRules.findReplica(before, now) == null
+          && !explainsAddition(before, now)) {
         return false;
       }
     }
-    return hasBounds(after.settings(), before.settings())
-        || (settings != null && hasBounds(after.settings(), settings));
+    return haveSameLimits(after.settings(), before.settings())
+        || (settings != null && haveSameLimits(after.settings(), settings));
   }
 
   /**
    * Whether the request adds this member. A new incarnation inherits the old one's priority and
    * attributes.
    */
-  private boolean comes(Membership before, Member now) {
+  private boolean explainsAddition(Membership before, Member now) {
     Member old = isRenewed(now.id()) ? before.member(now.id()) : null;
     return now.address().equals(added.get(now.id()))
         && now.priority() == (old == null ? 0 : old.priority())
@@ -287,9 +288,9 @@ public final class RequestedMembershipChange {
     boolean role =
         switch (now.role()) {
           case VOTER, LEARNER -> now.role() == old.role();
-          case JOINING -> roles.get(now.id()) == Role.VOTER && !goes(old);
+          case JOINING -> roles.get(now.id()) == Role.VOTER && !removes(old);
           case DEMOTING -> roles.get(now.id()) == Role.LEARNER;
-          case LEAVING -> goes(old);
+          case LEAVING -> removes(old);
         };
     boolean address =
         now.address().equals(old.address())

@@ -29,14 +29,14 @@ public final class SessionModel {
     int length(long index);
   }
 
-  private static final int SHARE = 16;
-  private static final long LATELY_NANOS = 60_000_000_000L;
+  private static final int SESSION_QUOTA_DIVISOR = 16;
+  private static final long MIN_IDLE_BEFORE_EVICTION_NANOS = 60_000_000_000L;
 
   /** One entry that changes sessions: a key, a header or the group's settings. */
-  private record Word(EntryType type, long time, Object what) {}
+  private record SessionEntry(EntryType type, long time, Object what) {}
 
   private final Replies replies;
-  private final Map<EntryId, Word> written = new HashMap<>();
+  private final Map<EntryId, SessionEntry> written = new HashMap<>();
   private final List<Session> sessions = new ArrayList<>(); // in the order of last use
   private long[] hashes = new long[1024];
   private GroupSettings settings;
@@ -59,7 +59,7 @@ public final class SessionModel {
         };
     if (what != null) {
       EntryId id = new EntryId(entry.index(), entry.term());
-      written.put(id, new Word(entry.type(), entry.time(), what));
+      written.put(id, new SessionEntry(entry.type(), entry.time(), what));
     }
   }
 
@@ -67,34 +67,34 @@ public final class SessionModel {
   public long hashAt(long index, LogTermModel committed) {
     while (applied < index) {
       applied++;
-      Word word = written.remove(new EntryId(applied, committed.termAt(applied)));
-      if (word != null) {
-        apply(applied, word);
+      SessionEntry sessionEntry = written.remove(new EntryId(applied, committed.termAt(applied)));
+      if (sessionEntry != null) {
+        apply(applied, sessionEntry);
       }
       if (applied == hashes.length) {
         hashes = Arrays.copyOf(hashes, 2 * hashes.length);
       }
-      hashes[(int) applied] = word == null ? hashes[(int) applied - 1] : hash();
+      hashes[(int) applied] = sessionEntry == null ? hashes[(int) applied - 1] : hash();
     }
     return hashes[(int) index];
   }
 
-  private void apply(long index, Word word) {
-    if (word.what instanceof GroupSettings changed) {
+  private void apply(long index, SessionEntry sessionEntry) {
+    if (sessionEntry.what instanceof GroupSettings changed) {
       settings = changed;
-      makeRoom();
-      dropLargestBut(null);
+      evictOldest();
+      evictLargestExcept(null);
       return;
     }
-    sessions.removeIf(each -> word.time - each.lastUsed >= settings.sessionLifetimeNanos());
-    if (word.what instanceof SessionKey key) {
-      open(index, key, word.time);
-    } else if (word.what instanceof SessionHeader header) {
+    sessions.removeIf(each -> sessionEntry.time - each.lastUsed >= settings.sessionLifetimeNanos());
+    if (sessionEntry.what instanceof SessionKey key) {
+      open(index, key, sessionEntry.time);
+    } else if (sessionEntry.what instanceof SessionHeader header) {
       Session session = find(header);
-      if (session != null && word.type == EntryType.SESSION_CLOSE) {
+      if (session != null && sessionEntry.type == EntryType.SESSION_CLOSE) {
         sessions.remove(session);
       } else if (session != null) {
-        use(session, word.time);
+        use(session, sessionEntry.time);
         command(session, index, header);
       }
     }
@@ -123,37 +123,38 @@ public final class SessionModel {
       }
     }
     boolean isFull = sessions.size() >= settings.maxSessions();
-    if (!isFull || time - sessions.get(0).lastUsed >= LATELY_NANOS) {
+    if (!isFull || time - sessions.get(0).lastUsed >= MIN_IDLE_BEFORE_EVICTION_NANOS) {
       sessions.add(new Session(index, key, time));
-      makeRoom();
+      evictOldest();
     }
   }
 
   private void command(Session session, long index, SessionHeader header) {
     session.lowestWanted = Math.max(session.lowestWanted, header.lowestWanted());
-    session.kept.removeIf(reply -> reply.sequence < session.lowestWanted);
-    boolean isKnown = session.kept.stream().anyMatch(each -> each.sequence == header.sequence());
+    session.cachedReplies.removeIf(reply -> reply.sequence < session.lowestWanted);
+    boolean isKnown =
+        session.cachedReplies.stream().anyMatch(each -> each.sequence == header.sequence());
     long ahead = header.sequence() - session.lowestWanted;
     boolean isFresh = !isKnown && ahead >= 0 && ahead < settings.maxRepliesPerSession();
-    if (isFresh && session.bytes() < settings.maxReplyBytes() / SHARE) {
+    if (isFresh && session.bytes() < settings.maxReplyBytes() / SESSION_QUOTA_DIVISOR) {
       int length = replies.length(index);
-      session.kept.add(new Reply(header.sequence(), index, replies.hash(index), length));
-      dropLargestBut(session);
+      session.cachedReplies.add(new Reply(header.sequence(), index, replies.hash(index), length));
+      evictLargestExcept(session);
     }
   }
 
-  private void makeRoom() {
+  private void evictOldest() {
     while (sessions.size() > settings.maxSessions()) {
       sessions.remove(0);
     }
   }
 
-  private void dropLargestBut(@Nullable Session inUse) {
+  private void evictLargestExcept(@Nullable Session inUse) {
     while (sessions.stream().mapToLong(Session::bytes).sum() > settings.maxReplyBytes()) {
       Session largest = null;
       for (Session session : sessions) {
-        long most = largest == null ? 0 : largest.bytes();
-        largest = session != inUse && session.bytes() > most ? session : largest;
+        long largestBytes = largest == null ? 0 : largest.bytes();
+        largest = session != inUse && session.bytes() > largestBytes ? session : largest;
       }
       if (largest == null) {
         return;
@@ -183,7 +184,7 @@ public final class SessionModel {
   private static final class Session {
     private final long id;
     private final SessionKey key;
-    private final List<Reply> kept = new ArrayList<>();
+    private final List<Reply> cachedReplies = new ArrayList<>();
     private long lastUsed;
     private long lowestWanted = 1;
 
@@ -195,7 +196,7 @@ public final class SessionModel {
 
     long bytes() {
       long sum = 0;
-      for (Reply reply : kept) {
+      for (Reply reply : cachedReplies) {
         sum += reply.length;
       }
       return sum;
@@ -204,7 +205,7 @@ public final class SessionModel {
     long hash() {
       long named = mix(mix(mix(id) + key.high()) + key.low());
       long sum = mix(mix(named + lastUsed) + lowestWanted);
-      for (Reply reply : kept) {
+      for (Reply reply : cachedReplies) {
         sum += mix(mix(mix(id) + reply.sequence) + mix(reply.index) + reply.hash);
       }
       return sum;

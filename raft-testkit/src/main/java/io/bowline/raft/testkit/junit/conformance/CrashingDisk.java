@@ -22,9 +22,9 @@ final class CrashingDisk implements Disk {
 
   private final SimulatedDisk disk;
   private final Disk process;
-  private CrashPoint strike = CrashPoint.NEVER;
-  private int left;
-  private boolean struck;
+  private CrashPoint crashPoint = CrashPoint.NEVER;
+  private int operationsUntilFault;
+  private boolean triggered;
   private boolean dead;
 
   CrashingDisk(SimulatedDisk disk) {
@@ -35,16 +35,16 @@ final class CrashingDisk implements Disk {
   /** Sets the next crash point and restarts the operation count. */
   void arm(CrashPoint next) {
     synchronized (disk) {
-      strike = next;
-      left = next.at();
-      struck = false;
+      crashPoint = next;
+      operationsUntilFault = next.at();
+      triggered = false;
     }
   }
 
   /** Returns whether the armed crash point has been reached. */
-  boolean isStruck() {
+  boolean isTriggered() {
     synchronized (disk) {
-      return struck;
+      return triggered;
     }
   }
 
@@ -72,14 +72,14 @@ final class CrashingDisk implements Disk {
     T run() throws IOException;
   }
 
-  private <T> T look(Call<T> call) throws IOException {
+  private <T> T runIfAlive(Call<T> call) throws IOException {
     synchronized (disk) {
       requireAlive();
       return call.run();
     }
   }
 
-  private <T> T change(Call<T> call) throws IOException {
+  private <T> T runMutation(Call<T> call) throws IOException {
     synchronized (disk) {
       requireAlive();
       killIfDue();
@@ -94,10 +94,10 @@ final class CrashingDisk implements Disk {
   }
 
   private boolean isDue(CrashPoint.Kind kind) {
-    if (struck || strike.kind() != kind || --left != 0) {
+    if (triggered || crashPoint.kind() != kind || --operationsUntilFault != 0) {
       return false;
     }
-    struck = true;
+    triggered = true;
     return true;
   }
 
@@ -108,7 +108,7 @@ final class CrashingDisk implements Disk {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    change(
+    runMutation(
         () -> {
           process.createDirectories(directory);
           return true;
@@ -117,27 +117,27 @@ final class CrashingDisk implements Disk {
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    return look(() -> process.list(directory));
+    return runIfAlive(() -> process.list(directory));
   }
 
   @Override
   public boolean exists(Path file) throws IOException {
-    return look(() -> process.exists(file));
+    return runIfAlive(() -> process.exists(file));
   }
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return look(() -> new StruckFile(process.open(file)));
+    return runIfAlive(() -> new CrashingFile(process.open(file)));
   }
 
   @Override
   public DiskFile create(Path file) throws IOException {
-    return change(() -> new StruckFile(process.create(file)));
+    return runMutation(() -> new CrashingFile(process.create(file)));
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    change(
+    runMutation(
         () -> {
           process.rename(from, to);
           return true;
@@ -146,7 +146,7 @@ final class CrashingDisk implements Disk {
 
   @Override
   public void delete(Path file) throws IOException {
-    change(
+    runMutation(
         () -> {
           process.delete(file);
           return true;
@@ -155,7 +155,7 @@ final class CrashingDisk implements Disk {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    change(
+    runMutation(
         () -> {
           process.syncDirectory(directory);
           return true;
@@ -164,44 +164,44 @@ final class CrashingDisk implements Disk {
 
   @Override
   public Closeable lock(Path file, String holder) throws IOException {
-    Closeable lock = change(() -> process.lock(file, holder));
+    Closeable lock = runMutation(() -> process.lock(file, holder));
     return () -> close(lock);
   }
 
   private void close(Closeable open) throws IOException {
-    look(
+    runIfAlive(
         () -> {
           open.close();
           return true;
         });
   }
 
-  private final class StruckFile extends ForwardingDiskFile {
+  private final class CrashingFile extends ForwardingDiskFile {
     private final DiskFile file;
 
-    StruckFile(DiskFile file) {
+    CrashingFile(DiskFile file) {
       super(file);
       this.file = file;
     }
 
     @Override
     public long size() throws IOException {
-      return look(file::size);
+      return runIfAlive(file::size);
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-      return look(() -> file.read(target, position));
+      return runIfAlive(() -> file.read(target, position));
     }
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      change(
+      runMutation(
           () -> {
             if (isDue(CrashPoint.Kind.TEARS)) {
-              ByteBuffer some = source.slice().limit(half(source, position));
-              if (some.hasRemaining()) {
-                file.write(some, position);
+              ByteBuffer prefix = source.slice().limit(tornLength(source, position));
+              if (prefix.hasRemaining()) {
+                file.write(prefix, position);
               }
               throw kill();
             }
@@ -217,7 +217,7 @@ final class CrashingDisk implements Disk {
      * Returns the length of about half the write, ending on a sector boundary because sector writes
      * are atomic.
      */
-    private int half(ByteBuffer source, long position) {
+    private int tornLength(ByteBuffer source, long position) {
       int sectors = (source.remaining() + SECTOR - 1) / SECTOR;
       int end = sectors / 2 * SECTOR;
       int bytes = end - (int) (position % SECTOR);
@@ -226,10 +226,10 @@ final class CrashingDisk implements Disk {
 
     @Override
     public void force() throws IOException {
-      change(
+      runMutation(
           () -> {
             if (isDue(CrashPoint.Kind.FAILS)) {
-              disk.failForces(1);
+              disk.failFsyncs(1);
             }
             file.force();
             return true;
@@ -242,7 +242,7 @@ final class CrashingDisk implements Disk {
         requireAlive();
         killIfDue();
         if (isDue(CrashPoint.Kind.FAILS)) {
-          disk.failForces(1);
+          disk.failFsyncs(1);
         }
         file.force(done);
       }

@@ -15,19 +15,19 @@ import java.util.function.Function;
 final class SimulatedDiskMedium implements StorageMedium {
   private static final int PAGE = 4096;
 
-  private final Function<Disk, StorageProvider> place;
+  private final Function<Disk, StorageProvider> providerFactory;
   private final SimulatedDisk disk;
-  private final List<CrashingDisk> living = new ArrayList<>();
+  private final List<CrashingDisk> liveProcesses = new ArrayList<>();
 
-  SimulatedDiskMedium(Function<Disk, StorageProvider> place, long seed) {
-    this.place = place;
-    this.disk = SimulatedDisk.alone(new Prng(seed));
+  SimulatedDiskMedium(Function<Disk, StorageProvider> providerFactory, long seed) {
+    this.providerFactory = providerFactory;
+    this.disk = SimulatedDisk.standalone(new Prng(seed));
     disk.writeUnit(new Prng(seed).split("unit").nextBoolean() ? PAGE : 1);
   }
 
   /** Returns a medium for the same storage implementation on a new, empty disk. */
-  SimulatedDiskMedium another(long seed) {
-    return new SimulatedDiskMedium(place, seed);
+  SimulatedDiskMedium withEmptyDisk(long seed) {
+    return new SimulatedDiskMedium(providerFactory, seed);
   }
 
   @Override
@@ -36,19 +36,19 @@ final class SimulatedDiskMedium implements StorageMedium {
   }
 
   /** Starts a simulated process with the given crash point armed. */
-  StorageProvider process(CrashPoint strike) {
+  StorageProvider process(CrashPoint crashPoint) {
     CrashingDisk process = new CrashingDisk(disk);
-    process.arm(strike);
-    living.add(process);
-    return place.apply(process);
+    process.arm(crashPoint);
+    liveProcesses.add(process);
+    return providerFactory.apply(process);
   }
 
   /** Returns the disk view of the most recently started process. */
   CrashingDisk current() {
-    return living.get(living.size() - 1);
+    return liveProcesses.get(liveProcesses.size() - 1);
   }
 
-  void full(boolean isFull) {
+  void setFull(boolean isFull) {
     disk.full(isFull);
   }
 
@@ -64,7 +64,7 @@ final class SimulatedDiskMedium implements StorageMedium {
 
   @Override
   public void killProcess() {
-    dieAll();
+    killAll();
     disk.processCrash();
   }
 
@@ -78,12 +78,12 @@ final class SimulatedDiskMedium implements StorageMedium {
    * survival}.
    */
   void powerCut(double survival) {
-    dieAll();
+    killAll();
     disk.powerCut(survival);
   }
 
-  private void dieAll() {
-    living.forEach(CrashingDisk::die);
-    living.clear();
+  private void killAll() {
+    liveProcesses.forEach(CrashingDisk::die);
+    liveProcesses.clear();
   }
 }

@@ -11,7 +11,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,24 +30,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class StorageDriver {
   private static final int READ_BYTES = 64 << 10;
-  private static final long SEEK_ROOM_MILLIS = 10;
+  private static final long FREE_SPACE_POLL_MILLIS = 10;
 
   private final RaftStorage storage;
   private final StorageModel model;
   private final BooleanSupplier dead;
-  private final Duration patience;
-  private volatile boolean lacksRoom;
-  private volatile boolean toldOfLack;
+  private final Duration timeout;
+  private volatile boolean isDiskFull;
+  private volatile boolean diskFullReported;
 
-  StorageDriver(RaftStorage storage, StorageModel model, BooleanSupplier dead, Duration patience) {
+  StorageDriver(RaftStorage storage, StorageModel model, BooleanSupplier dead, Duration timeout) {
     this.storage = storage;
     this.model = model;
     this.dead = dead;
-    this.patience = patience;
+    this.timeout = timeout;
     storage.onRoom(
         lack -> {
-          lacksRoom = lack != null;
-          toldOfLack |= lack != null;
+          isDiskFull = lack != null;
+          diskFullReported |= lack != null;
         });
   }
 
@@ -55,12 +55,12 @@ final class StorageDriver {
     return storage;
   }
 
-  boolean lacksRoom() {
-    return lacksRoom;
+  boolean isDiskFull() {
+    return isDiskFull;
   }
 
-  boolean wasToldOfLack() {
-    return toldOfLack;
+  boolean wasDiskFullReported() {
+    return diskFullReported;
   }
 
   /** Saves the term and vote, and asserts that the write succeeds. */
@@ -121,18 +121,18 @@ final class StorageDriver {
    * storage to recheck for free space.
    */
   private @Nullable IOException await(Pending pending) {
-    long deadline = System.nanoTime() + patience.toNanos();
-    End told = pending.poll(lacksRoom ? SEEK_ROOM_MILLIS : patience.toMillis());
-    while (told == null && System.nanoTime() < deadline) {
-      if (lacksRoom) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    WriteResult reported = pending.poll(isDiskFull ? FREE_SPACE_POLL_MILLIS : timeout.toMillis());
+    while (reported == null && System.nanoTime() < deadline) {
+      if (isDiskFull) {
         storage.seekRoom();
       }
-      told = pending.poll(SEEK_ROOM_MILLIS);
+      reported = pending.poll(FREE_SPACE_POLL_MILLIS);
     }
-    if (told == null) {
-      return fail("a write was not completed within " + patience);
+    if (reported == null) {
+      return fail("a write was not completed within " + timeout);
     }
-    return told.failure();
+    return reported.failure();
   }
 
   /** Starts an append without waiting for it to complete. */
@@ -144,12 +144,12 @@ final class StorageDriver {
   }
 
   /** Reads all entries, in chunks of {@link #READ_BYTES}. */
-  List<Framed> readAll() throws StorageException {
+  List<EncodedEntry> readAll() throws StorageException {
     return readFrom(1, storage.log().last().index());
   }
 
-  List<Framed> readFrom(long first, long last) throws StorageException {
-    List<Framed> found = new ArrayList<>();
+  List<EncodedEntry> readFrom(long first, long last) throws StorageException {
+    List<EncodedEntry> found = new ArrayList<>();
     for (long next = first; next <= last; next = first + found.size()) {
       EntryBatch batch = storage.read(next, READ_BYTES);
       assertFalse(batch.isEmpty(), "entry " + next + " is missing from a log that ends at " + last);
@@ -160,7 +160,7 @@ final class StorageDriver {
   }
 
   /** Asserts that the storage holds exactly the entries in the model. */
-  void requireModel() throws StorageException {
+  void assertMatchesModel() throws StorageException {
     assertEquals(model.log(), readFrom(1, model.lastIndex()), "stored entries");
     assertEquals(
         List.of(),
@@ -173,11 +173,11 @@ final class StorageDriver {
   }
 
   /** The result of a write. {@code failure} is null on success. */
-  record End(@Nullable IOException failure) {}
+  record WriteResult(@Nullable IOException failure) {}
 
   /** Records every completion of one write, so that tests can also detect duplicate completions. */
   static final class Pending implements Completion {
-    private final BlockingQueue<End> told = new LinkedBlockingQueue<>();
+    private final BlockingQueue<WriteResult> reported = new LinkedBlockingQueue<>();
     private final Runnable onSuccess;
 
     Pending(Runnable onSuccess) {
@@ -189,13 +189,13 @@ final class StorageDriver {
       if (failure == null) {
         onSuccess.run();
       }
-      told.add(new End(failure));
+      reported.add(new WriteResult(failure));
     }
 
     /** Returns the write's result, or {@code null} on timeout. */
-    @Nullable End poll(long millis) {
+    @Nullable WriteResult poll(long millis) {
       try {
-        return told.poll(millis, TimeUnit.MILLISECONDS);
+        return reported.poll(millis, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted while waiting for a write", e);
@@ -203,8 +203,8 @@ final class StorageDriver {
     }
 
     /** Returns the write's result, or fails the test on timeout. */
-    End require(Duration patience, String what) {
-      End end = poll(patience.toMillis());
+    WriteResult awaitResult(Duration timeout, String what) {
+      WriteResult end = poll(timeout.toMillis());
       if (end == null) {
         throw new AssertionError(what + " was never completed");
       }

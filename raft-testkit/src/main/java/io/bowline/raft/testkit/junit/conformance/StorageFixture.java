@@ -13,7 +13,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.time.Duration;
 import java.util.List;
@@ -29,18 +29,18 @@ final class StorageFixture {
   static final NodeId NODE = NodeId.of("n1");
   static final NodeId OTHER = NodeId.of("n2");
   static final Peer SELF = new Peer(NODE, new Incarnation(11, 12));
-  static final Peer STRANGER = new Peer(OTHER, new Incarnation(21, 22));
+  static final Peer OTHER_PEER = new Peer(OTHER, new Incarnation(21, 22));
   static final Membership INITIAL =
       Membership.of(Member.voter(NODE, "n1:1"), Member.voter(OTHER, "n2:1"));
 
   private final StorageMedium medium;
   private final StorageModel model = new StorageModel();
-  private final Duration patience;
+  private final Duration timeout;
   private final Prng random = new Prng(1);
 
-  StorageFixture(StorageMedium medium, Duration patience) {
+  StorageFixture(StorageMedium medium, Duration timeout) {
     this.medium = medium;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   StorageMedium medium() {
@@ -61,28 +61,28 @@ final class StorageFixture {
 
   /** Creates the storage and marks its bootstrap as complete. */
   StorageDriver bootstrap(StorageProvider process) throws StorageException {
-    StorageDriver storage = fresh(process);
-    found(storage.storage());
+    StorageDriver storage = createFresh(process);
+    completeBootstrap(storage.storage());
     return storage;
   }
 
   /** Creates the storage without completing its bootstrap. */
-  StorageDriver fresh(StorageProvider process) throws StorageException {
-    return opened(process.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random));
+  StorageDriver createFresh(StorageProvider process) throws StorageException {
+    return newDriver(process.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random));
   }
 
   /** Marks the bootstrap as complete, unless it already is. */
-  static void found(RaftStorage storage) throws StorageException {
+  static void completeBootstrap(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
-      storage.saveFounding(Founding.complete(record(storage)));
+      storage.saveFounding(Founding.complete(bootstrapMembership(storage)));
     }
   }
 
   /** Returns a bootstrap membership with the incarnations of this replica and one peer. */
-  static Membership record(RaftStorage storage) {
+  static Membership bootstrapMembership(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())
-        .naming(OTHER, STRANGER.incarnation());
+        .naming(OTHER, OTHER_PEER.incarnation());
   }
 
   StorageDriver resume() throws StorageException {
@@ -90,31 +90,31 @@ final class StorageFixture {
   }
 
   StorageDriver resume(StorageProvider process) throws StorageException {
-    return opened(process.resume(CLUSTER, GROUP, NODE, random));
+    return newDriver(process.resume(CLUSTER, GROUP, NODE, random));
   }
 
-  private StorageDriver opened(RaftStorage storage) {
+  private StorageDriver newDriver(RaftStorage storage) {
     BooleanSupplier dead = () -> false;
     if (medium instanceof SimulatedDiskMedium disk) {
       dead = disk.current()::isDead;
     }
-    return new StorageDriver(storage, model, dead, patience);
+    return new StorageDriver(storage, model, dead, timeout);
   }
 
   /**
    * Asserts that the model permits the recovered state, then makes that state the model's new
    * baseline.
    */
-  void requireLegal(StorageDriver storage, String story) throws StorageException {
-    List<Framed> found = storage.readAll();
-    assertNull(model.whyNot(found, storage.storage().ballot()), story);
-    model.believe(found, storage.storage().ballot());
+  void assertValidRecovery(StorageDriver storage, String scenario) throws StorageException {
+    List<EncodedEntry> found = storage.readAll();
+    assertNull(model.findViolation(found, storage.storage().ballot()), scenario);
+    model.adoptRecoveredState(found, storage.storage().ballot());
   }
 
   /** Reopens the storage and checks the recovered state against the model. */
-  StorageDriver recover(String story) throws StorageException {
+  StorageDriver recover(String scenario) throws StorageException {
     StorageDriver storage = resume();
-    requireLegal(storage, story);
+    assertValidRecovery(storage, scenario);
     return storage;
   }
 }

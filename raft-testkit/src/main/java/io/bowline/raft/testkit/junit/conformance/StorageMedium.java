@@ -54,9 +54,10 @@ public interface StorageMedium extends AutoCloseable {
    * Returns a simulated disk for a storage that is built on {@link Disk}. It supports process kills
    * and power cuts, and lets the tests inject faults into individual disk operations.
    *
-   * @param place creates the storage provider on the given disk; called once per simulated process
+   * @param providerFactory creates the storage provider on the given disk; called once per
+   *     simulated process
    */
-  static StorageMedium onDisk(Function<Disk, StorageProvider> place) {
-    return new SimulatedDiskMedium(place, 1);
+  static StorageMedium onDisk(Function<Disk, StorageProvider> providerFactory) {
+    return new SimulatedDiskMedium(providerFactory, 1);
   }
 }

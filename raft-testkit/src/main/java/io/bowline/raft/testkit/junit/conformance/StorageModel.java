@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 final class StorageModel {
-  private List<Framed> log = new ArrayList<>();
+  private List<EncodedEntry> log = new ArrayList<>();
   private Ballot ballot = Ballot.NONE;
-  private @Nullable List<EntryBatch> appending;
-  private @Nullable Ballot voting;
+  private @Nullable List<EntryBatch> pendingAppend;
+  private @Nullable Ballot pendingBallot;
 
-  List<Framed> log() {
+  List<EncodedEntry> log() {
     return log;
   }
 
@@ -31,22 +31,22 @@ final class StorageModel {
   }
 
   void begin(List<EntryBatch> batches) {
-    appending = batches;
+    pendingAppend = batches;
   }
 
   void begin(Ballot next) {
-    voting = next;
+    pendingBallot = next;
   }
 
   /** Marks the in-flight write as durable. */
   void completed() {
-    if (appending != null) {
-      log = with(appending, Integer.MAX_VALUE);
-      appending = null;
+    if (pendingAppend != null) {
+      log = logAfterAppending(pendingAppend, Integer.MAX_VALUE);
+      pendingAppend = null;
     }
-    if (voting != null) {
-      ballot = voting;
-      voting = null;
+    if (pendingBallot != null) {
+      ballot = pendingBallot;
+      pendingBallot = null;
     }
   }
 
@@ -54,11 +54,11 @@ final class StorageModel {
    * Returns the log that results from appending only the first {@code entries} entries of the
    * batches.
    */
-  private List<Framed> with(List<EntryBatch> batches, int entries) {
-    List<Framed> after = new ArrayList<>(log);
+  private List<EncodedEntry> logAfterAppending(List<EntryBatch> batches, int entries) {
+    List<EncodedEntry> after = new ArrayList<>(log);
     int left = entries;
     for (EntryBatch batch : batches) {
-      for (Framed entry : TestEntries.of(batch)) {
+      for (EncodedEntry entry : TestEntries.of(batch)) {
         if (left-- <= 0) {
           return after;
         }
@@ -70,18 +70,19 @@ final class StorageModel {
   }
 
   /** Returns why the recovered state is invalid, or {@code null} if it is valid. */
-  @Nullable String whyNot(List<Framed> found, Ballot foundBallot) {
-    if (!foundBallot.equals(ballot) && !foundBallot.equals(voting)) {
+  @Nullable String findViolation(List<EncodedEntry> found, Ballot foundBallot) {
+    if (!foundBallot.equals(ballot) && !foundBallot.equals(pendingBallot)) {
       return "recovered "
           + foundBallot
           + ", but expected the saved "
           + ballot
           + " or the in-flight "
-          + voting;
+          + pendingBallot;
     }
-    int begun = appending == null ? 0 : appending.stream().mapToInt(EntryBatch::count).sum();
+    int begun =
+        pendingAppend == null ? 0 : pendingAppend.stream().mapToInt(EntryBatch::count).sum();
     for (int entries = 0; entries <= begun; entries++) {
-      if (found.equals(appending == null ? log : with(appending, entries))) {
+      if (found.equals(pendingAppend == null ? log : logAfterAppending(pendingAppend, entries))) {
         return null;
       }
     }
@@ -90,16 +91,16 @@ final class StorageModel {
         + " entries, with "
         + log.size()
         + " acknowledged and "
-        + appending
+        + pendingAppend
         + " in flight; the first difference from the acknowledged log is at index "
         + firstDifference(found)
         + ": "
-        + at(found, firstDifference(found))
+        + describeEntry(found, firstDifference(found))
         + " instead of "
-        + at(log, firstDifference(found));
+        + describeEntry(log, firstDifference(found));
   }
 
-  private int firstDifference(List<Framed> found) {
+  private int firstDifference(List<EncodedEntry> found) {
     int index = 1;
     while (index <= Math.min(found.size(), log.size())
         && found.get(index - 1).equals(log.get(index - 1))) {
@@ -108,7 +109,7 @@ final class StorageModel {
     return index;
   }
 
-  private static String at(List<Framed> entries, int index) {
+  private static String describeEntry(List<EncodedEntry> entries, int index) {
     return index > entries.size() ? "nothing" : entries.get(index - 1).toString();
   }
 
@@ -116,10 +117,10 @@ final class StorageModel {
    * Adopts the recovered state, which must never be lost because recovery makes it durable
    * (durability D-h).
    */
-  void believe(List<Framed> found, Ballot foundBallot) {
+  void adoptRecoveredState(List<EncodedEntry> found, Ballot foundBallot) {
     log = new ArrayList<>(found);
     ballot = foundBallot;
-    appending = null;
-    voting = null;
+    pendingAppend = null;
+    pendingBallot = null;
   }
 }

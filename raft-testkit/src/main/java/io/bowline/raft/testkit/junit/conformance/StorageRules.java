@@ -18,7 +18,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.testkit.junit.conformance.TestEntries.Framed;
+import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the contract of each storage method in the absence of crashes. */
 abstract class StorageRules {
-  private static final int LARGE = 300_000;
-  private static final int APPENDS_BESIDE_READS = 150;
+  private static final int LARGE_ENTRY_BYTES = 300_000;
+  private static final int CONCURRENT_APPENDS = 150;
 
   private final List<StorageMedium> media = new ArrayList<>();
 
@@ -45,11 +45,11 @@ abstract class StorageRules {
     return Duration.ofSeconds(10);
   }
 
-  final StorageFixture place() {
-    return place(medium());
+  final StorageFixture newFixture() {
+    return newFixture(medium());
   }
 
-  final StorageFixture place(StorageMedium medium) {
+  final StorageFixture newFixture(StorageMedium medium) {
     media.add(medium);
     return new StorageFixture(medium, patience());
   }
@@ -60,18 +60,18 @@ abstract class StorageRules {
   }
 
   /** Bootstraps a storage and advances it to term 1, so that entries can be appended. */
-  final StorageDriver inTermOne(StorageFixture place) throws StorageException {
-    StorageDriver storage = place.bootstrap();
+  final StorageDriver bootstrapInTermOne(StorageFixture fixture) throws StorageException {
+    StorageDriver storage = fixture.bootstrap();
     storage.saveNextTerm(StorageFixture.SELF);
     return storage;
   }
 
   @Test
-  final void aNewStorageIsEmptyAndThereIsNoneBeforeIt() throws StorageException {
-    StorageFixture place = place();
-    assertFalse(place.medium().process().exists(), "a storage exists before the bootstrap");
+  final void bootstrapCreatesEmptyStorage() throws StorageException {
+    StorageFixture fixture = newFixture();
+    assertFalse(fixture.medium().process().exists(), "a storage exists before the bootstrap");
 
-    StorageDriver storage = place.bootstrap();
+    StorageDriver storage = fixture.bootstrap();
 
     assertEquals(Ballot.NONE, storage.storage().ballot());
     assertEquals(LogShape.EMPTY, storage.storage().log());
@@ -79,39 +79,40 @@ abstract class StorageRules {
     assertEquals(
         1, storage.storage().identity().startCounter(), "restart counter after the first boot");
     storage.close();
-    assertTrue(place.medium().process().exists(), "no storage exists after the bootstrap");
+    assertTrue(fixture.medium().process().exists(), "no storage exists after the bootstrap");
   }
 
   @Test
-  final void whatDoesNotExistIsNotResumed() {
-    assertThrows(StorageException.class, place()::resume);
+  final void resumeFailsWhenStorageDoesNotExist() {
+    assertThrows(StorageException.class, newFixture()::resume);
   }
 
   @Test
-  final void aSecondBootstrapIsRefusedAndHarmsNothing() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = inTermOne(place);
+  final void secondBootstrapFailsAndKeepsData() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = bootstrapInTermOne(fixture);
     storage.append(TestEntries.commands(1, 1, 3, 20));
     storage.close();
 
-    assertThrows(StorageException.class, place::bootstrap);
+    assertThrows(StorageException.class, fixture::bootstrap);
 
-    place.recover("after a rejected second bootstrap");
+    fixture.recover("after a rejected second bootstrap");
   }
 
   @Test
-  final void anotherClusterGroupOrNodeIsRefused() throws StorageException {
-    StorageFixture place = place();
-    place.bootstrap().close();
-    StorageProvider process = place.medium().process();
+  final void resumeRejectsWrongClusterGroupOrNode() throws StorageException {
+    StorageFixture fixture = newFixture();
+    fixture.bootstrap().close();
+    StorageProvider process = fixture.medium().process();
 
-    refused(process, ClusterId.of("other"), StorageFixture.GROUP, StorageFixture.NODE);
-    refused(process, StorageFixture.CLUSTER, GroupId.of("other"), StorageFixture.NODE);
-    refused(process, StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.OTHER);
-    place.resume(process).close();
+    assertResumeFails(process, ClusterId.of("other"), StorageFixture.GROUP, StorageFixture.NODE);
+    assertResumeFails(process, StorageFixture.CLUSTER, GroupId.of("other"), StorageFixture.NODE);
+    assertResumeFails(process, StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.OTHER);
+    fixture.resume(process).close();
   }
 
-  private void refused(StorageProvider process, ClusterId cluster, GroupId group, NodeId node) {
+  private void assertResumeFails(
+      StorageProvider process, ClusterId cluster, GroupId group, NodeId node) {
     assertThrows(
         StorageException.class,
         () -> process.resume(cluster, group, node, new Prng(2)),
@@ -119,23 +120,23 @@ abstract class StorageRules {
   }
 
   @Test
-  final void whatIsOpenIsNotOpenedTwice() throws StorageException {
-    StorageFixture place = place();
-    StorageProvider process = place.medium().process();
-    StorageDriver storage = place.bootstrap(process);
+  final void openStorageCannotBeOpenedAgain() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageProvider process = fixture.medium().process();
+    StorageDriver storage = fixture.bootstrap(process);
 
     assertThrows(
         StorageException.class,
-        () -> place.resume(process),
+        () -> fixture.resume(process),
         "opening an already open storage must fail");
     storage.close();
-    place.resume(process).close();
+    fixture.resume(process).close();
   }
 
   @Test
-  final void theIncarnationStaysAndTheStartCounterGrows() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = place.bootstrap();
+  final void restartKeepsIncarnationAndIncreasesCounter() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = fixture.bootstrap();
     Identity before = storage.storage().identity();
     assertEquals(StorageFixture.CLUSTER, before.cluster());
     assertEquals(StorageFixture.GROUP, before.group());
@@ -144,7 +145,7 @@ abstract class StorageRules {
     storage.close();
 
     for (int start = 2; start < 5; start++) {
-      StorageDriver again = place.resume();
+      StorageDriver again = fixture.resume();
       Identity now = again.storage().identity();
       again.close();
       assertEquals(before.incarnation(), now.incarnation());
@@ -158,94 +159,95 @@ abstract class StorageRules {
 
   @Test
   final void entriesAreReadByteForByte() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = inTermOne(place);
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = bootstrapInTermOne(fixture);
     long next = 1;
     for (EntryType type : EntryType.values()) {
       byte[] payload = TestEntries.payloadOf(type, next, 1);
       storage.append(TestEntries.one(next++, 1, type, payload));
     }
     storage.append(
-        TestEntries.one(next, 1, EntryType.COMMAND, TestEntries.payload(next, 1, LARGE)));
+        TestEntries.one(
+            next, 1, EntryType.COMMAND, TestEntries.payload(next, 1, LARGE_ENTRY_BYTES)));
 
-    storage.requireModel();
+    storage.assertMatchesModel();
     storage.close();
-    place.recover("after a close").requireModel();
+    fixture.recover("after a close").assertMatchesModel();
   }
 
   @Test
-  final void aReadGivesOneEntryAtLeastAndNoMoreBytesThanAsked() throws StorageException {
-    StorageDriver storage = inTermOne(place());
+  final void readRespectsByteLimitButReturnsAtLeastOneEntry() throws StorageException {
+    StorageDriver storage = bootstrapInTermOne(newFixture());
     storage.append(TestEntries.commands(1, 1, 5, 100), TestEntries.commands(6, 1, 5, 200));
     storage.append(TestEntries.commands(11, 1, 10, 50));
 
     for (long first = 1; first <= 20; first++) {
       for (long maxBytes : new long[] {1, 139, 140, 141, 500, 1_000, 100_000}) {
         EntryBatch batch = storage.storage().read(first, maxBytes);
-        String story = "read(" + first + ", " + maxBytes + ") returned " + batch;
-        assertFalse(batch.isEmpty(), story);
-        assertEquals(first, batch.firstIndex(), story);
-        assertTrue(batch.count() == 1 || batch.byteLength() <= maxBytes, story);
+        String scenario = "read(" + first + ", " + maxBytes + ") returned " + batch;
+        assertFalse(batch.isEmpty(), scenario);
+        assertEquals(first, batch.firstIndex(), scenario);
+        assertTrue(batch.count() == 1 || batch.byteLength() <= maxBytes, scenario);
       }
     }
     assertTrue(
         storage.storage().read(21, 100_000).isEmpty(), "a read after the last index must be empty");
-    storage.requireModel();
+    storage.assertMatchesModel();
   }
 
   @Test
-  final void anOverwriteDropsWhatStoodBehindIt() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = inTermOne(place);
+  final void overwriteTruncatesLaterEntries() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = bootstrapInTermOne(fixture);
     storage.append(TestEntries.commands(1, 1, 10, 30));
     storage.saveNextTerm(null);
 
     storage.append(TestEntries.commands(4, 2, 2, 30));
-    storage.requireModel();
+    storage.assertMatchesModel();
     storage.saveNextTerm(null);
     storage.append(TestEntries.commands(6, 2, 3, 30), TestEntries.commands(7, 3, 1, 30));
-    storage.requireModel();
+    storage.assertMatchesModel();
     storage.close();
 
-    StorageDriver again = place.recover("after an overwrite");
+    StorageDriver again = fixture.recover("after an overwrite");
     again.saveNextTerm(null);
     again.append(TestEntries.commands(1, 4, 1, 30));
-    again.requireModel();
+    again.assertMatchesModel();
   }
 
   @Test
   final void eachWriteIsCompletedOnce() throws StorageException {
-    StorageDriver storage = inTermOne(place());
-    List<StorageDriver.Pending> told = new ArrayList<>();
+    StorageDriver storage = bootstrapInTermOne(newFixture());
+    List<StorageDriver.Pending> writes = new ArrayList<>();
 
     for (int i = 1; i <= 3; i++) {
       StorageDriver.Pending append = new StorageDriver.Pending(() -> {});
       storage.storage().append(List.of(TestEntries.commands(i, 1, 1, 10)), 0, append);
-      requireDone(append);
+      assertSucceeds(append);
       StorageDriver.Pending sync = new StorageDriver.Pending(() -> {});
       storage.storage().idle(sync);
-      requireDone(sync);
+      assertSucceeds(sync);
       StorageDriver.Pending vote = new StorageDriver.Pending(() -> {});
       storage.storage().saveBallot(new Ballot(i, StorageFixture.SELF), vote);
-      requireDone(vote);
-      told.addAll(List.of(append, sync, vote));
+      assertSucceeds(vote);
+      writes.addAll(List.of(append, sync, vote));
     }
 
     storage.close();
-    for (StorageDriver.Pending one : told) {
+    for (StorageDriver.Pending one : writes) {
       assertNull(one.poll(1), "a write was completed twice");
     }
   }
 
-  private void requireDone(StorageDriver.Pending pending) {
+  private void assertSucceeds(StorageDriver.Pending pending) {
     assertNull(
-        pending.require(patience(), "a write").failure(), "a write failed on a healthy disk");
+        pending.awaitResult(patience(), "a write").failure(), "a write failed on a healthy disk");
   }
 
   @Test
-  final void theShapeOfTheLogIsTold() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = inTermOne(place);
+  final void reopenedLogReportsTermsAndMemberships() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = bootstrapInTermOne(fixture);
     storage.append(TestEntries.one(1, 1, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()));
     storage.append(TestEntries.commands(2, 1, 4, 10));
     storage.save(new Ballot(4, null));
@@ -254,7 +256,7 @@ abstract class StorageRules {
     storage.append(last);
     storage.close();
 
-    LogShape shape = place.resume().storage().log();
+    LogShape shape = fixture.resume().storage().log();
 
     assertEquals(EntryId.ZERO, shape.before());
     assertEquals(List.of(new TermRun(1, 1, 4), new TermRun(4, 5, 7)), shape.runs());
@@ -267,53 +269,54 @@ abstract class StorageRules {
   }
 
   @Test
-  final void termAndVoteAreKept() throws StorageException {
-    StorageFixture place = place();
-    place.bootstrap().close();
+  final void termAndVoteSurviveReopening() throws StorageException {
+    StorageFixture fixture = newFixture();
+    fixture.bootstrap().close();
     for (Ballot ballot :
         List.of(
             new Ballot(1, null),
             new Ballot(1, StorageFixture.SELF),
-            new Ballot(2, StorageFixture.STRANGER),
+            new Ballot(2, StorageFixture.OTHER_PEER),
             new Ballot(1L << 40, null))) {
-      StorageDriver storage = place.resume();
+      StorageDriver storage = fixture.resume();
       storage.save(ballot);
       storage.close();
-      StorageDriver again = place.resume();
+      StorageDriver again = fixture.resume();
       assertEquals(ballot, again.storage().ballot());
       again.close();
     }
   }
 
   @Test
-  final void startingAgainAndAgainFindsTheSame() throws StorageException {
-    StorageFixture place = place();
-    StorageDriver storage = inTermOne(place);
+  final void repeatedRestartsRecoverSameState() throws StorageException {
+    StorageFixture fixture = newFixture();
+    StorageDriver storage = bootstrapInTermOne(fixture);
     storage.append(TestEntries.commands(1, 1, 6, 100));
-    storage.saveNextTerm(StorageFixture.STRANGER);
+    storage.saveNextTerm(StorageFixture.OTHER_PEER);
     storage.append(TestEntries.commands(5, 2, 4, 100));
     storage.close();
 
     for (int start = 0; start < 6; start++) {
-      StorageDriver again = place.resume();
-      place.requireLegal(again, "boot " + (start + 2) + " with no writes since the first boot");
+      StorageDriver again = fixture.resume();
+      fixture.assertValidRecovery(
+          again, "boot " + (start + 2) + " with no writes since the first boot");
       again.close();
     }
   }
 
   /** The storage contract allows other threads to read while a write is in flight. */
   @Test
-  final void readsMayRunBesideWrites() throws Exception {
-    StorageDriver storage = inTermOne(place());
+  final void readsSucceedDuringConcurrentWrites() throws Exception {
+    StorageDriver storage = bootstrapInTermOne(newFixture());
     storage.append(TestEntries.commands(1, 1, 1, 500));
     AtomicReference<@Nullable Throwable> problem = new AtomicReference<>();
     CountDownLatch reading = new CountDownLatch(1);
     Thread reader =
-        new Thread(() -> readWhileItGrows(storage, reading, problem), "conformance-reader");
+        new Thread(() -> readDuringAppends(storage, reading, problem), "conformance-reader");
     reader.start();
     assertTrue(reading.await(30, TimeUnit.SECONDS), "the first read timed out");
 
-    for (int index = 2; index <= APPENDS_BESIDE_READS; index++) {
+    for (int index = 2; index <= CONCURRENT_APPENDS; index++) {
       storage.append(TestEntries.commands(index, 1, 1, 500));
     }
 
@@ -323,17 +326,17 @@ abstract class StorageRules {
     if (found != null) {
       throw new AssertionError("a read failed during concurrent writes", found);
     }
-    storage.requireModel();
+    storage.assertMatchesModel();
   }
 
-  private static void readWhileItGrows(
+  private static void readDuringAppends(
       StorageDriver storage, CountDownLatch reading, AtomicReference<@Nullable Throwable> problem) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     int seen = 1;
     try {
-      while (seen < APPENDS_BESIDE_READS) {
+      while (seen < CONCURRENT_APPENDS) {
         EntryBatch batch = storage.storage().read(Math.max(1, seen - 3), 4_000);
-        for (Framed entry : TestEntries.of(batch)) {
+        for (EncodedEntry entry : TestEntries.of(batch)) {
           EntryBatch expected = TestEntries.commands(entry.id().index(), 1, 1, 500);
           assertEquals(TestEntries.of(expected).get(0), entry);
         }

@@ -16,14 +16,14 @@ final class TcpFaultProxy implements Cable {
   private final ServerSocket server;
   private final int port;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-  private final Object valve = new Object();
+  private final Object stallLock = new Object();
   private long heldAfterBytes = Long.MAX_VALUE;
   private boolean closed;
 
   TcpFaultProxy(String target) throws IOException {
     this.port = Integer.parseInt(target.substring(target.lastIndexOf(':') + 1));
     this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    thread(this::accept);
+    startDaemon(this::accept);
   }
 
   @Override
@@ -33,9 +33,9 @@ final class TcpFaultProxy implements Cable {
 
   @Override
   public void holdAfter(long bytes) {
-    synchronized (valve) {
+    synchronized (stallLock) {
       heldAfterBytes = bytes;
-      valve.notifyAll();
+      stallLock.notifyAll();
     }
   }
 
@@ -51,13 +51,13 @@ final class TcpFaultProxy implements Cable {
     void run() throws IOException, InterruptedException;
   }
 
-  private static void thread(IoTask task) {
+  private static void startDaemon(IoTask task) {
     Thread thread =
         new Thread(
             () -> {
               try {
                 task.run();
-              } catch (IOException | InterruptedException over) {
+              } catch (IOException | InterruptedException expected) {
                 // The socket is closed, so this thread has no more work.
               }
             },
@@ -75,8 +75,8 @@ final class TcpFaultProxy implements Cable {
         out.setTcpNoDelay(true);
         sockets.add(in);
         sockets.add(out);
-        thread(() -> pump(in, out));
-        thread(() -> pump(out, in));
+        startDaemon(() -> pump(in, out));
+        startDaemon(() -> pump(out, in));
       } catch (IOException e) {
         in.close();
       }
@@ -89,19 +89,19 @@ final class TcpFaultProxy implements Cable {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[BUFFER];
-      long passed = 0;
+      long bytesRead = 0;
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-        passed += n;
-        awaitOpen(passed);
+        bytesRead += n;
+        waitWhileStalled(bytesRead);
         out.write(buffer, 0, n);
       }
     }
   }
 
-  private void awaitOpen(long passed) throws InterruptedException, IOException {
-    synchronized (valve) {
-      while (passed > heldAfterBytes && !closed) {
-        valve.wait();
+  private void waitWhileStalled(long bytesRead) throws InterruptedException, IOException {
+    synchronized (stallLock) {
+      while (bytesRead > heldAfterBytes && !closed) {
+        stallLock.wait();
       }
       if (closed) {
         throw new IOException("closed");
@@ -111,9 +111,9 @@ final class TcpFaultProxy implements Cable {
 
   @Override
   public void close() throws IOException {
-    synchronized (valve) {
+    synchronized (stallLock) {
       closed = true;
-      valve.notifyAll();
+      stallLock.notifyAll();
     }
     server.close();
     cut();

@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class TestEntries {
   /** An entry's ID and its encoded frame, including the header. */
-  record Framed(EntryId id, ByteBuffer frame) {
+  record EncodedEntry(EntryId id, ByteBuffer frame) {
     @Override
     public String toString() {
       return id + ":" + frame.remaining();
@@ -52,9 +52,9 @@ final class TestEntries {
     byte[] payload = new byte[bytes];
     Prng random = new Prng(index * 31 + term);
     for (int at = 0; at < bytes; at += Long.BYTES) {
-      long word = random.nextLong();
+      long bits = random.nextLong();
       for (int i = at; i < Math.min(bytes, at + Long.BYTES); i++) {
-        payload[i] = (byte) (word >>> ((i - at) * Byte.SIZE));
+        payload[i] = (byte) (bits >>> ((i - at) * Byte.SIZE));
       }
     }
     return payload;
@@ -73,8 +73,8 @@ final class TestEntries {
   }
 
   /** Splits a batch into its individual entries. */
-  static List<Framed> of(EntryBatch batch) {
-    List<Framed> entries = new ArrayList<>(batch.count());
+  static List<EncodedEntry> of(EntryBatch batch) {
+    List<EncodedEntry> entries = new ArrayList<>(batch.count());
     if (batch.isEmpty()) {
       return entries;
     }
@@ -82,7 +82,7 @@ final class TestEntries {
     int at = 0;
     for (long index = batch.firstIndex(); index <= batch.lastIndex(); index++) {
       int length = batch.frameBytes(index);
-      entries.add(new Framed(new EntryId(index, batch.termAt(index)), all.slice(at, length)));
+      entries.add(new EncodedEntry(new EntryId(index, batch.termAt(index)), all.slice(at, length)));
       at += length;
     }
     return entries;

@@ -38,66 +38,67 @@ import org.junit.jupiter.api.Test;
  * the transport to report the drops that it knows about. They simulate slow peers and broken
  * connections with a {@link Cable} proxy.
  */
-public abstract class TransportConformance extends TransportWordRules {
-  private static final int CHUNK = 16 << 10;
+public abstract class TransportConformance extends TransportHostMessageRules {
+  private static final int CHUNK_BYTES = 16 << 10;
 
   /** Creates the test instance; JUnit calls this once per test. */
   protected TransportConformance() {}
 
   @Test
-  final void theWrongClusterIsRefusedAndBothSidesSayWhy() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
+  final void clusterMismatchIsRejectedAndLoggedOnBothSides() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 =
-        start(null, "n2", ClusterId.of("elsewhere"), TransportTestHost.MAX_MESSAGE_BYTES).serves();
+        start(null, "n2", ClusterId.of("elsewhere"), TransportTestHost.MAX_MESSAGE_BYTES)
+            .openGroup();
 
-    n1.knows(n2);
-    n2.knows();
+    n1.setPeers(n2);
+    n2.setPeers();
 
-    requireApart(n1, n2);
-    untilBothSay("n1", "n2", "conformance", "elsewhere");
-    requireApart(n1, n2);
+    assertNotConnected(n1, n2);
+    awaitRejectionLoggedOnBothSides("n1", "n2", "conformance", "elsewhere");
+    assertNotConnected(n1, n2);
   }
 
-  private void requireApart(TransportTestHost n1, TransportTestHost n2) {
+  private void assertNotConnected(TransportTestHost n1, TransportTestHost n2) {
     assertFalse(
-        await(() -> n1.send(n2, n1.beat(1)) || !n1.connected().isEmpty(), aWhile()),
+        await(() -> n1.send(n2, n1.heartbeat(1)) || !n1.connected().isEmpty(), aWhile()),
         "a rejected peer is connected");
     assertEquals(List.of(), n2.received());
   }
 
   @Test
-  final void whomTheHandlerRefusesPassesNothingUntilItIsWelcome() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n2.judge = directory -> "not a member of the group";
+  final void rejectedPeerCannotSendUntilHandlerAdmitsIt() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n2.rejectionPolicy = directory -> "not a member of the group";
 
-    n1.knows(n2);
+    n1.setPeers(n2);
 
-    until("the handler is called", () -> !n2.events().isEmpty());
-    requireApart(n1, n2);
-    untilBothSay("not a member of the group");
-    n2.judge = directory -> null;
-    untilOpen(n1, n2);
+    awaitUntil("the handler is called", () -> !n2.events().isEmpty());
+    assertNotConnected(n1, n2);
+    awaitRejectionLoggedOnBothSides("not a member of the group");
+    n2.rejectionPolicy = directory -> null;
+    awaitConnected(n1, n2);
   }
 
   @Test
-  final void theDialerRefusesAsWell() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.judge = directory -> "a restored copy";
+  final void dialingSideCanRejectHandshake() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.rejectionPolicy = directory -> "a restored copy";
 
-    n1.knows(n2);
+    n1.setPeers(n2);
 
-    until("the handler is called", () -> !n1.events().isEmpty());
-    requireApart(n1, n2);
-    untilBothSay("a restored copy");
+    awaitUntil("the handler is called", () -> !n1.events().isEmpty());
+    assertNotConnected(n1, n2);
+    awaitRejectionLoggedOnBothSides("a restored copy");
   }
 
   @Test
-  final void whoAnswersInPlaceOfAnotherIsRefused() throws IOException {
+  final void peerWithUnexpectedNodeIdIsRejected() throws IOException {
     assumeReal();
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n3 = start("n3").serves();
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n3 = start("n3").openGroup();
     NodeId n2 = NodeId.of("n2");
 
     n1.transport.peers(TransportTestHost.GROUP, Map.of(n2, List.of(n3.transport.address())));
@@ -108,65 +109,65 @@ public abstract class TransportConformance extends TransportWordRules {
                 n1.transport.send(
                     TransportTestHost.GROUP,
                     new Peer(n2, n3.peer(TransportTestHost.GROUP).incarnation()),
-                    n1.beat(1)),
+                    n1.heartbeat(1)),
             aWhile()),
         "a message for n2 was sent to n3");
     assertEquals(List.of(), n3.received());
     assertEquals(List.of(), n1.connected());
-    untilBothSay("n2", "n3");
+    awaitRejectionLoggedOnBothSides("n2", "n3");
   }
 
   @Test
-  final void groupsAreKeptApart() throws IOException {
+  final void messagesAreDeliveredOnlyToTheirGroup() throws IOException {
     GroupId second = GroupId.of("second");
     GroupId third = GroupId.of("third");
-    TransportTestHost n1 = start("n1").serves().serves(second, 2).serves(third, 3);
-    TransportTestHost n2 = start("n2").serves().serves(second, 5);
-    Map<NodeId, List<String>> where = Map.of(n2.id, List.of(n2.transport.address()));
+    TransportTestHost n1 = start("n1").openGroup().openGroup(second, 2).openGroup(third, 3);
+    TransportTestHost n2 = start("n2").openGroup().openGroup(second, 5);
+    Map<NodeId, List<String>> addresses = Map.of(n2.id, List.of(n2.transport.address()));
     for (GroupId group : List.of(TransportTestHost.GROUP, second, third)) {
-      n1.transport.peers(group, where);
+      n1.transport.peers(group, addresses);
     }
-    untilOpen(n1, n2);
+    awaitConnected(n1, n2);
 
-    until(
+    awaitUntil(
         "a send in the second group succeeds",
-        () -> n1.transport.send(second, n2.peer(second), n1.beat(22)));
+        () -> n1.transport.send(second, n2.peer(second), n1.heartbeat(22)));
 
-    until("the second group's message arrives", () -> n2.rounds().contains(22L));
-    for (TransportTestHost.Told.Received one : n2.received()) {
+    awaitUntil("the second group's message arrives", () -> n2.rounds().contains(22L));
+    for (TransportTestHost.Event.Received one : n2.received()) {
       boolean isSecond = one.message() instanceof Message.Heartbeat beat && beat.round() == 22;
       GroupId group = isSecond ? second : TransportTestHost.GROUP;
       assertEquals(group, one.group(), "group of the message");
       assertEquals(n1.peer(group), one.from(), "sender of the message");
     }
     assertFalse(
-        n1.transport.send(third, n2.peer(third), n1.beat(33)),
+        n1.transport.send(third, n2.peer(third), n1.heartbeat(33)),
         "a send succeeded for a group that the peer has not opened");
   }
 
   @Test
-  final void aClosedGroupPassesNothingAndARestartedOneIsConnectedAnew() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+  final void closedGroupReceivesNothingUntilReopened() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
 
-    int links = n2.events(TransportTestHost.Told.Admitted.class).size();
+    int links = n2.events(TransportTestHost.Event.Admitted.class).size();
     n2.transport.closeGroup(TransportTestHost.GROUP);
-    until(
+    awaitUntil(
         "the group's links are closed",
-        () -> n2.events(TransportTestHost.Told.Closed.class).size() == links);
-    until("sends to the closed group fail", () -> !n1.send(n2, n1.beat(1)));
+        () -> n2.events(TransportTestHost.Event.Closed.class).size() == links);
+    awaitUntil("sends to the closed group fail", () -> !n1.send(n2, n1.heartbeat(1)));
     int before = n2.received().size();
     assertFalse(
-        await(() -> n1.send(n2, n1.beat(2)) || n2.received().size() > before, aWhile()),
+        await(() -> n1.send(n2, n1.heartbeat(2)) || n2.received().size() > before, aWhile()),
         "a closed group still receives messages");
-    n2.serves(TransportTestHost.GROUP, 2);
+    n2.openGroup(TransportTestHost.GROUP, 2);
 
-    until("n1 connects to the reopened group", () -> lastConnected(n1, n2));
-    until(
+    awaitUntil("n1 connects to the reopened group", () -> lastConnected(n1, n2));
+    awaitUntil(
         "a heartbeat reaches the reopened group",
-        () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
+        () -> n1.send(n2, n1.heartbeat(3)) && n2.rounds().contains(3L));
   }
 
   private static boolean lastConnected(TransportTestHost host, TransportTestHost other) {
@@ -175,88 +176,90 @@ public abstract class TransportConformance extends TransportWordRules {
   }
 
   @Test
-  final void aPeerThatRestartsIsFoundAgain() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost before = start("n2").serves();
-    n1.knows(before);
-    untilOpen(n1, before);
+  final void reconnectsAfterPeerRestart() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost before = start("n2").openGroup();
+    n1.setPeers(before);
+    awaitConnected(n1, before);
     String address = before.transport.address();
     before.close();
-    until("sends to the stopped peer fail", () -> !n1.send(before, n1.beat(1)));
+    awaitUntil("sends to the stopped peer fail", () -> !n1.send(before, n1.heartbeat(1)));
 
     TransportTestHost after =
         start(address, "n2", TransportTestHost.CLUSTER, TransportTestHost.MAX_MESSAGE_BYTES);
-    after.serves(TransportTestHost.GROUP, 2);
+    after.openGroup(TransportTestHost.GROUP, 2);
 
-    until("n1 connects to the restarted peer", () -> lastConnected(n1, after));
-    until(
+    awaitUntil("n1 connects to the restarted peer", () -> lastConnected(n1, after));
+    awaitUntil(
         "a heartbeat reaches the restarted peer",
-        () -> n1.send(after, n1.beat(2)) && after.rounds().contains(2L));
+        () -> n1.send(after, n1.heartbeat(2)) && after.rounds().contains(2L));
   }
 
   @Test
-  final void nothingIsToldAfterClose() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+  final void handlerIsNotCalledAfterClose() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
     for (long i = 1; i <= 500; i++) {
-      boolean sent = n1.send(n2, n1.beat(i)) && n1.send(n2, append(n1, EntryBatch.EMPTY));
+      boolean sent = n1.send(n2, n1.heartbeat(i)) && n1.send(n2, append(n1, EntryBatch.EMPTY));
       assertTrue(sent || i > 1, "the first send on an open connection failed");
     }
 
     n2.close();
 
-    until("sends to the closed peer fail", () -> !n1.send(n2, n1.beat(1)));
+    awaitUntil("sends to the closed peer fail", () -> !n1.send(n2, n1.heartbeat(1)));
     assertFalse(
-        await(() -> n2.late() > 0, aWhile()), "the handler was called after close() returned");
+        await(() -> n2.eventsAfterClose() > 0, aWhile()),
+        "the handler was called after close() returned");
     assertFalse(
         n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)), "a send succeeded after close()");
     n2.close();
   }
 
   @Test
-  final void aConnectionThatBreaksIsMadeAnew() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    Cable cable = wire(n1, n2);
-    untilOpen(n1, n2);
+  final void reconnectsAfterConnectionBreaks() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable cable = connectThroughProxy(n1, n2);
+    awaitConnected(n1, n2);
 
     cable.cut();
 
-    until("the replication stream reconnects", () -> n1.connected().size() >= 2);
-    until(
+    awaitUntil("the replication stream reconnects", () -> n1.connected().size() >= 2);
+    awaitUntil(
         "a heartbeat arrives after reconnecting",
-        () -> n1.send(n2, n1.beat(3)) && n2.rounds().contains(3L));
+        () -> n1.send(n2, n1.heartbeat(3)) && n2.rounds().contains(3L));
   }
 
   @Test
-  final void controlDoesNotWaitBehindEntries() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    Cable cable = wire(n1, n2);
-    untilOpen(n1, n2);
+  final void stalledEntriesDoNotBlockHeartbeats() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable cable = connectThroughProxy(n1, n2);
+    awaitConnected(n1, n2);
     cable.holdAfter(256 << 10);
 
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(1, 1, 1, 900_000))));
 
-    until(
+    awaitUntil(
         "a heartbeat overtakes the stalled entries",
-        () -> n1.send(n2, n1.beat(7)) && n2.rounds().contains(7L));
+        () -> n1.send(n2, n1.heartbeat(7)) && n2.rounds().contains(7L));
     cable.holdAfter(Long.MAX_VALUE);
   }
 
   @Test
-  final void aSlowPeerBoundsTheQueueAndEachDropIsTold() throws Exception {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    Cable cable = wire(n1, n2);
-    untilOpen(n1, n2);
+  final void queueForSlowPeerIsBoundedAndReportsDrops() throws Exception {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable cable = connectThroughProxy(n1, n2);
+    awaitConnected(n1, n2);
     cable.holdAfter(0);
-    List<Long> taken = new ArrayList<>();
+    List<Long> accepted = new ArrayList<>();
 
     CompletableFuture<Boolean> filling = new CompletableFuture<>();
-    Thread filler = new Thread(() -> filling.complete(fill(n1, n2, taken)), "conformance-filler");
+    Thread filler =
+        new Thread(() -> filling.complete(fillSendQueue(n1, n2, accepted)), "conformance-filler");
     filler.setDaemon(true);
     filler.start();
     assertTrue(await(filling::isDone, patience()), "send() blocked on a slow peer");
@@ -265,9 +268,11 @@ public abstract class TransportConformance extends TransportWordRules {
         () -> "more than " + mostBytesThatWait() + " bytes are queued for a slow peer");
     cable.holdAfter(Long.MAX_VALUE);
 
-    until("all accepted messages arrive", () -> appended(n2).size() >= taken.size());
-    assertEquals(taken, appended(n2), "accepted messages must arrive in order");
-    until("the send queue accepts messages again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
+    awaitUntil(
+        "all accepted messages arrive", () -> receivedCommitIndexes(n2).size() >= accepted.size());
+    assertEquals(accepted, receivedCommitIndexes(n2), "accepted messages must arrive in order");
+    awaitUntil(
+        "the send queue accepts messages again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
   }
 
   private static boolean result(CompletableFuture<Boolean> filling)
@@ -279,15 +284,15 @@ public abstract class TransportConformance extends TransportWordRules {
    * Sends until the transport rejects a message. Returns false if it accepts everything up to the
    * queue limit.
    */
-  private boolean fill(TransportTestHost from, TransportTestHost to, List<Long> taken) {
-    EntryBatch chunk = TestEntries.commands(1, 1, 1, CHUNK);
-    long most = mostBytesThatWait() / CHUNK;
-    for (long commit = 1; commit <= most; commit++) {
+  private boolean fillSendQueue(TransportTestHost from, TransportTestHost to, List<Long> accepted) {
+    EntryBatch chunk = TestEntries.commands(1, 1, 1, CHUNK_BYTES);
+    long maxMessages = mostBytesThatWait() / CHUNK_BYTES;
+    for (long commit = 1; commit <= maxMessages; commit++) {
       Message message = new Message.AppendEntries(from.id, 1, 1, EntryId.ZERO, chunk, commit);
       if (!from.send(to, message)) {
         return true;
       }
-      taken.add(commit);
+      accepted.add(commit);
     }
     return false;
   }
@@ -295,7 +300,7 @@ public abstract class TransportConformance extends TransportWordRules {
   /**
    * Returns the commit indexes of the received appends, which this test uses as sequence numbers.
    */
-  private static List<Long> appended(TransportTestHost peer) {
+  private static List<Long> receivedCommitIndexes(TransportTestHost peer) {
     return peer.appends().stream().map(Message.AppendEntries::commit).toList();
   }
 }

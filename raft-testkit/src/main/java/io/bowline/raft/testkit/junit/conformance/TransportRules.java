@@ -20,20 +20,20 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests message delivery between two hosts that accept each other's handshake. */
-abstract class TransportRules extends TransportSetting {
-  private static final int BEATS = 2_000;
+abstract class TransportRules extends TransportTestBase {
+  private static final int HEARTBEATS = 2_000;
   private static final int APPENDS = 300;
   private static final int SENDERS = 4;
-  private static final int BEATS_OF_EACH = 400;
+  private static final int HEARTBEATS_PER_SENDER = 400;
 
   @Test
-  final void eachKindOfMessageArrivesAsItWasUnderItsSender() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    n2.knows(n1);
-    untilOpen(n1, n2);
-    untilOpen(n2, n1);
+  final void messagesArriveUnchangedWithCorrectSender() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    n2.setPeers(n1);
+    awaitConnected(n1, n2);
+    awaitConnected(n2, n1);
     EntryId last = new EntryId(7, 3);
     List<Message> requests =
         List.of(
@@ -57,15 +57,15 @@ abstract class TransportRules extends TransportSetting {
       assertTrue(n2.send(n1, reply), () -> "the transport dropped " + reply);
     }
 
-    until("all requests arrive", () -> n2.messages().containsAll(requests));
-    until("all replies arrive", () -> n1.messages().containsAll(replies));
+    awaitUntil("all requests arrive", () -> n2.messages().containsAll(requests));
+    awaitUntil("all replies arrive", () -> n1.messages().containsAll(replies));
     requireSender(n1, n2.received());
     requireSender(n2, n1.received());
   }
 
   private static void requireSender(
-      TransportTestHost sender, List<TransportTestHost.Told.Received> received) {
-    for (TransportTestHost.Told.Received one : received) {
+      TransportTestHost sender, List<TransportTestHost.Event.Received> received) {
+    for (TransportTestHost.Event.Received one : received) {
       assertEquals(sender.peer(TransportTestHost.GROUP), one.from());
       assertEquals(sender.id, one.message().from());
     }
@@ -73,10 +73,10 @@ abstract class TransportRules extends TransportSetting {
 
   @Test
   final void entriesArriveByteForByte() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
     List<EntryBatch> sent = new ArrayList<>();
     for (int bytes : new int[] {0, 1, 7, 512, 70_000, 400_000}) {
       sent.add(TestEntries.commands(sent.size() * 2 + 1, 3, 2, bytes));
@@ -88,11 +88,11 @@ abstract class TransportRules extends TransportSetting {
 
     for (EntryBatch batch : sent) {
       assertTrue(n1.send(n2, append(n1, batch)), () -> "the transport dropped " + batch);
-      until("entries arrive: " + batch, () -> holds(n2, batch));
+      awaitUntil("entries arrive: " + batch, () -> hasReceived(n2, batch));
     }
   }
 
-  private static boolean holds(TransportTestHost peer, EntryBatch batch) {
+  private static boolean hasReceived(TransportTestHost peer, EntryBatch batch) {
     for (EntryBatch found : batches(peer)) {
       if (found.count() == batch.count()
           && found.firstIndex() == batch.firstIndex()
@@ -117,34 +117,34 @@ abstract class TransportRules extends TransportSetting {
    * larger entry from a peer.
    */
   @Test
-  final void aFrameIsTakenWhateverThePeersBatches() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start(null, "n2", TransportTestHost.CLUSTER, 64 << 10).serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+  final void singleEntryAbovePeerBatchLimitIsDelivered() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start(null, "n2", TransportTestHost.CLUSTER, 64 << 10).openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
     int connections = n1.connected().size();
     EntryBatch large = TestEntries.commands(1, 1, 1, 5 << 20);
 
     assertTrue(
         n1.send(n2, append(n1, large)), "a single entry above the peer's batch limit was dropped");
 
-    until("the large entry arrives", () -> holds(n2, large));
+    awaitUntil("the large entry arrives", () -> hasReceived(n2, large));
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(2, 1, 1, 10))));
-    until("the following entry arrives", () -> firstIndexes(n2).contains(2L));
+    awaitUntil("the following entry arrives", () -> firstIndexes(n2).contains(2L));
     assertEquals(connections, n1.connected().size(), "the large entry caused a reconnect");
   }
 
   @Test
   final void messagesOfAConnectionArriveInOrderAndOnce() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
     List<Long> beats = new ArrayList<>();
     List<Long> appends = new ArrayList<>();
 
-    for (long i = 1; i <= BEATS; i++) {
-      if (n1.send(n2, n1.beat(i))) {
+    for (long i = 1; i <= HEARTBEATS; i++) {
+      if (n1.send(n2, n1.heartbeat(i))) {
         beats.add(i);
       }
       if (i <= APPENDS && n1.send(n2, append(n1, TestEntries.commands(i, 1, 1, 100)))) {
@@ -152,9 +152,9 @@ abstract class TransportRules extends TransportSetting {
       }
     }
 
-    until("all accepted heartbeats arrive", () -> counted(n2).size() >= beats.size());
-    until("all entries arrive", () -> firstIndexes(n2).size() >= appends.size());
-    assertEquals(beats, counted(n2), "heartbeats must arrive once and in order");
+    awaitUntil("all accepted heartbeats arrive", () -> roundsAfterSetup(n2).size() >= beats.size());
+    awaitUntil("all entries arrive", () -> firstIndexes(n2).size() >= appends.size());
+    assertEquals(beats, roundsAfterSetup(n2), "heartbeats must arrive once and in order");
     assertEquals(appends, firstIndexes(n2), "entries must arrive once and in order");
   }
 
@@ -162,17 +162,17 @@ abstract class TransportRules extends TransportSetting {
    * Returns the received heartbeat rounds except round 0, which connection setup may send several
    * times.
    */
-  private static List<Long> counted(TransportTestHost peer) {
+  private static List<Long> roundsAfterSetup(TransportTestHost peer) {
     return peer.rounds().stream().filter(round -> round > 0).toList();
   }
 
   @Test
-  final void threadsMaySendAtTheSameTime() throws IOException, InterruptedException {
+  final void concurrentSendsKeepPerThreadOrder() throws IOException, InterruptedException {
     assumeReal();
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    untilOpen(n1, n2);
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
     Queue<Long> sent = new ConcurrentLinkedQueue<>();
     List<Thread> senders = new ArrayList<>();
     for (int sender = 1; sender <= SENDERS; sender++) {
@@ -187,34 +187,34 @@ abstract class TransportRules extends TransportSetting {
     }
 
     Set<Long> all = new TreeSet<>(sent);
-    until("all accepted heartbeats arrive", () -> n2.rounds().containsAll(all));
+    awaitUntil("all accepted heartbeats arrive", () -> n2.rounds().containsAll(all));
     for (long sender = 1; sender <= SENDERS; sender++) {
       long base = sender * 1_000_000L;
-      List<Long> ofOne =
+      List<Long> senderRounds =
           n2.rounds().stream().filter(r -> r / 1_000_000 == base / 1_000_000).toList();
       assertEquals(
-          ofOne.stream().sorted().distinct().toList(),
-          ofOne,
+          senderRounds.stream().sorted().distinct().toList(),
+          senderRounds,
           "each thread's messages must arrive once and in order");
     }
   }
 
   private static void sendFrom(
       long base, TransportTestHost from, TransportTestHost to, Queue<Long> sent) {
-    for (long i = 1; i <= BEATS_OF_EACH; i++) {
-      if (from.send(to, from.beat(base + i))) {
+    for (long i = 1; i <= HEARTBEATS_PER_SENDER; i++) {
+      if (from.send(to, from.heartbeat(base + i))) {
         sent.add(base + i);
       }
     }
   }
 
   @Test
-  final void aHandlerMayAnswerFromWithinItsCall() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2);
-    n2.knows(n1);
-    untilOpen(n1, n2);
+  final void handlerCanReplyInsideCallback() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    n2.setPeers(n1);
+    awaitConnected(n1, n2);
     n2.onReceived =
         (peer, message) -> {
           if (message instanceof Message.Heartbeat beat && beat.round() > 0) {
@@ -222,36 +222,37 @@ abstract class TransportRules extends TransportSetting {
           }
         };
 
-    assertTrue(n1.send(n2, n1.beat(5)));
+    assertTrue(n1.send(n2, n1.heartbeat(5)));
 
     Message reply = new Message.HeartbeatReply(n2.id, 1, 1, 5);
-    until("the reply arrives", () -> n1.messages().contains(reply));
+    awaitUntil("the reply arrives", () -> n1.messages().contains(reply));
   }
 
   @Test
-  final void repliesTakeTheConnectionOnWhichThePeerAsks() throws IOException {
+  final void repliesUseInboundConnection() throws IOException {
     assumeReal();
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    n1.knows(n2); // n2 has no address for n1.
-    untilOpen(n1, n2);
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2); // n2 has no address for n1.
+    awaitConnected(n1, n2);
 
-    until(
+    awaitUntil(
         "sending a reply succeeds", () -> n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 5)));
-    until("a reply arrives", () -> !n1.received().isEmpty());
-    assertFalse(n2.send(n1, n2.beat(1)), "a request was sent on an inbound connection");
+    awaitUntil("a reply arrives", () -> !n1.received().isEmpty());
+    assertFalse(n2.send(n1, n2.heartbeat(1)), "a request was sent on an inbound connection");
   }
 
   @Test
-  final void nothingIsSentToWhomTheHostDoesNotKnow() throws IOException {
-    TransportTestHost n1 = start("n1").serves();
-    TransportTestHost n2 = start("n2").serves();
-    assertFalse(n1.send(n2, n1.beat(1)), "a send succeeded to a peer with no configured address");
-    n1.knows(n2);
-    untilOpen(n1, n2);
+  final void sendToUnknownPeerFails() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    assertFalse(
+        n1.send(n2, n1.heartbeat(1)), "a send succeeded to a peer with no configured address");
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
 
-    n1.knows();
+    n1.setPeers();
 
-    until("sends to the removed peer fail", () -> !n1.send(n2, n1.beat(2)));
+    awaitUntil("sends to the removed peer fail", () -> !n1.send(n2, n1.heartbeat(2)));
   }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fake host around the transport under test. It performs the four-message handshake, admits the
- * peers that {@link #judge} accepts, and records every callback in order. Thread-safe.
+ * peers that {@link #rejectionPolicy} accepts, and records every callback in order. Thread-safe.
  */
 final class TransportTestHost implements TransportHandler {
   static final ClusterId CLUSTER = ClusterId.of("conformance");
@@ -37,40 +37,40 @@ final class TransportTestHost implements TransportHandler {
   static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   /** A recorded transport callback or peer admission. */
-  sealed interface Told {
+  sealed interface Event {
     /** An outbound link opened and is ready for the handshake. */
-    record Opened(GroupLink link) implements Told {}
+    record Opened(GroupLink link) implements Event {}
 
     /** A handshake message arrived. */
-    record Said(GroupLink link, GroupWord word) implements Told {}
+    record HandshakeReceived(GroupLink link, GroupWord message) implements Event {}
 
     /** This host admitted the peer replica on the link. */
-    record Admitted(GroupLink link, Peer peer) implements Told {}
+    record Admitted(GroupLink link, Peer peer) implements Event {}
 
     /** The peer rejected the handshake. */
-    record Refused(GroupLink link, String reason) implements Told {}
+    record Refused(GroupLink link, String reason) implements Event {}
 
     /** The group's link closed. */
-    record Closed(GroupLink link) implements Told {}
+    record Closed(GroupLink link) implements Event {}
 
     /** A Raft message arrived. */
-    record Received(GroupId group, Peer from, Message message) implements Told {}
+    record Received(GroupId group, Peer from, Message message) implements Event {}
 
     /** A host message arrived. */
-    record Heard(NodeId from, Payload word) implements Told {}
+    record HostMessageReceived(NodeId from, Payload message) implements Event {}
   }
 
   final NodeId id;
   final Transport transport;
-  private final Map<GroupId, DirectoryState> directories = new ConcurrentHashMap<>();
-  private final Map<GroupLink, Peer> heard = new ConcurrentHashMap<>();
-  private final AtomicLong numbers = new AtomicLong();
-  private final List<Told> told = new ArrayList<>();
+  private final Map<GroupId, DirectoryState> replicas = new ConcurrentHashMap<>();
+  private final Map<GroupLink, Peer> peersByLink = new ConcurrentHashMap<>();
+  private final AtomicLong handshakeNumbers = new AtomicLong();
+  private final List<Event> events = new ArrayList<>();
   private boolean closed;
-  private int late;
+  private int eventsAfterClose;
 
   /** Returns the reason to reject a replica's handshake, or null to accept it. */
-  volatile Function<DirectoryState, @Nullable String> judge = directory -> null;
+  volatile Function<DirectoryState, @Nullable String> rejectionPolicy = directory -> null;
 
   /**
    * The handshake message type on which this host admits a peer. {@code GroupWord.class} means the
@@ -94,7 +94,7 @@ final class TransportTestHost implements TransportHandler {
   }
 
   /** Returns the identity that the given replica presents in a handshake. */
-  static DirectoryState directory(NodeId id, long incarnation) {
+  static DirectoryState replicaState(NodeId id, long incarnation) {
     return new DirectoryState(
         new Incarnation(id.hashCode(), incarnation),
         new StartPair(incarnation, 7 * incarnation),
@@ -105,18 +105,18 @@ final class TransportTestHost implements TransportHandler {
   }
 
   /** Opens the group with the given incarnation. */
-  TransportTestHost serves(GroupId group, long incarnation) {
-    directories.put(group, directory(id, incarnation));
+  TransportTestHost openGroup(GroupId group, long incarnation) {
+    replicas.put(group, replicaState(id, incarnation));
     transport.openGroup(group);
     return this;
   }
 
   /** Opens the default test group with incarnation 1. */
-  TransportTestHost serves() {
-    return serves(GROUP, 1);
+  TransportTestHost openGroup() {
+    return openGroup(GROUP, 1);
   }
 
-  TransportTestHost knows(TransportTestHost... others) {
+  TransportTestHost setPeers(TransportTestHost... others) {
     Map<NodeId, List<String>> addresses = new LinkedHashMap<>();
     for (TransportTestHost other : others) {
       addresses.put(other.id, List.of(other.transport.address()));
@@ -129,7 +129,7 @@ final class TransportTestHost implements TransportHandler {
    * Returns this host's replica of the group, assuming incarnation 1 if the group was never opened.
    */
   Peer peer(GroupId group) {
-    DirectoryState own = directories.getOrDefault(group, directory(id, 1));
+    DirectoryState own = replicas.getOrDefault(group, replicaState(id, 1));
     return new Peer(id, own.incarnation());
   }
 
@@ -137,76 +137,76 @@ final class TransportTestHost implements TransportHandler {
     return transport.send(GROUP, to.peer(GROUP), message);
   }
 
-  Message beat(long round) {
+  Message heartbeat(long round) {
     return new Message.Heartbeat(id, 1, 1, round, 0, 0);
   }
 
   @Override
   public void opened(GroupLink link) {
-    note(new Told.Opened(link));
-    DirectoryState own = directories.get(link.group());
+    recordEvent(new Event.Opened(link));
+    DirectoryState own = replicas.get(link.group());
     if (own != null) {
-      link.say(new GroupWord.Hello(link.group(), numbers.incrementAndGet(), own));
+      link.say(new GroupWord.Hello(link.group(), handshakeNumbers.incrementAndGet(), own));
     }
   }
 
   @Override
-  public void said(GroupLink link, GroupWord word) {
-    note(new Told.Said(link, word));
-    DirectoryState own = directories.get(link.group());
+  public void said(GroupLink link, GroupWord message) {
+    recordEvent(new Event.HandshakeReceived(link, message));
+    DirectoryState own = replicas.get(link.group());
     if (own == null) {
       link.refuse(id + " has no replica of " + link.group());
-    } else if (word instanceof GroupWord.Hello hello) {
-      if (isWelcome(link, hello.self())) {
+    } else if (message instanceof GroupWord.Hello hello) {
+      if (acceptOrReject(link, hello.self())) {
         link.say(new GroupWord.Answer(link.group(), hello.number(), own, own.start()));
       }
-    } else if (word instanceof GroupWord.Answer answer) {
-      if (isWelcome(link, answer.self())) {
-        admit(link, word);
+    } else if (message instanceof GroupWord.Answer answer) {
+      if (acceptOrReject(link, answer.self())) {
+        admit(link, message);
         link.say(new GroupWord.Confirm(link.group(), answer.number(), null));
       }
-    } else if (word instanceof GroupWord.Confirm confirm) {
-      admit(link, word);
+    } else if (message instanceof GroupWord.Confirm confirm) {
+      admit(link, message);
       link.say(new GroupWord.Confirmed(link.group(), confirm.number()));
     } else {
-      admit(link, word);
+      admit(link, message);
     }
   }
 
-  private boolean isWelcome(GroupLink link, DirectoryState other) {
-    String refusal = judge.apply(other);
+  private boolean acceptOrReject(GroupLink link, DirectoryState other) {
+    String refusal = rejectionPolicy.apply(other);
     if (refusal != null) {
       link.refuse(refusal);
       return false;
     }
-    heard.put(link, new Peer(link.peer(), other.incarnation()));
+    peersByLink.put(link, new Peer(link.peer(), other.incarnation()));
     return true;
   }
 
-  private void admit(GroupLink link, GroupWord word) {
+  private void admit(GroupLink link, GroupWord message) {
     Class<? extends GroupWord> at = admitsAt;
-    Peer peer = heard.get(link);
+    Peer peer = peersByLink.get(link);
     boolean isDue =
-        at == GroupWord.class ? !(word instanceof GroupWord.Answer) : word.getClass() == at;
+        at == GroupWord.class ? !(message instanceof GroupWord.Answer) : message.getClass() == at;
     if (peer != null && isDue) {
       link.admit(peer);
-      note(new Told.Admitted(link, peer));
+      recordEvent(new Event.Admitted(link, peer));
     }
   }
 
   @Override
   public void refused(GroupLink link, String reason) {
-    note(new Told.Refused(link, reason));
+    recordEvent(new Event.Refused(link, reason));
   }
 
   @Override
   public void closed(GroupLink link) {
-    note(new Told.Closed(link));
+    recordEvent(new Event.Closed(link));
   }
 
   @Override
   public void received(GroupId group, Peer from, Message message) {
-    note(new Told.Received(group, from, message));
+    recordEvent(new Event.Received(group, from, message));
     onReceived.accept(from, message);
   }
 
@@ -217,8 +217,8 @@ final class TransportTestHost implements TransportHandler {
   }
 
   @Override
-  public void onHostMessage(NodeId from, Payload word) {
-    note(new Told.Heard(from, word));
+  public void onHostMessage(NodeId from, Payload message) {
+    recordEvent(new Event.HostMessageReceived(from, message));
   }
 
   @Override
@@ -226,10 +226,10 @@ final class TransportTestHost implements TransportHandler {
     throw new AssertionError("unexpected client request: these tests have no clients");
   }
 
-  private synchronized void note(Told what) {
-    told.add(what);
+  private synchronized void recordEvent(Event event) {
+    events.add(event);
     if (closed) {
-      late++;
+      eventsAfterClose++;
     }
   }
 
@@ -242,32 +242,32 @@ final class TransportTestHost implements TransportHandler {
   }
 
   /** Returns the number of events recorded after the transport was closed. */
-  synchronized int late() {
-    return late;
+  synchronized int eventsAfterClose() {
+    return eventsAfterClose;
   }
 
-  synchronized List<Told> events() {
-    return new ArrayList<>(told);
+  synchronized List<Event> events() {
+    return new ArrayList<>(events);
   }
 
-  <T extends Told> List<T> events(Class<T> kind) {
+  <T extends Event> List<T> events(Class<T> kind) {
     return events().stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
   /** Returns the peer of each admission on an outbound replication link, including reconnects. */
   List<Peer> connected() {
-    return events(Told.Admitted.class).stream()
+    return events(Event.Admitted.class).stream()
         .filter(one -> one.link().isDialled() && one.link().isForEntries())
-        .map(Told.Admitted::peer)
+        .map(Event.Admitted::peer)
         .toList();
   }
 
-  List<Told.Received> received() {
-    return events(Told.Received.class);
+  List<Event.Received> received() {
+    return events(Event.Received.class);
   }
 
   List<Message> messages() {
-    return received().stream().map(Told.Received::message).toList();
+    return received().stream().map(Event.Received::message).toList();
   }
 
   /** Returns the received AppendEntries messages that are not empty. */

@@ -17,33 +17,33 @@ class ReferenceLogTest {
   private static final LedgerAnswer AFTER_FIRST = LedgerAnswer.EMPTY.after(FIRST);
   private static final LedgerAnswer AFTER_SECOND = AFTER_FIRST.after(SECOND);
 
-  private final ReferenceLog<LedgerOp, LedgerAnswer> ghost =
+  private final ReferenceLog<LedgerOp, LedgerAnswer> referenceLog =
       new ReferenceLog<>(new Simulation(1), new Ledger());
 
   private void apply(int slot, long index, long time, LedgerOp op, LedgerAnswer reply) {
     long state = reply.sum();
-    ghost.applied(
+    referenceLog.applied(
         slot, new ReferenceLog.Applied(index, time, op.serial(), op.amount(), state), op, reply);
   }
 
   @Test
-  void replicasThatApplyTheSameAreFine() {
+  void acceptsReplicasThatApplySameCommands() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
     apply(0, 4, 101, SECOND, AFTER_SECOND);
     apply(1, 3, 100, FIRST, AFTER_FIRST);
     apply(1, 4, 101, SECOND, AFTER_SECOND);
 
-    ghost.acknowledged(2, 4, SECOND, AFTER_SECOND);
+    referenceLog.acknowledged(2, 4, SECOND, AFTER_SECOND);
 
-    assertThat(ghost.mayAnswer(3, FIRST, AFTER_FIRST)).isTrue();
-    assertThat(ghost.mayAnswer(3, FIRST, AFTER_SECOND)).isFalse();
-    assertThat(ghost.mayAnswer(9, FIRST, AFTER_SECOND)).isTrue();
-    assertThat(ghost.mayAnswer(2, FIRST, LedgerAnswer.EMPTY)).isTrue();
-    assertThat(ghost.effective()).isEqualTo(2);
+    assertThat(referenceLog.mayAnswer(3, FIRST, AFTER_FIRST)).isTrue();
+    assertThat(referenceLog.mayAnswer(3, FIRST, AFTER_SECOND)).isFalse();
+    assertThat(referenceLog.mayAnswer(9, FIRST, AFTER_SECOND)).isTrue();
+    assertThat(referenceLog.mayAnswer(2, FIRST, LedgerAnswer.EMPTY)).isTrue();
+    assertThat(referenceLog.appliedCount()).isEqualTo(2);
   }
 
   @Test
-  void anotherCommandAtTheSameIndexIsSeen() {
+  void detectsDifferentCommandAtSameIndex() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
     assertThatThrownBy(() -> apply(1, 3, 100, SECOND, AFTER_FIRST))
@@ -53,7 +53,7 @@ class ReferenceLogTest {
   }
 
   @Test
-  void anotherReplicatedTimeAtTheSameIndexIsSeen() {
+  void detectsDifferentTimeAtSameIndex() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
     assertThatThrownBy(() -> apply(1, 3, 101, FIRST, AFTER_FIRST))
@@ -61,7 +61,7 @@ class ReferenceLogTest {
   }
 
   @Test
-  void replicatedTimeThatFallsAlongTheLogIsSeen() {
+  void detectsDecreasingReplicatedTime() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
     assertThatThrownBy(() -> apply(0, 4, 99, SECOND, AFTER_SECOND))
@@ -69,7 +69,7 @@ class ReferenceLogTest {
   }
 
   @Test
-  void anotherStateAfterTheSameIndexIsSeen() {
+  void detectsDifferentStateAtSameIndex() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
     apply(0, 4, 101, SECOND, AFTER_SECOND);
 
@@ -79,7 +79,7 @@ class ReferenceLogTest {
   }
 
   @Test
-  void anotherReplyAtTheSameIndexIsSeen() {
+  void detectsDifferentReplyAtSameIndex() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
     assertThatThrownBy(() -> apply(1, 3, 100, FIRST, new LedgerAnswer(AFTER_FIRST.sum(), 77)))
@@ -88,12 +88,12 @@ class ReferenceLogTest {
   }
 
   @Test
-  void aReplyThatTheModelDoesNotAllowIsSeen() {
+  void detectsReplyThatViolatesModel() {
     assertThatThrownBy(() -> apply(0, 3, 100, FIRST, AFTER_SECOND)).hasMessageContaining("MODEL");
   }
 
   @Test
-  void aCommandThatTakesEffectTwiceIsSeen() {
+  void detectsCommandAppliedTwice() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
     assertThatThrownBy(() -> apply(0, 4, 101, FIRST, AFTER_FIRST.after(FIRST)))
@@ -101,26 +101,26 @@ class ReferenceLogTest {
   }
 
   @Test
-  void anAcknowledgementOfWhatNobodyAppliedIsSeen() {
-    assertThatThrownBy(() -> ghost.acknowledged(1, 3, FIRST, AFTER_FIRST))
+  void detectsAcknowledgementOfUnappliedCommand() {
+    assertThatThrownBy(() -> referenceLog.acknowledged(1, 3, FIRST, AFTER_FIRST))
         .hasMessageContaining("ACKNOWLEDGED_IS_COMMITTED");
   }
 
   @Test
-  void aWrongAnswerIsSeen() {
+  void detectsAcknowledgementWithWrongReply() {
     apply(0, 3, 100, FIRST, AFTER_FIRST);
 
-    assertThatThrownBy(() -> ghost.acknowledged(1, 3, FIRST, AFTER_SECOND))
+    assertThatThrownBy(() -> referenceLog.acknowledged(1, 3, FIRST, AFTER_SECOND))
         .hasMessageContaining("was answered");
   }
 
   @Test
-  void aRefusedCommandThatTakesEffectIsSeenInEitherOrder() {
-    ghost.refused(1);
+  void detectsCommandAppliedBeforeOrAfterRefusal() {
+    referenceLog.refused(1);
     assertThatThrownBy(() -> apply(0, 3, 100, FIRST, AFTER_FIRST))
         .hasMessageContaining("DEFINITE_REFUSAL");
 
     apply(0, 4, 101, SECOND, LedgerAnswer.EMPTY.after(SECOND));
-    assertThatThrownBy(() -> ghost.refused(2)).hasMessageContaining("DEFINITE_REFUSAL");
+    assertThatThrownBy(() -> referenceLog.refused(2)).hasMessageContaining("DEFINITE_REFUSAL");
   }
 }

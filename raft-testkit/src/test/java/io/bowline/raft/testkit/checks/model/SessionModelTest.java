@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.model;
 
-import static io.bowline.raft.testkit.checks.GhostGroup.assertSeen;
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryBatch;
@@ -10,7 +10,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.testkit.checks.GhostGroup;
+import io.bowline.raft.testkit.checks.CheckerFixture;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -57,7 +57,7 @@ class SessionModelTest {
   }
 
   @Test
-  void aCommandIsKeptOnce() {
+  void repeatedCommandCachesOneReply() {
     long opened = entry(EntryType.SESSION_OPEN, 1, KEY.payload());
     long answered = command(1, 1);
 
@@ -68,7 +68,7 @@ class SessionModelTest {
   }
 
   @Test
-  void whoIsNotUsedExpires() {
+  void unusedSessionExpires() {
     long none = entry(EntryType.NO_OP, 1, Payload.EMPTY);
     entry(EntryType.SESSION_OPEN, 1, KEY.payload());
 
@@ -76,11 +76,11 @@ class SessionModelTest {
   }
 
   @Test
-  void aNodeThatKeepsOthersIsSeen() {
-    GhostGroup group = new GhostGroup(3);
+  void detectsSessionTableThatDiffersFromModel() {
+    CheckerFixture group = new CheckerFixture(3);
     group.protocol.sessions(model);
 
     group.protocol.sessions(0, 1, 0);
-    assertSeen("SESSIONS_MODEL", () -> group.protocol.sessions(0, 2, 7));
+    assertViolation("SESSIONS_MODEL", () -> group.protocol.sessions(0, 2, 7));
   }
 }

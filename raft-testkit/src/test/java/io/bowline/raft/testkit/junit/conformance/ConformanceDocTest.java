@@ -41,8 +41,8 @@ class ConformanceDocTest {
       listed.add(rows.group(1));
     }
 
-    Set<String> rules = new TreeSet<>(KitRun.testsOf(StorageConformance.class));
-    rules.addAll(KitRun.testsOf(TransportConformance.class));
+    Set<String> rules = new TreeSet<>(ConformanceRun.testsOf(StorageConformance.class));
+    rules.addAll(ConformanceRun.testsOf(TransportConformance.class));
     assertThat(listed).isEqualTo(rules);
   }
 }

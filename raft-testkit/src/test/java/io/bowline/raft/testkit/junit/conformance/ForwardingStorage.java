@@ -33,44 +33,44 @@ class ForwardingStorage implements RaftStorage {
 
   /** A forwarding provider whose subclasses can wrap each storage that it opens. */
   static class Provider implements StorageProvider {
-    final StorageProvider place;
+    final StorageProvider delegate;
 
-    Provider(StorageProvider place) {
-      this.place = place;
+    Provider(StorageProvider delegate) {
+      this.delegate = delegate;
     }
 
-    RaftStorage opened(RaftStorage storage) {
+    RaftStorage wrap(RaftStorage storage) {
       return storage;
     }
 
     @Override
     public boolean exists() throws StorageException {
-      return place.exists();
+      return delegate.exists();
     }
 
     @Override
     public Identity owner() throws StorageException {
-      return place.owner();
+      return delegate.owner();
     }
 
     @Override
     public RaftStorage bootstrap(
         ClusterId cluster, GroupId group, NodeId node, Membership initial, RandomGenerator random)
         throws StorageException {
-      return opened(place.bootstrap(cluster, group, node, initial, random));
+      return wrap(delegate.bootstrap(cluster, group, node, initial, random));
     }
 
     @Override
     public RaftStorage join(
         ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
         throws StorageException {
-      return opened(place.join(cluster, group, node, self, random));
+      return wrap(delegate.join(cluster, group, node, self, random));
     }
 
     @Override
     public RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
         throws StorageException {
-      return opened(place.resume(cluster, group, node, random));
+      return wrap(delegate.resume(cluster, group, node, random));
     }
   }
 

@@ -28,19 +28,19 @@ final class LoopbackConnection {
   record Refusal(String reason, boolean notServed) {}
 
   /** A host message, which belongs to no group. */
-  record Word(NodeId from, Payload bytes) {}
+  record HostMessage(NodeId from, Payload bytes) {}
 
   private static final long HEADER_BYTES = 64;
 
   final LoopbackTransport dialer;
   final LoopbackTransport acceptor;
   final boolean forEntries;
-  private final Map<GroupId, LoopbackLink> ofDialer = new ConcurrentHashMap<>();
-  private final Map<GroupId, LoopbackLink> ofAcceptor = new ConcurrentHashMap<>();
+  private final Map<GroupId, LoopbackLink> dialerLinks = new ConcurrentHashMap<>();
+  private final Map<GroupId, LoopbackLink> acceptorLinks = new ConcurrentHashMap<>();
   private final LoopbackNet net;
   private final LoopbackNet.@Nullable LoopbackCable cable;
-  private final Way out = new Way(true);
-  private final Way back = new Way(false);
+  private final DeliveryQueue out = new DeliveryQueue(true);
+  private final DeliveryQueue back = new DeliveryQueue(false);
   private volatile boolean closed;
   private volatile boolean wasCut;
 
@@ -65,7 +65,7 @@ final class LoopbackConnection {
   }
 
   private Map<GroupId, LoopbackLink> linksOf(boolean isDialled) {
-    return isDialled ? ofDialer : ofAcceptor;
+    return isDialled ? dialerLinks : acceptorLinks;
   }
 
   @Nullable LoopbackLink link(boolean isDialled, GroupId group) {
@@ -73,7 +73,7 @@ final class LoopbackConnection {
   }
 
   /** Returns the group's link at one end, creating it if necessary. */
-  LoopbackLink makeLink(boolean isDialled, GroupId group) {
+  LoopbackLink getOrCreateLink(boolean isDialled, GroupId group) {
     return linksOf(isDialled).computeIfAbsent(group, g -> new LoopbackLink(this, isDialled, g));
   }
 
@@ -88,16 +88,16 @@ final class LoopbackConnection {
     return links;
   }
 
-  void say(boolean byDialer, GroupWord word) {
-    (byDialer ? out : back).add(new Item(word.group(), word, HEADER_BYTES));
+  void sendHandshake(boolean byDialer, GroupWord message) {
+    (byDialer ? out : back).add(new Item(message.group(), message, HEADER_BYTES));
   }
 
   void refuse(boolean byDialer, GroupId group, Refusal refusal) {
     (byDialer ? out : back).add(new Item(group, refusal, HEADER_BYTES));
   }
 
-  void tell(Word word) {
-    out.add(new Item(TransportTestHost.GROUP, word, HEADER_BYTES + word.bytes().length()));
+  void sendHostMessage(HostMessage message) {
+    out.add(new Item(TransportTestHost.GROUP, message, HEADER_BYTES + message.bytes().length()));
   }
 
   /**
@@ -125,25 +125,25 @@ final class LoopbackConnection {
   void close() {
     if (!closed) {
       closed = true;
-      net.pool.execute(() -> dialer.ended(this));
-      net.pool.execute(() -> acceptor.ended(this));
+      net.pool.execute(() -> dialer.onConnectionClosed(this));
+      net.pool.execute(() -> acceptor.onConnectionClosed(this));
     }
   }
 
   /** Resumes delivery after the proxy's stall limit has changed. */
-  void goOn() {
+  void resumeDelivery() {
     out.run();
     back.run();
   }
 
-  private final class Way {
+  private final class DeliveryQueue {
     private final boolean outwards;
     private final ArrayDeque<Item> queue = new ArrayDeque<>();
-    private long waiting;
-    private long passed;
+    private long queuedBytes;
+    private long deliveredBytes;
     private boolean running;
 
-    Way(boolean outwards) {
+    DeliveryQueue(boolean outwards) {
       this.outwards = outwards;
     }
 
@@ -155,8 +155,8 @@ final class LoopbackConnection {
       EntryBatch entries =
           message instanceof Message.AppendEntries append ? append.entries() : EntryBatch.EMPTY;
       long bytes = HEADER_BYTES + entries.byteLength();
-      if (!queue.isEmpty() && waiting + bytes > sender().mostThatWaits()) {
-        return sender().dropsInSilence();
+      if (!queue.isEmpty() && queuedBytes + bytes > sender().maxQueuedBytes()) {
+        return sender().dropsSilently();
       }
       add(new Item(group, message, bytes));
       return true;
@@ -164,7 +164,7 @@ final class LoopbackConnection {
 
     synchronized void add(Item item) {
       queue.add(item);
-      waiting += item.bytes();
+      queuedBytes += item.bytes();
       run();
     }
 
@@ -178,19 +178,21 @@ final class LoopbackConnection {
     private void drain() {
       LoopbackTransport receiver = outwards ? acceptor : dialer;
       for (Item item = next(); item != null; item = next()) {
-        receiver.arrived(LoopbackConnection.this, !outwards, item.group(), item.content());
+        receiver.onReceived(LoopbackConnection.this, !outwards, item.group(), item.content());
       }
     }
 
     private synchronized @Nullable Item next() {
       Item item = queue.peek();
-      if (item == null || closed || (cable != null && cable.holds(passed + item.bytes()))) {
+      if (item == null
+          || closed
+          || (cable != null && cable.isStalledAt(deliveredBytes + item.bytes()))) {
         running = false;
         return null;
       }
       queue.remove();
-      waiting -= item.bytes();
-      passed += item.bytes();
+      queuedBytes -= item.bytes();
+      deliveredBytes += item.bytes();
       return item;
     }
   }

@@ -17,7 +17,7 @@ final class LoopbackLink implements GroupLink {
   volatile GroupWord.@Nullable Hello hello;
 
   /** Whether the transport handler has been notified of this link. */
-  volatile boolean isTold;
+  volatile boolean handlerNotified;
 
   /** The tick at which the link was rejected, or 0 if no retry is pending. */
   volatile int refusedAtTick;
@@ -61,7 +61,7 @@ final class LoopbackLink implements GroupLink {
 
   @Override
   public void say(GroupWord word) {
-    connection.say(isDialled, word);
+    connection.sendHandshake(isDialled, word);
   }
 
   @Override
@@ -72,7 +72,7 @@ final class LoopbackLink implements GroupLink {
 
   @Override
   public void refuse(String reason) {
-    part();
+    revokeAdmission();
     owner().refused(this, reason);
     connection.refuse(isDialled, group, new LoopbackConnection.Refusal(reason, false));
   }
@@ -81,7 +81,7 @@ final class LoopbackLink implements GroupLink {
     return connection.isClosed() ? null : admitted;
   }
 
-  void part() {
+  void revokeAdmission() {
     admitted = null;
   }
 

@@ -46,7 +46,7 @@ final class LoopbackNet {
     }
   }
 
-  void leave(String address, LoopbackTransport transport) {
+  void unbind(String address, LoopbackTransport transport) {
     listening.remove(address, transport);
   }
 
@@ -54,7 +54,7 @@ final class LoopbackNet {
    * Returns the transport reachable at the address, directly or through a proxy, or null if there
    * is none.
    */
-  @Nullable LoopbackTransport at(String address) {
+  @Nullable LoopbackTransport resolve(String address) {
     LoopbackCable cable = cables.get(address);
     return listening.get(cable == null ? address : cable.target);
   }
@@ -63,17 +63,17 @@ final class LoopbackNet {
     return cables.get(address);
   }
 
-  Cable lay(String target) {
+  Cable createProxy(String target) {
     LoopbackCable cable = new LoopbackCable(newAddress(), target);
     cables.put(cable.address(), cable);
     return cable;
   }
 
   /** Logs the rejection once for each side. */
-  void refuse(LoopbackTransport one, LoopbackTransport other, String reason) {
+  void logRefusal(LoopbackTransport one, LoopbackTransport other, String reason) {
     for (LoopbackTransport side : List.of(one, other)) {
       String line = side.address() + " logged: " + reason;
-      if (side.tellsRefusals() && !refusals.contains(line)) {
+      if (side.logsRefusals() && !refusals.contains(line)) {
         refusals.add(line);
       }
     }
@@ -95,14 +95,14 @@ final class LoopbackNet {
       return address;
     }
 
-    boolean holds(long passed) {
+    boolean isStalledAt(long passed) {
       return passed > heldAfter;
     }
 
     @Override
     public void holdAfter(long bytes) {
       heldAfter = bytes;
-      connections.forEach(LoopbackConnection::goOn);
+      connections.forEach(LoopbackConnection::resumeDelivery);
     }
 
     @Override

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
 class LoopbackTransport implements Transport {
   private static final long TICK_NANOS = 3_000_000;
-  private static final int PAUSE_TICKS = 5;
+  private static final int RETRY_TICKS = 5;
 
   final LoopbackNet net;
   private final String address;
@@ -37,7 +37,7 @@ class LoopbackTransport implements Transport {
   final List<LoopbackConnection> dialed = new CopyOnWriteArrayList<>();
   final List<LoopbackConnection> accepted = new CopyOnWriteArrayList<>();
   private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
-  private final Object deliveries = new Object();
+  private final Object deliveryLock = new Object();
   private @Nullable LocalNode local;
   private @Nullable TransportHandler handler;
   private final AtomicInteger ticks = new AtomicInteger(1);
@@ -50,20 +50,20 @@ class LoopbackTransport implements Transport {
 
   // Hooks that faulty subclasses override.
 
-  long mostThatWaits() {
+  long maxQueuedBytes() {
     return 1 << 20;
   }
 
   /** Returns whether {@code send} reports success for a message dropped by a full queue. */
-  boolean dropsInSilence() {
+  boolean dropsSilently() {
     return false;
   }
 
-  boolean tellsRefusals() {
+  boolean logsRefusals() {
     return true;
   }
 
-  boolean isOfEntries(Message message) {
+  boolean usesReplicationStream(Message message) {
     return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
   }
 
@@ -94,7 +94,7 @@ class LoopbackTransport implements Transport {
   }
 
   /** Returns whether incoming messages are dropped until the link's peer is admitted. */
-  boolean gates() {
+  boolean requiresAdmission() {
     return true;
   }
 
@@ -117,28 +117,28 @@ class LoopbackTransport implements Transport {
   }
 
   /** Returns whether a Hello on this connection is passed to the handler once its group is open. */
-  boolean handsOver(LoopbackConnection connection) {
+  boolean deliversHello(LoopbackConnection connection) {
     return true;
   }
 
   /** Returns whether to retry a link that was rejected, or whose group was not open at the peer. */
-  boolean asksAgain(boolean notServed) {
+  boolean retriesRefusedLink(boolean notServed) {
     return true;
   }
 
   /** Selects the address to dial for the given attempt. */
-  String choose(List<String> addresses, int attempt) {
+  String chooseAddress(List<String> addresses, int attempt) {
     return addresses.get(attempt % addresses.size());
   }
 
   /** Passes a handshake message to the handler. */
-  void tell(LoopbackLink link, GroupWord word) {
+  void deliverHandshake(LoopbackLink link, GroupWord word) {
     handler().said(link, word);
   }
 
   /** Passes a Raft message to the handler, unless the transport or group is closed. */
   void deliver(GroupId group, Peer from, Message message) {
-    synchronized (deliveries) {
+    synchronized (deliveryLock) {
       if (!closed && groups.contains(group)) {
         handler().received(group, from, message);
       }
@@ -164,10 +164,10 @@ class LoopbackTransport implements Transport {
     local = localNode;
     handler = itsHandler;
     net.listen(address, this);
-    net.pool.execute(this::live);
+    net.pool.execute(this::runConnectLoop);
   }
 
-  private void live() {
+  private void runConnectLoop() {
     while (!closed) {
       ticks.incrementAndGet();
       peers.forEach(
@@ -196,21 +196,21 @@ class LoopbackTransport implements Transport {
     }
     if (open == null) {
       int attempt = attempts.merge(peer + (forEntries ? "/entries" : ""), 1, Integer::sum);
-      open = dial(peer, choose(where, attempt - 1), forEntries);
+      open = dial(peer, chooseAddress(where, attempt - 1), forEntries);
     }
     if (open != null && !open.isClosed()) {
-      open(open.makeLink(true, group));
+      open(open.getOrCreateLink(true, group));
     }
   }
 
   private @Nullable LoopbackConnection dial(NodeId peer, String where, boolean forEntries) {
-    LoopbackTransport other = net.at(where);
+    LoopbackTransport other = net.resolve(where);
     if (other == null || other.closed) {
       return null;
     }
     String refusal = refusal(peer, local(), other.local());
     if (refusal != null) {
-      net.refuse(this, other, refusal);
+      net.logRefusal(this, other, refusal);
       return null;
     }
     LoopbackConnection made =
@@ -222,10 +222,10 @@ class LoopbackTransport implements Transport {
 
   /** Asks the handler to start a handshake if the link is new or its retry delay has elapsed. */
   private void open(LoopbackLink link) {
-    synchronized (deliveries) {
-      boolean isDue = link.refusedAtTick > 0 && ticks.get() - link.refusedAtTick > PAUSE_TICKS;
-      if (!closed && (!link.isTold || isDue)) {
-        link.isTold = true;
+    synchronized (deliveryLock) {
+      boolean isDue = link.refusedAtTick > 0 && ticks.get() - link.refusedAtTick > RETRY_TICKS;
+      if (!closed && (!link.handlerNotified || isDue)) {
+        link.handlerNotified = true;
         link.refusedAtTick = 0;
         handler().opened(link);
       }
@@ -233,20 +233,20 @@ class LoopbackTransport implements Transport {
   }
 
   void refused(LoopbackLink link, String reason) {
-    net.refuse(this, link.connection.other(this), link.group() + ": " + reason);
-    link.refusedAtTick = link.isDialled() && asksAgain(false) ? ticks.get() : 0;
+    net.logRefusal(this, link.connection.other(this), link.group() + ": " + reason);
+    link.refusedAtTick = link.isDialled() && retriesRefusedLink(false) ? ticks.get() : 0;
   }
 
-  final void arrived(LoopbackConnection on, boolean isDialled, GroupId group, Object content) {
-    synchronized (deliveries) {
+  final void onReceived(LoopbackConnection on, boolean isDialled, GroupId group, Object content) {
+    synchronized (deliveryLock) {
       if (closed) {
         return;
       }
       if (content instanceof GroupWord.Hello hello) {
-        hello(on.makeLink(false, group), hello);
+        onHello(on.getOrCreateLink(false, group), hello);
         return;
       }
-      if (content instanceof LoopbackConnection.Word word) {
+      if (content instanceof LoopbackConnection.HostMessage word) {
         handler().told(word.from(), word.bytes());
         return;
       }
@@ -255,13 +255,14 @@ class LoopbackTransport implements Transport {
         return;
       }
       if (content instanceof GroupWord word) {
-        tell(link, word);
+        deliverHandshake(link, word);
       } else if (content instanceof LoopbackConnection.Refusal refusal) {
         refused(link, refusal);
       } else if (content instanceof Message message) {
         Peer from = link.admitted();
-        if (from == null && !gates()) {
-          from = new Peer(link.peer(), TransportTestHost.directory(link.peer(), 1).incarnation());
+        if (from == null && !requiresAdmission()) {
+          from =
+              new Peer(link.peer(), TransportTestHost.replicaState(link.peer(), 1).incarnation());
         }
         if (from != null) {
           deliver(group, from, message);
@@ -270,11 +271,11 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  private void hello(LoopbackLink link, GroupWord.Hello hello) {
+  private void onHello(LoopbackLink link, GroupWord.Hello hello) {
     link.hello = hello;
-    if (groups.contains(link.group()) && handsOver(link.connection)) {
-      link.isTold = true;
-      tell(link, hello);
+    if (groups.contains(link.group()) && deliversHello(link.connection)) {
+      link.handlerNotified = true;
+      deliverHandshake(link, hello);
     } else {
       String reason = node() + " does not serve " + link.group();
       link.connection.refuse(false, link.group(), new LoopbackConnection.Refusal(reason, true));
@@ -282,57 +283,57 @@ class LoopbackTransport implements Transport {
   }
 
   private void refused(LoopbackLink link, LoopbackConnection.Refusal refusal) {
-    boolean passed = link.admitted() != null;
-    link.part();
-    if (refusal.notServed() && (passed || !link.isDialled())) {
+    boolean wasAdmitted = link.admitted() != null;
+    link.revokeAdmission();
+    if (refusal.notServed() && (wasAdmitted || !link.isDialled())) {
       // Recreated on the dialer's next tick.
       link.connection.removeLink(link.isDialled(), link.group());
-      tellClosed(link);
+      notifyClosed(link);
     } else {
-      if (link.isTold) {
+      if (link.handlerNotified) {
         handler().refused(link, refusal.reason());
       }
-      link.refusedAtTick = asksAgain(refusal.notServed()) ? ticks.get() : 0;
+      link.refusedAtTick = retriesRefusedLink(refusal.notServed()) ? ticks.get() : 0;
     }
   }
 
-  private void tellClosed(LoopbackLink link) {
-    link.part();
-    if (link.isTold && !closed) {
-      link.isTold = false;
+  private void notifyClosed(LoopbackLink link) {
+    link.revokeAdmission();
+    if (link.handlerNotified && !closed) {
+      link.handlerNotified = false;
       handler().closed(link);
     }
   }
 
   /** Removes a closed connection and notifies the handler that its links are closed. */
-  final void ended(LoopbackConnection connection) {
-    synchronized (deliveries) {
+  final void onConnectionClosed(LoopbackConnection connection) {
+    synchronized (deliveryLock) {
       accepted.remove(connection);
-      connection.takeLinks(connection.dialer == this).forEach(this::tellClosed);
+      connection.takeLinks(connection.dialer == this).forEach(this::notifyClosed);
     }
   }
 
   @Override
   public void openGroup(GroupId group) {
     groups.add(group);
-    net.pool.execute(() -> handOver(group));
+    net.pool.execute(() -> deliverPendingHellos(group));
   }
 
-  private void handOver(GroupId group) {
-    synchronized (deliveries) {
+  private void deliverPendingHellos(GroupId group) {
+    synchronized (deliveryLock) {
       for (LoopbackConnection one : accepted) {
         LoopbackLink link = one.link(false, group);
         GroupWord.Hello hello = link == null ? null : link.hello;
         if (link != null && hello != null && isDue(link)) {
-          link.isTold = true;
-          tell(link, hello);
+          link.handlerNotified = true;
+          deliverHandshake(link, hello);
         }
       }
     }
   }
 
   private boolean isDue(LoopbackLink link) {
-    return !closed && !link.isTold && handsOver(link.connection);
+    return !closed && !link.handlerNotified && deliversHello(link.connection);
   }
 
   @Override
@@ -342,7 +343,7 @@ class LoopbackTransport implements Transport {
       for (LoopbackConnection one : isDialled ? dialed : accepted) {
         LoopbackLink link = one.removeLink(isDialled, group);
         if (link != null) {
-          link.part();
+          link.revokeAdmission();
           one.refuse(
               isDialled, group, new LoopbackConnection.Refusal(node() + " closed the group", true));
           net.pool.execute(() -> closedHere(link));
@@ -352,8 +353,8 @@ class LoopbackTransport implements Transport {
   }
 
   private void closedHere(LoopbackLink link) {
-    synchronized (deliveries) {
-      tellClosed(link);
+    synchronized (deliveryLock) {
+      notifyClosed(link);
     }
   }
 
@@ -372,16 +373,16 @@ class LoopbackTransport implements Transport {
     if (!isReply && !peers.getOrDefault(group, Map.of()).containsKey(to.id())) {
       return false;
     }
-    LoopbackLink way = null;
+    LoopbackLink route = null;
     for (LoopbackConnection one : isReply ? accepted : dialed) {
       LoopbackLink link = one.link(!isReply, group);
-      if (one.forEntries == isOfEntries(message) && link != null && leadsTo(link, to)) {
-        way = link;
+      if (one.forEntries == usesReplicationStream(message) && link != null && leadsTo(link, to)) {
+        route = link;
       }
     }
-    return way != null
-        && !isTooLarge(message, way.connection.other(this).local())
-        && way.connection.offer(!isReply, group, message);
+    return route != null
+        && !isTooLarge(message, route.connection.other(this).local())
+        && route.connection.offer(!isReply, group, message);
   }
 
   @Override
@@ -390,7 +391,7 @@ class LoopbackTransport implements Transport {
       for (LoopbackConnection one : new ArrayList<>(isDialled ? dialed : accepted)) {
         LoopbackLink link = one.link(isDialled, group);
         if (link != null && peer.equals(link.admitted())) {
-          net.refuse(this, one.other(this), reason);
+          net.logRefusal(this, one.other(this), reason);
           one.close();
         }
       }
@@ -404,10 +405,10 @@ class LoopbackTransport implements Transport {
 
   @Override
   public void close() {
-    synchronized (deliveries) {
+    synchronized (deliveryLock) {
       closed = true;
     }
-    net.leave(address, this);
+    net.unbind(address, this);
     dialed.forEach(LoopbackConnection::close);
     accepted.forEach(LoopbackConnection::close);
   }

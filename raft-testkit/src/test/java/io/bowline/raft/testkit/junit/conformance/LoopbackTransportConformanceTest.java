@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the loopback transport conforms without the defects that {@link WrongTransports} adds
- * to it.
+ * Checks that the loopback transport conforms without the defects that {@link FaultyTransports}
+ * adds to it.
  */
 class LoopbackTransportConformanceTest extends TransportConformance {
   private final LoopbackNet net = new LoopbackNet();
 
   @Override
   protected Transport create(@Nullable String address) {
-    return new WordyLoopback(net, address);
+    return new HostMessageLoopbackTransport(net, address);
   }
 
   @Override
@@ -29,6 +29,6 @@ class LoopbackTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Cable cable(String address) {
-    return net.lay(address);
+    return net.createProxy(address);
   }
 }

@@ -15,7 +15,7 @@ class MemoryMedium implements StorageMedium {
   NonDurableMemoryStorage memory = new NonDurableMemoryStorage();
 
   /** Lets a subclass wrap each storage that is opened. */
-  RaftStorage opened(RaftStorage storage) {
+  RaftStorage wrap(RaftStorage storage) {
     return storage;
   }
 
@@ -23,9 +23,9 @@ class MemoryMedium implements StorageMedium {
   public StorageProvider process() {
     return new ForwardingStorage.Provider(memory) {
       @Override
-      RaftStorage opened(RaftStorage storage) {
+      RaftStorage wrap(RaftStorage storage) {
         open.add(storage);
-        return MemoryMedium.this.opened(storage);
+        return MemoryMedium.this.wrap(storage);
       }
     };
   }

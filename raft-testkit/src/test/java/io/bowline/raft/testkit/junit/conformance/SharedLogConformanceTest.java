@@ -29,18 +29,18 @@ class SharedLogConformanceTest extends StorageConformance {
 
   @Override
   protected StorageMedium medium() {
-    return StorageMedium.onDisk(OnlyGroup::new);
+    return StorageMedium.onDisk(SingleGroupProvider::new);
   }
 
   /** Opens and closes the shared log together with its only group. */
-  private final class OnlyGroup implements StorageProvider {
+  private final class SingleGroupProvider implements StorageProvider {
     private interface Opening {
-      RaftStorage open(StorageProvider place) throws StorageException;
+      RaftStorage open(StorageProvider provider) throws StorageException;
     }
 
     private final Disk disk;
 
-    OnlyGroup(Disk disk) {
+    SingleGroupProvider(Disk disk) {
       this.disk = disk;
     }
 
@@ -50,7 +50,7 @@ class SharedLogConformanceTest extends StorageConformance {
           StorageFixture.CLUSTER,
           StorageFixture.NODE,
           StorageOptions.defaults().withSegmentBytes(64 << 10),
-          new SharedLog.World(disk, Runnable::run, Runnable::run, random));
+          new SharedLog.Dependencies(disk, Runnable::run, Runnable::run, random));
     }
 
     @Override
@@ -63,14 +63,14 @@ class SharedLogConformanceTest extends StorageConformance {
         throw StorageException.of("the identity", e);
       }
       try (SharedLog log = log()) {
-        return log.place(StorageFixture.GROUP).exists();
+        return log.storageProvider(StorageFixture.GROUP).exists();
       }
     }
 
     @Override
     public Identity owner() throws StorageException {
       try (SharedLog log = log()) {
-        return log.place(StorageFixture.GROUP).owner();
+        return log.storageProvider(StorageFixture.GROUP).owner();
       }
     }
 
@@ -78,26 +78,26 @@ class SharedLogConformanceTest extends StorageConformance {
     public RaftStorage bootstrap(
         ClusterId cluster, GroupId group, NodeId node, Membership list, RandomGenerator draws)
         throws StorageException {
-      return open(place -> place.bootstrap(cluster, group, node, list, draws));
+      return open(provider -> provider.bootstrap(cluster, group, node, list, draws));
     }
 
     @Override
     public RaftStorage join(
         ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator draws)
         throws StorageException {
-      return open(place -> place.join(cluster, group, node, self, draws));
+      return open(provider -> provider.join(cluster, group, node, self, draws));
     }
 
     @Override
     public RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator draws)
         throws StorageException {
-      return open(place -> place.resume(cluster, group, node, draws));
+      return open(provider -> provider.resume(cluster, group, node, draws));
     }
 
     private RaftStorage open(Opening opening) throws StorageException {
       SharedLog log = log();
       try {
-        return closing(opening.open(log.place(StorageFixture.GROUP)), log);
+        return closing(opening.open(log.storageProvider(StorageFixture.GROUP)), log);
       } catch (StorageException e) {
         log.close();
         throw e;

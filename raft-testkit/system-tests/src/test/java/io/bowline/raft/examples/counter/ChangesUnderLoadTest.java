@@ -30,11 +30,12 @@ class ChangesUnderLoadTest {
   /** Defaults to a quarter of the benchmark's throughput with 32-byte commands and 64 in flight. */
   private static final int RATE = Integer.getInteger("bowline.rate", 30_000);
 
-  private static final Duration LEADER_STAYS = Duration.ofMillis(100);
-  private static final Duration LEADER_GOES = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
+  private static final Duration MAX_GAP_SAME_LEADER = Duration.ofMillis(100);
+  private static final Duration MAX_GAP_LEADER_CHANGE =
+      ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
   /** How long measurement continues after an operation, to include its delayed effects. */
-  private static final Duration AFTERMATH = Duration.ofSeconds(3);
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
 
   /**
    * JVM flags that keep pauses out of the measurement. C2 is disabled because it would occupy two
@@ -56,18 +57,18 @@ class ChangesUnderLoadTest {
   }
 
   private final List<Integer> voters = new ArrayList<>(List.of(0, 1, 2));
-  private final List<String> overBound = new ArrayList<>();
-  private int unused = ChangingCluster.FOUNDERS;
+  private final List<String> exceededLimits = new ArrayList<>();
+  private int nextUnusedNode = ReconfigurableCluster.INITIAL_MEMBERS;
   private String startGap = "";
   private final List<NodeProcess> catchingUp = new ArrayList<>();
   private Duration gapBeforeStart = Duration.ZERO;
-  private ChangingCluster cluster;
-  private OpenLoad load;
+  private ReconfigurableCluster cluster;
+  private OpenLoopWorkload load;
 
   @BeforeEach
   void start() throws IOException {
-    cluster = new ChangingCluster("under-load", FLAGS);
-    load = new OpenLoad(cluster.foundersAddresses());
+    cluster = new ReconfigurableCluster("under-load", FLAGS);
+    load = new OpenLoopWorkload(cluster.initialAddresses());
   }
 
   @AfterEach
@@ -77,27 +78,27 @@ class ChangesUnderLoadTest {
   }
 
   @Test
-  void noCallFailsNothingIsLostOrDoubledAndEachGapIsShort() throws Exception {
-    cluster.found();
+  void membershipChangesKeepWritesAvailableAndExactlyOnce() throws Exception {
+    cluster.bootstrap();
     warmUp();
-    measure("nothing", LEADER_STAYS, () -> {});
-    addAFourth();
+    measure("nothing", MAX_GAP_SAME_LEADER, () -> {});
+    addFourthVoter();
     removeTheLeader();
-    replaceADeadOne();
-    bringBackOneThatLostItsDisk();
-    moveOne();
+    replaceDeadVoter();
+    replaceWipedVoter();
+    changeVoterAddress();
     replaceAllThree();
     int replica = addAReadReplica();
 
-    load.endAndCheck();
+    load.stopAndVerify();
     System.out.printf(Locale.ROOT, "%,d writes, each applied once%n", load.acknowledged());
     String state = cluster.report(cluster.leader()).text("fingerprint");
     voters.add(replica);
     for (int node : voters) {
-      cluster.awaitFollowing(node);
+      cluster.awaitCaughtUp(node);
       assertThat(cluster.report(node).text("fingerprint")).as(name(node)).isEqualTo(state);
     }
-    assertThat(overBound).as("acknowledgement gaps that exceed their limit").isEmpty();
+    assertThat(exceededLimits).as("acknowledgement gaps that exceed their limit").isEmpty();
   }
 
   /** Ramps up the load so that the JIT compiles the hot paths of the clients and initial nodes. */
@@ -105,7 +106,7 @@ class ChangesUnderLoadTest {
     load.connect();
     for (int step = 1; step <= 10; step++) {
       load.rate(RATE * step / 10);
-      BadTimes.pass(Duration.ofSeconds(2));
+      FaultDuration.elapse(Duration.ofSeconds(2));
     }
     load.takeGap();
     System.out.println(
@@ -114,46 +115,52 @@ class ChangesUnderLoadTest {
     System.out.println("|---|---|---|---|---|---|---|");
   }
 
-  private void addAFourth() throws IOException {
+  private void addFourthVoter() throws IOException {
     int fourth = startNew();
-    measure("add a fourth voter", LEADER_STAYS, () -> cluster.wish("add " + cluster.at(fourth)));
+    measure(
+        "add a fourth voter",
+        MAX_GAP_SAME_LEADER,
+        () -> cluster.runAdminCommand("add " + cluster.idAndAddress(fourth)));
     voters.add(fourth);
   }
 
   private void removeTheLeader() throws IOException {
     int leader = cluster.leader();
-    measure("remove the leader", LEADER_GOES, () -> cluster.wish("remove " + name(leader)));
+    measure(
+        "remove the leader",
+        MAX_GAP_LEADER_CHANGE,
+        () -> cluster.runAdminCommand("remove " + name(leader)));
     retire(leader);
   }
 
-  private void replaceADeadOne() throws IOException {
+  private void replaceDeadVoter() throws IOException {
     int dead = follower();
     cluster.nodes.process(dead).kill();
     replace("replace a dead voter with a new node", dead);
   }
 
-  private void bringBackOneThatLostItsDisk() throws IOException {
+  private void replaceWipedVoter() throws IOException {
     int lost = follower();
     cluster.nodes.process(lost).kill();
     LocalCluster.wipe(cluster.nodes.data(lost));
     start(lost);
     measure(
         "replace a wiped voter, keeping its ID",
-        LEADER_STAYS,
-        () -> cluster.wish("replace " + name(lost) + " " + cluster.at(lost)));
+        MAX_GAP_SAME_LEADER,
+        () -> cluster.runAdminCommand("replace " + name(lost) + " " + cluster.idAndAddress(lost)));
   }
 
-  private void moveOne() throws IOException {
+  private void changeVoterAddress() throws IOException {
     int moved = follower();
     cluster.nodes.process(moved).kill();
-    cluster.giveAnotherAddress(moved);
+    cluster.assignNewAddress(moved);
     start(moved);
     measure(
         "move a voter to another address",
-        LEADER_STAYS,
+        MAX_GAP_SAME_LEADER,
         () -> {
-          cluster.wish("move " + cluster.at(moved));
-          cluster.awaitFollowing(moved);
+          cluster.runAdminCommand("move " + cluster.idAndAddress(moved));
+          cluster.awaitCaughtUp(moved);
         });
   }
 
@@ -165,19 +172,19 @@ class ChangesUnderLoadTest {
     int replica = startNew();
     measure(
         "add a learner as a read replica",
-        LEADER_STAYS,
+        MAX_GAP_SAME_LEADER,
         () -> {
-          cluster.wish("add-learner " + cluster.at(replica));
-          cluster.awaitFollowing(replica);
+          cluster.runAdminCommand("add-learner " + cluster.idAndAddress(replica));
+          cluster.awaitCaughtUp(replica);
         });
     int voter = follower();
     List<NodeProcess> two = List.of(cluster.nodes.process(replica), cluster.nodes.process(voter));
     measure(
         "pause the learner and a voter for 0.5 s",
-        LEADER_STAYS,
+        MAX_GAP_SAME_LEADER,
         () -> {
           two.forEach(NodeProcess::pause);
-          BadTimes.pass(Duration.ofMillis(500));
+          FaultDuration.elapse(Duration.ofMillis(500));
           two.forEach(NodeProcess::resume);
         });
     return replica;
@@ -192,10 +199,13 @@ class ChangesUnderLoadTest {
     }
   }
 
-  private void replace(String what, int old) throws IOException {
+  private void replace(String description, int old) throws IOException {
     int next = startNew();
-    Duration bound = old == cluster.leader() ? LEADER_GOES : LEADER_STAYS;
-    measure(what, bound, () -> cluster.wish("replace " + name(old) + " " + cluster.at(next)));
+    Duration bound = old == cluster.leader() ? MAX_GAP_LEADER_CHANGE : MAX_GAP_SAME_LEADER;
+    measure(
+        description,
+        bound,
+        () -> cluster.runAdminCommand("replace " + name(old) + " " + cluster.idAndAddress(next)));
     voters.add(next);
     retire(old);
   }
@@ -215,8 +225,8 @@ class ChangesUnderLoadTest {
   }
 
   private int startNew() throws IOException {
-    start(unused);
-    return unused++;
+    start(nextUnusedNode);
+    return nextUnusedNode++;
   }
 
   /**
@@ -229,7 +239,7 @@ class ChangesUnderLoadTest {
    */
   private void start(int node) throws IOException {
     for (int voter : voters) {
-      cluster.nodes.process(voter).ask("snapshot", ChangingCluster.PATIENCE);
+      cluster.nodes.process(voter).ask("snapshot", ReconfigurableCluster.TIMEOUT);
     }
     gapBeforeStart = load.takeGap();
     cluster.start(node);
@@ -241,20 +251,20 @@ class ChangesUnderLoadTest {
   }
 
   /** Runs a step and prints the longest gap since the previous step, excluding JVM startup. */
-  private void measure(String what, Duration bound, Step step) throws IOException {
+  private void measure(String description, Duration bound, Step step) throws IOException {
     long begin = System.nanoTime();
     long before = load.acknowledged();
     step.run();
     long done = System.nanoTime();
     catchingUp.forEach(process -> process.nice(0));
     catchingUp.clear();
-    BadTimes.pass(AFTERMATH);
+    FaultDuration.elapse(SETTLE_TIME);
     long gap = Math.max(load.takeGap().toMillis(), gapBeforeStart.toMillis());
     double rate = (load.acknowledged() - before) * 1e9 / (System.nanoTime() - begin);
     System.out.printf(
         Locale.ROOT,
         "| %s | %.1f | %,.0f | %d | %,d | %s | %d |%n",
-        what,
+        description,
         (done - begin) / 1e9,
         rate,
         gap,
@@ -262,7 +272,7 @@ class ChangesUnderLoadTest {
         startGap,
         load.failed());
     if (gap > bound.toMillis()) {
-      overBound.add(what + ": " + gap + " ms");
+      exceededLimits.add(description + ": " + gap + " ms");
     }
     startGap = "";
     gapBeforeStart = Duration.ZERO;

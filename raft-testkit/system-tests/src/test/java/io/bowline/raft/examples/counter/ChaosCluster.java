@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 
 /** Three {@link ChaosNode} processes on a network that tests can partition. */
 final class ChaosCluster implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** The default election timeout of {@code RaftConfig}. Failover limits are multiples of it. */
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -47,14 +47,14 @@ final class ChaosCluster implements AutoCloseable {
    * Starts a fresh cluster and waits for it to converge.
    *
    * @param name the test's directory under {@code target/chaos}
-   * @param disk {@code real}, {@code recording} ({@link RecordingDisk}) or {@code losing} ({@link
-   *     LosingDisk})
+   * @param disk {@code real}, {@code recording} ({@link FsyncRecordingDisk}) or {@code losing}
+   *     ({@link PowerLossDisk})
    * @param network the network, which is closed with the cluster
    */
   ChaosCluster(String name, String disk, Network network) throws IOException {
     this(name, disk, network, node -> List.of());
     nodes.startAll();
-    awaitWhole();
+    awaitConverged();
   }
 
   /**
@@ -71,7 +71,7 @@ final class ChaosCluster implements AutoCloseable {
         new LocalCluster(
             directory,
             network.addresses(),
-            (cluster, number) -> network.at(number, command(cluster, number, disk)));
+            (cluster, number) -> network.wrapCommand(number, command(cluster, number, disk)));
   }
 
   private List<String> command(LocalCluster cluster, int number, String disk) {
@@ -102,12 +102,12 @@ final class ChaosCluster implements AutoCloseable {
    * index, and the membership records every incarnation. A replica does not count towards a quorum
    * until its incarnation is recorded.
    */
-  void awaitWhole() {
-    nodes.awaitLeader(PATIENCE);
-    await().atMost(PATIENCE).until(this::isWhole);
+  void awaitConverged() {
+    nodes.awaitLeader(TIMEOUT);
+    await().atMost(TIMEOUT).until(this::isConverged);
   }
 
-  private boolean isWhole() {
+  private boolean isConverged() {
     Set<String> states = new HashSet<>();
     for (int node = 0; node < SIZE; node++) {
       Optional<Report> report = nodes.report(node);
@@ -120,26 +120,29 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   /** Waits until the node is a follower with the leader's applied index. Returns the time taken. */
-  Duration awaitFollowing(int node, Duration patience) {
+  Duration awaitCaughtUp(int node, Duration timeout) {
     long begin = System.nanoTime();
-    await().atMost(patience).pollInterval(Duration.ofMillis(20)).until(() -> follows(node));
+    await()
+        .atMost(timeout)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> isCaughtUpFollower(node));
     return Duration.ofNanos(System.nanoTime() - begin);
   }
 
-  boolean follows(int node) {
+  boolean isCaughtUpFollower(int node) {
     int leader = nodes.leader().orElse(node);
-    Optional<Report> its = nodes.report(node);
-    Optional<Report> leaders = nodes.report(leader);
+    Optional<Report> nodeReport = nodes.report(node);
+    Optional<Report> leaderReport = nodes.report(leader);
     return leader != node
-        && its.isPresent()
-        && leaders.isPresent()
-        && its.get().text("leader").equals(nodes.name(leader))
-        && its.get().number("term") == leaders.get().number("term")
-        && its.get().number("applied") == leaders.get().number("applied");
+        && nodeReport.isPresent()
+        && leaderReport.isPresent()
+        && nodeReport.get().text("leader").equals(nodes.name(leader))
+        && nodeReport.get().number("term") == leaderReport.get().number("term")
+        && nodeReport.get().number("applied") == leaderReport.get().number("applied");
   }
 
   /** Returns a follower other than the given node. Pass -1 for any follower. */
-  int followerBut(int other) {
+  int followerOtherThan(int other) {
     int leader = awaitLeader();
     return IntStream.range(0, SIZE)
         .filter(n -> n != leader && n != other)
@@ -148,12 +151,12 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   int awaitLeader() {
-    return nodes.awaitLeader(PATIENCE);
+    return nodes.awaitLeader(TIMEOUT);
   }
 
   /** Sends a control command to the node and returns its status. */
-  Report ask(int node, String question) {
-    return Report.parse(nodes.process(node).ask(question, PATIENCE).orElseThrow());
+  Report send(int node, String request) {
+    return Report.parse(nodes.process(node).ask(request, TIMEOUT).orElseThrow());
   }
 
   long term(int node) {

@@ -42,15 +42,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable {
   /** Incrementing this counter crashes the leader between apply and reply, once per cluster. */
-  static final String LAST_WORD = "last-word";
+  static final String CRASH_TRIGGER = "last-word";
 
   private final Counters counters = new Counters();
   private final PaddedCounters snapshots;
-  private final Path diedHere;
+  private final Path crashMarker;
   private volatile @Nullable RaftNode<Command, List<Count>> node;
 
-  private ChaosNode(Path diedHere, long paddingBytes) {
-    this.diedHere = diedHere;
+  private ChaosNode(Path crashMarker, long paddingBytes) {
+    this.crashMarker = crashMarker;
     this.snapshots = new PaddedCounters(counters, paddingBytes);
   }
 
@@ -92,7 +92,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
               ? group.bootstrap(Membership.of(members))
               : group.resume();
       chaos.node = node;
-      ParentLink.serve(question -> answer(question, node, chaos.counters, routed.overheard));
+      ParentLink.serve(request -> handleRequest(request, node, chaos.counters, routed.monitor));
     }
   }
 
@@ -112,18 +112,18 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     return config.build();
   }
 
-  private static String answer(
-      String question, RaftNode<?, ?> node, Counters counters, Overheard overheard) {
-    switch (question) {
-      case "clear" -> overheard.clear();
-      case "damage" -> overheard.damage(true);
-      case "mend" -> overheard.damage(false);
+  private static String handleRequest(
+      String request, RaftNode<?, ?> node, Counters counters, InboundTrafficMonitor monitor) {
+    switch (request) {
+      case "clear" -> monitor.clear();
+      case "damage" -> monitor.setCorrupting(true);
+      case "mend" -> monitor.setCorrupting(false);
       case "snapshot" -> {
         var unused = node.snapshot(); // the parent polls the status for completion
       }
       default -> {} // any other request only returns the status
     }
-    return NodeReports.report(node, counters) + overheard.report();
+    return NodeTerminal.report(node, counters) + monitor.report();
   }
 
   @Override
@@ -132,9 +132,9 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     RaftNode<Command, List<Count>> self = node;
     if (self != null
         && self.isLeader()
-        && counters.query(new Command(LAST_WORD, 0)).get(0).value() > 0
-        && !Files.exists(diedHere)) {
-      Files.createFile(diedHere);
+        && counters.query(new Command(CRASH_TRIGGER, 0)).get(0).value() > 0
+        && !Files.exists(crashMarker)) {
+      Files.createFile(crashMarker);
       Runtime.getRuntime().halt(137); // crash after applying, before the reply is sent
     }
   }
@@ -159,9 +159,9 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     return switch (kind) {
       case "recording" -> {
         real.createDirectories(data);
-        yield new RecordingDisk(real, data.resolveSibling(data.getFileName() + ".syncs"));
+        yield new FsyncRecordingDisk(real, data.resolveSibling(data.getFileName() + ".syncs"));
       }
-      case "losing" -> new LosingDisk(real, data.resolveSibling(data.getFileName() + ".attic"));
+      case "losing" -> new PowerLossDisk(real, data.resolveSibling(data.getFileName() + ".attic"));
       default -> real;
     };
   }

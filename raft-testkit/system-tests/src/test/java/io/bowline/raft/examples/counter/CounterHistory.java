@@ -23,27 +23,27 @@ final class CounterHistory {
   private final AtomicInteger clients = new AtomicInteger();
 
   /** Allocates a client ID. */
-  int client() {
+  int newClientId() {
     return clients.incrementAndGet();
   }
 
   /** Records the start of an increment. Call it before sending the request. */
-  Asked adds(int client, String name, long amount) {
-    return new Asked(recorder.invoked(client, Call.on(name, "add", Long.toString(amount))));
+  PendingCall beginAdd(int client, String name, long amount) {
+    return new PendingCall(recorder.invoked(client, Call.on(name, "add", Long.toString(amount))));
   }
 
   /** Records the start of a read. Call it before sending the request. */
-  Asked gets(int client, String name) {
-    return new Asked(recorder.invoked(client, Call.on(name, "get")));
+  PendingCall beginGet(int client, String name) {
+    return new PendingCall(recorder.invoked(client, Call.on(name, "get")));
   }
 
   /** A call in progress. Its outcome counts as unknown until a result is recorded. */
-  record Asked(HistoryRecorder<Call, String>.Asked call) {
+  record PendingCall(HistoryRecorder<Call, String>.Asked call) {
     void returned(long value) {
       call.returned(Long.toString(value));
     }
 
-    void ended(Outcome<List<Count>> outcome) {
+    void complete(Outcome<List<Count>> outcome) {
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
         returned(done.reply().get(0).value());
       } else if (outcome instanceof Outcome.NotCommitted) {
@@ -51,12 +51,12 @@ final class CounterHistory {
       }
     }
 
-    void endedBy(CompletableFuture<ClientReply> answer) {
+    void completeFrom(CompletableFuture<ClientReply> answer) {
       var unused =
           answer.thenAccept(
               reply -> {
                 if (reply instanceof ClientReply.Done done) {
-                  returned(DirectLine.value(done));
+                  returned(SingleNodeClient.value(done));
                 } else if (reply instanceof ClientReply.Refused) {
                   call.hadNoEffect();
                 }

@@ -22,11 +22,11 @@ class FdatasyncCountTest {
   private static final int CALLS = 200;
 
   @Test
-  void eachCallAtOneOutstandingCostsAtLeastTwoFdatasyncs() throws Exception {
+  void eachSequentialWriteCausesAtLeastTwoFdatasyncs() throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/strace")), "needs strace");
     try (ChaosCluster cluster = new ChaosCluster("strace", "real");
-        Increments load =
-            new Increments(
+        IncrementWorkload load =
+            new IncrementWorkload(
                 cluster.nodes.addresses(), Duration.ofSeconds(20), new CounterHistory())) {
       List<Process> tracers = new ArrayList<>();
       List<Path> counts = new ArrayList<>();

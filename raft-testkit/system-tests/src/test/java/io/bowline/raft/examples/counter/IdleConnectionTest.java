@@ -30,44 +30,44 @@ class IdleConnectionTest {
 
   @BeforeEach
   void needsNamespaces() {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
   @Test
-  void connectionsAtRestAreKeptWhereTheMiddleBoxForgetsAfterTwentySeconds() throws Exception {
-    int forgotten = rest("kept-idle", Duration.ofSeconds(20));
+  void connectionsSurviveTwentySecondFirewallIdleTimeout() throws Exception {
+    int dropped = runIdleCluster("kept-idle", Duration.ofSeconds(20));
 
-    assertThat(forgotten).as("connections idle for 20 s").isZero();
+    assertThat(dropped).as("connections idle for 20 s").isZero();
   }
 
   @Test
-  void connectionsThatAreForgottenAtRestMoveNoLeaderAndTheFirstCallEndsInTime() throws Exception {
-    int forgotten = rest("forgotten-idle", Duration.ofSeconds(4));
+  void droppedIdleConnectionsCauseNoElectionOrFailedCall() throws Exception {
+    int dropped = runIdleCluster("forgotten-idle", Duration.ofSeconds(4));
 
-    assertThat(forgotten).as("dropped connections").isPositive();
+    assertThat(dropped).as("dropped connections").isPositive();
   }
 
-  private static int rest(String name, Duration silence) throws Exception {
-    List<String> rare = List.of("heartbeat=5000", "election=25000", "-Dbowline.log=INFO");
+  private static int runIdleCluster(String name, Duration idleTimeout) throws Exception {
+    List<String> options = List.of("heartbeat=5000", "election=25000", "-Dbowline.log=INFO");
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = new ChaosCluster(name, "real", network, node -> rare)) {
+        ChaosCluster cluster = new ChaosCluster(name, "real", network, node -> options)) {
       cluster.nodes.startAll();
       cluster.nodes.awaitLeader(Duration.ofMinutes(4)); // the election timeout is 25 s
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
       try (RaftClient<Command, List<Count>> client =
-          Increments.client(network.addresses(), TIMEOUT)) {
+          IncrementWorkload.client(network.addresses(), TIMEOUT)) {
         assertThat(client.submitAndWait(new Command("idle", 1)))
             .isInstanceOf(Outcome.Committed.class);
-        int[] forgotten = {0};
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(BadTimes.rounds(60));
+        int[] dropped = {0};
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(FaultDuration.rounds(60));
         await()
             .pollInterval(Duration.ofMillis(500))
             .forever()
             .until(
                 () -> {
-                  forgotten[0] += network.forgetSilent(silence);
+                  dropped[0] += network.dropIdleConnections(idleTimeout);
                   return System.nanoTime() >= end;
                 });
 
@@ -75,12 +75,12 @@ class IdleConnectionTest {
         Outcome<List<Count>> first = client.submitAndWait(new Command("idle", 1));
         Duration took = Duration.ofNanos(System.nanoTime() - begin);
         System.out.println(
-            forgotten[0] + " connections dropped, first call " + first + " after " + took);
+            dropped[0] + " connections dropped, first call " + first + " after " + took);
         assertThat(first).isInstanceOf(Outcome.Committed.class);
         assertThat(took).as("first call").isLessThan(TIMEOUT);
         assertThat(cluster.term(leader)).as("term").isEqualTo(term);
         assertThat(log(cluster)).doesNotContain("GOAWAY").doesNotContain("too_many_pings");
-        return forgotten[0];
+        return dropped[0];
       }
     }
   }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class IsolatedLeaderTest {
   private static final SessionKey KEY = new SessionKey(1, 2);
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
-  private static final Duration SPLIT = Duration.ofSeconds(5);
+  private static final Duration PARTITION_DURATION = Duration.ofSeconds(5);
 
   @Test
   void isolatedLeaderServesNoReadAndAcknowledgesNoWrite() throws Exception {
@@ -40,7 +40,7 @@ class IsolatedLeaderTest {
   @Test
   @Tag("long")
   void leaderIsolatedByTheKernelServesNoReadAndAcknowledgesNoWrite() throws Exception {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
     isolate(new NamespaceNetwork(ChaosCluster.SIZE), 10);
   }
 
@@ -60,28 +60,28 @@ class IsolatedLeaderTest {
       throws Exception {
     int leader = cluster.awaitLeader();
     String address = cluster.nodes.addresses().get(leader);
-    try (FreshWrites writes = new FreshWrites(cluster.nodes.addresses(), history);
-        StaleReads reads = new StaleReads(address, writes.acknowledged, history);
-        DirectLine line = DirectLine.to(address, ChaosCluster.PATIENCE)) {
-      await().atMost(ChaosCluster.PATIENCE).until(() -> writes.acknowledged.get() > 10);
-      OptionalLong session = openSession(line);
+    try (SequentialWriter writes = new SequentialWriter(cluster.nodes.addresses(), history);
+        StaleReadDetector reads = new StaleReadDetector(address, writes.acknowledged, history);
+        SingleNodeClient directClient = SingleNodeClient.connect(address, ChaosCluster.TIMEOUT)) {
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> writes.acknowledged.get() > 10);
+      OptionalLong session = openSession(directClient);
       if (session.isEmpty()) {
         return false;
       }
 
       cluster.network.isolate(leader);
-      long split = System.nanoTime();
+      long partitionNanos = System.nanoTime();
       List<CompletableFuture<ClientReply>> adds = new ArrayList<>();
-      int client = history.client();
-      while (System.nanoTime() - split < SPLIT.toNanos()) {
+      int client = history.newClientId();
+      while (System.nanoTime() - partitionNanos < PARTITION_DURATION.toNanos()) {
         SessionHeader next = new SessionHeader(session.getAsLong(), KEY, adds.size() + 1L, 1);
-        CounterHistory.Asked asked = history.adds(client, "isolated", 1);
-        CompletableFuture<ClientReply> answer = line.add(next, "isolated", 1, TIMEOUT);
-        asked.endedBy(answer);
+        CounterHistory.PendingCall pendingCall = history.beginAdd(client, "isolated", 1);
+        CompletableFuture<ClientReply> answer = directClient.add(next, "isolated", 1, TIMEOUT);
+        pendingCall.completeFrom(answer);
         adds.add(answer);
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
       }
-      List<StaleReads.Served> served = reads.stop();
+      List<StaleReadDetector.ServedRead> served = reads.stop();
       int successor = cluster.awaitLeader();
       long term = cluster.term(successor);
       long duringSplit = writes.acknowledged.get();
@@ -94,8 +94,8 @@ class IsolatedLeaderTest {
       assertThat(served).as("reads served before the partition").isNotEmpty();
       assertThat(served)
           .as("served reads that were sent after the partition")
-          .noneMatch(read -> read.askedNanos() - split > 0);
-      StaleReads.assertFresh(served);
+          .noneMatch(read -> read.sentNanos() - partitionNanos > 0);
+      StaleReadDetector.assertFresh(served);
       assertHealed(cluster, leader, term);
       return true;
     }
@@ -105,8 +105,8 @@ class IsolatedLeaderTest {
     return calls.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join).toList();
   }
 
-  private static OptionalLong openSession(DirectLine line) throws Exception {
-    return line.openSession(KEY, TIMEOUT).get(10, TimeUnit.SECONDS)
+  private static OptionalLong openSession(SingleNodeClient directClient) throws Exception {
+    return directClient.openSession(KEY, TIMEOUT).get(10, TimeUnit.SECONDS)
             instanceof ClientReply.Done opened
         ? OptionalLong.of(opened.index())
         : OptionalLong.empty();
@@ -115,7 +115,7 @@ class IsolatedLeaderTest {
   /** Asserts that the isolated node rejoins and causes at most one more election. */
   private static void assertHealed(ChaosCluster cluster, int isolated, long term) {
     await()
-        .atMost(ChaosCluster.PATIENCE)
+        .atMost(ChaosCluster.TIMEOUT)
         .until(
             () -> {
               int leader = cluster.awaitLeader();

@@ -25,27 +25,29 @@ class KilledClientTest {
       int leader = cluster.awaitLeader();
       Path session = cluster.nodes.log(0).resolveSibling("session");
       CounterHistory history = new CounterHistory();
-      CounterHistory.Asked add = history.adds(history.client(), ChaosNode.LAST_WORD, 7);
+      CounterHistory.PendingCall add =
+          history.beginAdd(history.newClientId(), ChaosNode.CRASH_TRIGGER, 7);
       NodeProcess client = start(cluster, session);
       Path died = cluster.nodes.data(leader).resolveSibling("died");
-      await().atMost(ChaosCluster.PATIENCE).until(() -> Files.exists(died));
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> Files.exists(died));
       client.kill();
       assertThat(cluster.nodes.process(leader).awaitExit(10)).isTrue();
       cluster.nodes.process(leader).kill(); // already exited; marks the exit as expected
 
       String answer;
       try (NodeProcess again = start(cluster, session)) {
-        answer = again.ask("result", ChaosCluster.PATIENCE).orElse("no answer");
+        answer = again.ask("result", ChaosCluster.TIMEOUT).orElse("no answer");
       }
 
       assertThat(answer).isEqualTo("value=7");
       add.returned(7); // the original and the retry are one logical call
-      try (DirectLine line =
-          DirectLine.to(
-              cluster.nodes.addresses().get(cluster.awaitLeader()), ChaosCluster.PATIENCE)) {
-        CounterHistory.Asked get = history.gets(history.client(), ChaosNode.LAST_WORD);
-        ClientReply reply = line.query(ChaosNode.LAST_WORD, Duration.ofSeconds(5)).get();
-        long value = DirectLine.value((ClientReply.Done) reply);
+      try (SingleNodeClient line =
+          SingleNodeClient.connect(
+              cluster.nodes.addresses().get(cluster.awaitLeader()), ChaosCluster.TIMEOUT)) {
+        CounterHistory.PendingCall get =
+            history.beginGet(history.newClientId(), ChaosNode.CRASH_TRIGGER);
+        ClientReply reply = line.query(ChaosNode.CRASH_TRIGGER, Duration.ofSeconds(5)).get();
+        long value = SingleNodeClient.value((ClientReply.Done) reply);
         get.returned(value);
         assertThat(value).isEqualTo(7);
       }

@@ -25,30 +25,30 @@ class KilledProcessesTest {
   private static final int OUTSTANDING = 64;
 
   @Test
-  void noAcknowledgedIncrementIsLostOrDoubledByKillingAll() throws Exception {
+  void incrementsApplyExactlyOnceAcrossClusterKills() throws Exception {
     assertNothingLostByKills(3);
   }
 
   @Test
   @Tag("long")
-  void noAcknowledgedIncrementIsLostOrDoubledByKillingAllTwentyTimes() throws Exception {
+  void incrementsApplyExactlyOnceAcrossTwentyClusterKills() throws Exception {
     assertNothingLostByKills(20);
   }
 
   @Test
-  void noAcknowledgedIncrementIsLostOrDoubledByPowerCutsOfAll() throws Exception {
+  void incrementsApplyExactlyOnceAcrossPowerCuts() throws Exception {
     assertNothingLostByPowerCuts(3);
   }
 
   @Test
   @Tag("long")
-  void noAcknowledgedIncrementIsLostOrDoubledByTwentyPowerCutsOfAll() throws Exception {
+  void incrementsApplyExactlyOnceAcrossTwentyPowerCuts() throws Exception {
     assertNothingLostByPowerCuts(20);
   }
 
   private static void assertNothingLostByKills(int rounds) throws Exception {
     try (ChaosCluster cluster = new ChaosCluster("kill-all", "recording")) {
-      List<Increments.Call> acknowledged = killAllInRounds(cluster, rounds, "kill-all");
+      List<IncrementWorkload.Call> acknowledged = killAllInRounds(cluster, rounds, "kill-all");
 
       assertThat(acknowledged).hasSizeGreaterThan(100);
       assertEachWasDurableOnTwo(cluster, acknowledged);
@@ -61,10 +61,11 @@ class KilledProcessesTest {
     }
   }
 
-  private static List<Increments.Call> killAllInRounds(
+  private static List<IncrementWorkload.Call> killAllInRounds(
       ChaosCluster cluster, int rounds, String name) throws Exception {
     CounterHistory history = new CounterHistory();
-    try (Increments load = new Increments(cluster.nodes.addresses(), TIMEOUT, history)) {
+    try (IncrementWorkload load =
+        new IncrementWorkload(cluster.nodes.addresses(), TIMEOUT, history)) {
       Random random = new Random();
       load.start(OUTSTANDING);
       for (int round = 0; round < rounds; round++) {
@@ -83,13 +84,13 @@ class KilledProcessesTest {
                   Collectors.groupingBy(
                       call -> call.outcome().getClass().getSimpleName(), Collectors.counting()));
       System.out.println(rounds + " rounds of kill -9 of all: " + outcomes);
-      load.assertNothingLostOrDoubled();
+      load.assertExactlyOnce();
       history.assertLinearizable(name);
       return load.acknowledged();
     }
   }
 
-  private static void awaitAcks(Increments load, int count) {
+  private static void awaitAcks(IncrementWorkload load, int count) {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (load.acks.count() < count && System.nanoTime() < deadline) {
       LockSupport.parkNanos(1_000_000);
@@ -99,20 +100,20 @@ class KilledProcessesTest {
 
   /** Asserts that each entry was fsynced on two nodes before it was acknowledged. */
   private static void assertEachWasDurableOnTwo(
-      ChaosCluster cluster, List<Increments.Call> acknowledged) throws Exception {
-    List<SyncRecords> nodes = new ArrayList<>();
+      ChaosCluster cluster, List<IncrementWorkload.Call> acknowledged) throws Exception {
+    List<FsyncRecords> nodes = new ArrayList<>();
     for (int node = 0; node < cluster.nodes.size(); node++) {
       Path data = cluster.nodes.data(node);
-      nodes.add(SyncRecords.read(data.resolveSibling(data.getFileName() + ".syncs")));
+      nodes.add(FsyncRecords.read(data.resolveSibling(data.getFileName() + ".syncs")));
     }
-    List<Increments.Call> early =
+    List<IncrementWorkload.Call> early =
         acknowledged.stream().filter(call -> !wasDurableOnTwo(nodes, call)).toList();
 
     assertThat(early).as("calls acknowledged before they were durable on two nodes").isEmpty();
     System.out.println(acknowledged.size() + " acknowledgements checked against the fsync records");
   }
 
-  private static boolean wasDurableOnTwo(List<SyncRecords> nodes, Increments.Call call) {
+  private static boolean wasDurableOnTwo(List<FsyncRecords> nodes, IncrementWorkload.Call call) {
     long index = ((Outcome.Committed<?>) call.outcome()).index();
     Map<EntryId, Long> holders =
         nodes.stream()

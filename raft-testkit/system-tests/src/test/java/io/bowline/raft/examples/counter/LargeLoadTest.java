@@ -23,30 +23,30 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class LargeLoadTest {
   private static final int CALLS = 64;
-  private static final int LARGE = 4 << 20;
+  private static final int COMMAND_BYTES = 4 << 20;
   private static final long RETRY_NANOS = 50_000_000;
 
   private volatile String lastRefusal = "";
 
   /** A node that runs out of memory must halt, log the cause and recover on restart. */
   @Test
-  void memoryThatRunsOutIsSaidAndCostsNoCommand() throws Exception {
-    try (TrialCluster cluster =
-        new TrialCluster("little-memory", "-Xmx96m", "-XX:MaxDirectMemorySize=32m")) {
+  void outOfMemoryIsReportedAndLosesNoCommand() throws Exception {
+    try (StressCluster cluster =
+        new StressCluster("little-memory", "-Xmx96m", "-XX:MaxDirectMemorySize=32m")) {
       cluster.startAll();
       AtomicLong acknowledged = new AtomicLong();
       AtomicLong unknown = new AtomicLong();
       AtomicLong restarts = new AtomicLong();
       try (RaftClient<Command, List<Count>> client =
-          Increments.client(cluster.nodes.addresses(), Duration.ofSeconds(20))) {
-        Command large = new Command("large " + "x".repeat(LARGE - 100), 1);
-        AtomicBoolean runs = new AtomicBoolean(true);
+          IncrementWorkload.client(cluster.nodes.addresses(), Duration.ofSeconds(20))) {
+        Command large = new Command("large " + "x".repeat(COMMAND_BYTES - 100), 1);
+        AtomicBoolean running = new AtomicBoolean(true);
         AtomicLong callers = new AtomicLong(CALLS);
         for (int i = 0; i < CALLS; i++) {
           Thread caller =
               new Thread(
                   () -> {
-                    ask(client, large, runs, acknowledged, unknown);
+                    submitUntilStopped(client, large, running, acknowledged, unknown);
                     callers.decrementAndGet();
                   });
           caller.setDaemon(true);
@@ -54,16 +54,16 @@ class LargeLoadTest {
         }
         long end = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (System.nanoTime() - end < 0) {
-          TrialCluster.rest(Duration.ofSeconds(1));
-          restarts.addAndGet(startTheHalted(cluster));
+          StressCluster.runFor(Duration.ofSeconds(1));
+          restarts.addAndGet(restartHaltedNodes(cluster));
         }
-        runs.set(false);
-        await().atMost(TrialCluster.PATIENCE).until(() -> callers.get() == 0);
+        running.set(false);
+        await().atMost(StressCluster.TIMEOUT).until(() -> callers.get() == 0);
         await()
-            .atMost(TrialCluster.PATIENCE)
+            .atMost(StressCluster.TIMEOUT)
             .until(
                 () -> {
-                  restarts.addAndGet(startTheHalted(cluster));
+                  restarts.addAndGet(restartHaltedNodes(cluster));
                   return client.submitAndWait(new Command("small", 1)) instanceof Outcome.Committed;
                 });
         Outcome<List<Count>> all = client.queryAndWait(new Command("large", 0));
@@ -88,13 +88,13 @@ class LargeLoadTest {
     }
   }
 
-  private void ask(
+  private void submitUntilStopped(
       RaftClient<Command, List<Count>> client,
       Command large,
-      AtomicBoolean runs,
+      AtomicBoolean running,
       AtomicLong acknowledged,
       AtomicLong unknown) {
-    while (runs.get()) {
+    while (running.get()) {
       try {
         Outcome<List<Count>> outcome = client.submitAndWait(large);
         if (outcome instanceof Outcome.Committed) {
@@ -111,9 +111,9 @@ class LargeLoadTest {
   }
 
   /** Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted. */
-  private static int startTheHalted(TrialCluster cluster) throws Exception {
+  private static int restartHaltedNodes(StressCluster cluster) throws Exception {
     int started = 0;
-    for (int node = 0; node < TrialCluster.SIZE; node++) {
+    for (int node = 0; node < StressCluster.SIZE; node++) {
       String answer =
           cluster.nodes.process(node).ask("status=1", Duration.ofSeconds(20)).orElse("");
       String halted = Report.parse(answer).text("halted");

@@ -21,45 +21,46 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class LargeSnapshotTest {
-  private static final long STATE = 2L << 30;
-  private static final long FREE = 20L << 30; // two snapshots per node, plus temporary files
-  private static final long MOST_RESIDENT = 600L << 20;
+  private static final long STATE_BYTES = 2L << 30;
+  private static final long REQUIRED_FREE_BYTES =
+      20L << 30; // two snapshots per node, plus temporary files
+  private static final long MAX_RESIDENT_BYTES = 600L << 20;
   private static final Duration WARM_UP = Duration.ofSeconds(30);
-  private static final Duration QUIET = Duration.ofSeconds(30);
-  private static final Duration PATIENCE = Duration.ofMinutes(8);
+  private static final Duration BASELINE_TIME = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
   /** Entries that the stopped follower misses; enough to fill several log segments. */
-  private static final long MISSED = 10_000;
+  private static final long MISSED_ENTRIES = 10_000;
 
   private static final List<String> OPTIONS =
       List.of(
           "-Xmx256m",
           "-XX:MaxDirectMemorySize=128m",
-          "padding=" + STATE,
+          "padding=" + STATE_BYTES,
           "snapshots=" + (1L << 30)); // high enough to prevent automatic snapshots
 
-  private static long snapshot(ChaosCluster cluster, int node) {
+  private static long snapshotIndex(ChaosCluster cluster, int node) {
     return cluster.nodes.report(node).map(report -> report.number("snapshot")).orElse(0L);
   }
 
   /** Takes a snapshot on each node in turn and waits for it to complete. */
-  private static void take(ChaosCluster cluster, int... nodes) {
+  private static void takeSnapshots(ChaosCluster cluster, int... nodes) {
     for (int node : nodes) {
-      long before = snapshot(cluster, node);
-      cluster.ask(node, "snapshot");
-      await().atMost(PATIENCE).until(() -> snapshot(cluster, node) > before);
+      long before = snapshotIndex(cluster, node);
+      cluster.send(node, "snapshot");
+      await().atMost(TIMEOUT).until(() -> snapshotIndex(cluster, node) > before);
     }
   }
 
   private static void awaitWritten(ChaosCluster cluster, int node, long more) {
-    long before = cluster.ask(node, "status").number("applied");
+    long before = cluster.send(node, "status").number("applied");
     await()
-        .atMost(PATIENCE)
-        .until(() -> cluster.ask(node, "status").number("applied") > before + more);
+        .atMost(TIMEOUT)
+        .until(() -> cluster.send(node, "status").number("applied") > before + more);
   }
 
   /** Returns the peak resident set size of the node's process, in bytes. */
-  private static long mostResident(ChaosCluster cluster, int node) {
+  private static long peakResidentBytes(ChaosCluster cluster, int node) {
     Path status = Path.of("/proc/" + cluster.nodes.process(node).pid() + "/status");
     try (Stream<String> lines = Files.lines(status)) {
       return lines
@@ -73,31 +74,32 @@ class LargeSnapshotTest {
   }
 
   @Test
-  void stateThatFitsIntoNoMemoryIsTakenSentAndInstalledWhileWritesGoOn() throws Exception {
+  void snapshotLargerThanHeapIsTransferredWhileWritesContinue() throws Exception {
     assumeThat(Path.of("target").toAbsolutePath().getRoot().toFile().getUsableSpace())
         .as("free bytes on the disk")
-        .isGreaterThan(FREE);
+        .isGreaterThan(REQUIRED_FREE_BYTES);
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster =
         new ChaosCluster("large-snapshot", "real", network, node -> OPTIONS)) {
       cluster.nodes.startAll();
-      cluster.awaitWhole();
-      try (PacedWrites writes = new PacedWrites(network.addresses(), 1, 2)) {
-        TrialCluster.rest(WARM_UP);
+      cluster.awaitConverged();
+      try (FixedRateWriter writes = new FixedRateWriter(network.addresses(), 1, 2)) {
+        StressCluster.runFor(WARM_UP);
         long quiet = System.nanoTime();
-        TrialCluster.rest(QUIET);
+        StressCluster.runFor(BASELINE_TIME);
         Duration before = writes.p99Since(quiet);
 
         int leader = cluster.awaitLeader();
-        int away = cluster.followerBut(leader);
-        int other = ChaosCluster.SIZE - leader - away;
-        cluster.nodes.process(away).kill();
-        awaitWritten(cluster, leader, MISSED); // so that the follower needs a snapshot
+        int lagging = cluster.followerOtherThan(leader);
+        int other = ChaosCluster.SIZE - leader - lagging;
+        cluster.nodes.process(lagging).kill();
+        awaitWritten(cluster, leader, MISSED_ENTRIES); // so that the follower needs a snapshot
         long taking = System.nanoTime();
-        cluster.ask(other, "clear");
-        take(cluster, leader, other);
+        cluster.send(other, "clear");
+        takeSnapshots(cluster, leader, other);
         Duration taken = writes.p99Since(taking);
-        take(cluster, leader, other); // the log is compacted only up to the previous snapshot
+        takeSnapshots(
+            cluster, leader, other); // the log is compacted only up to the previous snapshot
         System.out.printf(
             "two snapshots on each of two nodes took %d s; write p99 %.1f ms, "
                 + "baseline %.1f ms%n",
@@ -106,10 +108,10 @@ class LargeSnapshotTest {
             millis(before));
 
         long sending = System.nanoTime();
-        cluster.nodes.start(away);
-        await().atMost(PATIENCE).until(() -> snapshot(cluster, away) > 0);
+        cluster.nodes.start(lagging);
+        await().atMost(TIMEOUT).until(() -> snapshotIndex(cluster, lagging) > 0);
         Duration sent = writes.p99Since(sending);
-        long gap = cluster.ask(other, "status").number("gap");
+        long gap = cluster.send(other, "status").number("gap");
         System.out.printf(
             "sent and installed in %d s; p99 of writes %.1f ms; longest time without a heartbeat"
                 + " %d ms%n",
@@ -119,13 +121,13 @@ class LargeSnapshotTest {
             .as("write p99 (baseline %s)", before)
             .allMatch(p99 -> p99.compareTo(before.multipliedBy(2)) <= 0);
       }
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       List<Long> resident =
           IntStream.range(0, ChaosCluster.SIZE)
-              .mapToObj(node -> mostResident(cluster, node))
+              .mapToObj(node -> peakResidentBytes(cluster, node))
               .toList();
       System.out.println("peak resident bytes by node: " + resident);
-      assertThat(resident).allMatch(bytes -> bytes <= MOST_RESIDENT);
+      assertThat(resident).allMatch(bytes -> bytes <= MAX_RESIDENT_BYTES);
     }
   }
 

@@ -21,20 +21,21 @@ import org.junit.jupiter.api.Timeout;
 class LongLogTest {
   private static final String FULL_LOAD = "callers=256 bytes=1024";
   private static final long COMMANDS = 100_000; // 1 KiB each
-  private static final int DESCRIPTORS = 256;
+  private static final int MAX_OPEN_FILES = 256;
 
   @Test
-  void aStartServesWhenItHasAppliedAndEndsCallsInTimeBefore() throws Exception {
+  void restartedNodeMeetsDeadlinesDuringReplayAndServesAfterIt() throws Exception {
     Duration timeout = Duration.ofSeconds(3);
-    try (TrialCluster cluster =
-        new TrialCluster("long-log", "-Xmx96m").with("timeout=" + timeout.toMillis())) {
+    try (StressCluster cluster =
+        new StressCluster("long-log", "-Xmx96m").withOptions("timeout=" + timeout.toMillis())) {
       long committed = fill(cluster, cluster.startAll());
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
+      for (int node = 0; node < StressCluster.SIZE; node++) {
         cluster.awaitApplied(node, committed);
       }
       cluster.nodes.close();
 
-      cluster.with("timeout=" + timeout.toMillis(), "apply=200000"); // ns per command: 20 s total
+      cluster.withOptions(
+          "timeout=" + timeout.toMillis(), "apply=200000"); // ns per command: 20 s total
       long started = System.nanoTime();
       int leader = cluster.startAll();
       long elected = millisSince(started);
@@ -44,23 +45,23 @@ class LongLogTest {
       long firstRead = 0;
       long firstWrite = 0;
       while (firstRead == 0 || firstWrite == 0) {
-        Report write = cluster.ask(leader, "propose=1");
-        Report read = cluster.ask(leader, "read=1");
+        Report write = cluster.send(leader, "propose=1");
+        Report read = cluster.send(leader, "read=1");
         assertThat(write.text("role")).isEqualTo("LEADER");
         unknown += write.text("outcome").startsWith("Unknown") ? 1 : 0;
         longest = Math.max(longest, Math.max(write.number("took"), read.number("took")));
-        if (isDone(read) && firstRead == 0) {
+        if (isCommitted(read) && firstRead == 0) {
           firstRead = millisSince(started);
           assertThat(read.number("value"))
               .as("the first successful read sees every committed command")
               .isEqualTo(committed);
         }
-        if (isDone(write) && firstWrite == 0) {
+        if (isCommitted(write) && firstWrite == 0) {
           firstWrite = millisSince(started);
         }
         refused += write.text("outcome").startsWith("NotCommitted") ? 1 : 0;
       }
-      await().atMost(TrialCluster.PATIENCE).until(() -> servesAll(cluster));
+      await().atMost(StressCluster.TIMEOUT).until(() -> allNodesServe(cluster));
       System.out.printf(
           "restart with %d commands: elected after %d ms, serving after %d, first "
               + "read %d, first write"
@@ -76,37 +77,37 @@ class LongLogTest {
 
       assertThat(unknown).as("writes admitted during replay that timed out").isLessThanOrEqualTo(8);
       assertThat(longest).isLessThan(timeout.plusSeconds(1).toMillis());
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
+      for (int node = 0; node < StressCluster.SIZE; node++) {
         Report report = cluster.report(node);
         assertThat(report.number("appliedWhenServing"))
             .as("commands applied when the node first reported healthy")
             .isGreaterThanOrEqualTo(committed);
-        assertThat(cluster.held(node)).as("live heap bytes").isLessThan(60 << 20);
+        assertThat(cluster.liveHeapBytes(node)).as("live heap bytes").isLessThan(60 << 20);
         assertThat(report.text("halted")).isEmpty();
       }
     }
   }
 
   @Test
-  void fewDescriptorsAreEnoughForManySegments() throws Exception {
+  void openFileCountStaysBoundedWithManySegments() throws Exception {
     assumeThat(Files.isDirectory(Path.of("/proc/self/fd"))).isTrue();
-    try (TrialCluster cluster =
-        new TrialCluster("few-descriptors", "-Xmx128m")
-            .with("segment=65536")
-            .withDescriptors(DESCRIPTORS)) {
+    try (StressCluster cluster =
+        new StressCluster("few-descriptors", "-Xmx128m")
+            .withOptions("segment=65536")
+            .withMaxOpenFiles(MAX_OPEN_FILES)) {
       int leader = cluster.startAll();
-      int away = (leader + 1) % TrialCluster.SIZE;
+      int lagging = (leader + 1) % StressCluster.SIZE;
       long atFirst = openFiles(cluster, leader);
-      cluster.nodes.process(away).kill();
+      cluster.nodes.process(lagging).kill();
       long committed = fill(cluster, leader);
       long segments = segments(cluster, leader);
       long atLast = openFiles(cluster, leader);
-      cluster.nodes.start(away);
-      cluster.awaitApplied(away, committed);
-      long caughtUp = openFiles(cluster, away);
+      cluster.nodes.start(lagging);
+      cluster.awaitApplied(lagging, committed);
+      long caughtUp = openFiles(cluster, lagging);
       cluster.nodes.close();
       int again = cluster.startAll();
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
+      for (int node = 0; node < StressCluster.SIZE; node++) {
         cluster.awaitApplied(node, committed);
       }
       System.out.printf(
@@ -115,41 +116,41 @@ class LongLogTest {
               + " %d after restart%n",
           segments, atFirst, atLast, caughtUp, openFiles(cluster, again));
 
-      assertThat(segments).isGreaterThan(3 * DESCRIPTORS);
+      assertThat(segments).isGreaterThan(3 * MAX_OPEN_FILES);
       assertThat(atLast).isLessThan(atFirst + 60);
       assertThat(openFiles(cluster, again)).isLessThan(atFirst + 60);
-      await().atMost(TrialCluster.PATIENCE).until(() -> isTaken(cluster));
+      await().atMost(StressCluster.TIMEOUT).until(() -> acceptsWrite(cluster));
     }
   }
 
   /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
-  private static long fill(TrialCluster cluster, int first) {
+  private static long fill(StressCluster cluster, int first) {
     int loaded = first;
-    cluster.ask(loaded, FULL_LOAD);
+    cluster.send(loaded, FULL_LOAD);
     while (cluster.report(loaded).number("applied") < COMMANDS) {
-      TrialCluster.rest(Duration.ofMillis(200));
-      if (!cluster.report(loaded).leads()) {
-        cluster.ask(loaded, "rest=1");
-        loaded = cluster.nodes.awaitLeader(TrialCluster.PATIENCE);
-        cluster.ask(loaded, FULL_LOAD);
+      StressCluster.runFor(Duration.ofMillis(200));
+      if (!cluster.report(loaded).isLeader()) {
+        cluster.send(loaded, "rest=1");
+        loaded = cluster.nodes.awaitLeader(StressCluster.TIMEOUT);
+        cluster.send(loaded, FULL_LOAD);
       }
     }
     int last = loaded;
-    cluster.ask(last, "rest=1");
-    await().atMost(TrialCluster.PATIENCE).until(() -> cluster.report(last).number("pending") == 0);
+    cluster.send(last, "rest=1");
+    await().atMost(StressCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);
     return cluster.report(last).number("applied");
   }
 
-  private static boolean isTaken(TrialCluster cluster) {
-    return isDone(cluster.ask(cluster.nodes.awaitLeader(TrialCluster.PATIENCE), "propose=1"));
+  private static boolean acceptsWrite(StressCluster cluster) {
+    return isCommitted(cluster.send(cluster.nodes.awaitLeader(StressCluster.TIMEOUT), "propose=1"));
   }
 
-  private static boolean isDone(Report call) {
+  private static boolean isCommitted(Report call) {
     return call.text("outcome").startsWith("Committed");
   }
 
-  private static boolean servesAll(TrialCluster cluster) {
-    for (int node = 0; node < TrialCluster.SIZE; node++) {
+  private static boolean allNodesServe(StressCluster cluster) {
+    for (int node = 0; node < StressCluster.SIZE; node++) {
       if (!cluster.report(node).text("serves").equals("true")) {
         return false;
       }
@@ -161,14 +162,14 @@ class LongLogTest {
     return (System.nanoTime() - started) / 1_000_000;
   }
 
-  private static long openFiles(TrialCluster cluster, int node) throws IOException {
+  private static long openFiles(StressCluster cluster, int node) throws IOException {
     Path open = Path.of("/proc", Long.toString(cluster.nodes.process(node).pid()), "fd");
     try (Stream<Path> all = Files.list(open)) {
       return all.count();
     }
   }
 
-  private static long segments(TrialCluster cluster, int node) throws IOException {
+  private static long segments(StressCluster cluster, int node) throws IOException {
     LocalCluster nodes = cluster.nodes;
     try (Stream<Path> all = Files.walk(nodes.data(node))) {
       return all.filter(file -> file.toString().endsWith(".log")).count();

@@ -27,7 +27,7 @@ class LostQuorumTest {
   private static final Duration SLACK = Duration.ofSeconds(1);
 
   @Test
-  void withoutQuorumNothingIsPromisedAndServiceResumesSoonAfterItIsBack() throws Exception {
+  void callsFailWithoutQuorumAndResumeWhenItIsRestored() throws Exception {
     loseQuorum(3);
   }
 
@@ -38,41 +38,41 @@ class LostQuorumTest {
   }
 
   private static void loseQuorum(int rounds) throws Exception {
-    Resumption resumption = new Resumption("recovery time after the quorum is restored");
+    RecoveryTimes recoveryTimes = new RecoveryTimes("recovery time after the quorum is restored");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("lost-quorum", "real")) {
       for (int round = 0; round < rounds; round++) {
         int survivor = round % cluster.nodes.size(); // may be the leader or a follower
         int first = (survivor + 1) % cluster.nodes.size();
         int second = (survivor + 2) % cluster.nodes.size();
-        cluster.awaitWhole();
+        cluster.awaitConverged();
         CompletableFuture.allOf(
                 CompletableFuture.runAsync(cluster.nodes.process(first)::kill),
                 CompletableFuture.runAsync(cluster.nodes.process(second)::kill))
             .get(10, TimeUnit.SECONDS);
 
-        assertNothingIsPromised(cluster, history);
-        resumption.add(gapAfterReturnOf(cluster, first, history));
+        assertCallsFailInTime(cluster, history);
+        recoveryTimes.add(restartAndMeasureRecovery(cluster, first, history));
 
         cluster.nodes.start(second);
-        cluster.nodes.awaitListening(second, ChaosCluster.PATIENCE);
+        cluster.nodes.awaitListening(second, ChaosCluster.TIMEOUT);
       }
     }
     history.assertLinearizable("lost-quorum");
-    resumption.assertWithinBounds();
+    recoveryTimes.assertWithinBounds();
   }
 
-  private static void assertNothingIsPromised(ChaosCluster cluster, CounterHistory history)
+  private static void assertCallsFailInTime(ChaosCluster cluster, CounterHistory history)
       throws Exception {
     try (RaftClient<Command, List<Count>> client =
-        Increments.client(cluster.nodes.addresses(), TIMEOUT)) {
-      int number = history.client();
+        IncrementWorkload.client(cluster.nodes.addresses(), TIMEOUT)) {
+      int number = history.newClientId();
       List<CompletableFuture<Duration>> calls = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        CounterHistory.Asked add = history.adds(number, Probes.COUNTER, 1);
-        calls.add(refused(add, client.submit(new Command(Probes.COUNTER, 1))));
-        CounterHistory.Asked get = history.gets(number, Probes.COUNTER);
-        calls.add(refused(get, client.query(new Command(Probes.COUNTER, 0))));
+        CounterHistory.PendingCall add = history.beginAdd(number, AvailabilityProbe.COUNTER, 1);
+        calls.add(timeUntilFailure(add, client.submit(new Command(AvailabilityProbe.COUNTER, 1))));
+        CounterHistory.PendingCall get = history.beginGet(number, AvailabilityProbe.COUNTER);
+        calls.add(timeUntilFailure(get, client.query(new Command(AvailabilityProbe.COUNTER, 0))));
       }
       for (CompletableFuture<Duration> call : calls) {
         assertThat(call.get(60, TimeUnit.SECONDS)).isLessThan(TIMEOUT.plus(SLACK));
@@ -81,24 +81,24 @@ class LostQuorumTest {
   }
 
   /** Asserts that the call is not reported as committed, and yields how long it took. */
-  private static CompletableFuture<Duration> refused(
-      CounterHistory.Asked asked, CompletableFuture<Outcome<List<Count>>> call) {
+  private static CompletableFuture<Duration> timeUntilFailure(
+      CounterHistory.PendingCall pendingCall, CompletableFuture<Outcome<List<Count>>> call) {
     long begin = System.nanoTime();
     return call.thenApply(
         outcome -> {
-          asked.ended(outcome);
+          pendingCall.complete(outcome);
           assertThat(outcome).isNotInstanceOf(Outcome.Committed.class);
           return Duration.ofNanos(System.nanoTime() - begin);
         });
   }
 
-  private static Duration gapAfterReturnOf(ChaosCluster cluster, int node, CounterHistory history)
-      throws Exception {
-    try (Probes probes = new Probes(cluster.nodes.addresses(), history)) {
+  private static Duration restartAndMeasureRecovery(
+      ChaosCluster cluster, int node, CounterHistory history) throws Exception {
+    try (AvailabilityProbe probes = new AvailabilityProbe(cluster.nodes.addresses(), history)) {
       cluster.nodes.start(node);
-      long quorum = cluster.nodes.awaitListening(node, ChaosCluster.PATIENCE);
+      long quorum = cluster.nodes.awaitListening(node, ChaosCluster.TIMEOUT);
       await()
-          .atMost(ChaosCluster.PATIENCE)
+          .atMost(ChaosCluster.TIMEOUT)
           .pollInterval(Duration.ofMillis(10))
           .until(() -> probes.acks.firstAfter(quorum) != 0);
       return Duration.ofNanos(probes.acks.firstAfter(quorum) - quorum);

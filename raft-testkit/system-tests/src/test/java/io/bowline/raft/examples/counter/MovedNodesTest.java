@@ -23,110 +23,112 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class MovedNodesTest {
   /** The JVM's default cache time for successful DNS lookups. */
-  private static final Duration KEPT = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_DNS_TTL = Duration.ofSeconds(30);
 
-  private static final Duration KEPT_FAILED = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_NEGATIVE_DNS_TTL = Duration.ofSeconds(10);
 
   /** Allows for 2 s of backoff, a connection attempt, a log probe and scheduling delays. */
-  private static final Duration PAUSE = Duration.ofSeconds(5);
+  private static final Duration RECONNECT_ALLOWANCE = Duration.ofSeconds(5);
 
   @BeforeEach
   void needsNamespaces() {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
   /** The parameter is the DNS cache TTL in seconds; -1 selects the JVM default. */
   @ParameterizedTest
   @ValueSource(ints = {-1, 1})
-  void aNameThatComesLateIsFound(int kept) throws Exception {
+  void nodeIsReachedOnceItsHostNameResolves(int ttlSeconds) throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = NamedCluster.of("late-name", network, kept)) {
-      NamedCluster.publish(network, 0, 1, 2);
+        ChaosCluster cluster = HostNameClusters.of("late-name", network, ttlSeconds)) {
+      HostNameClusters.publish(network, 0, 1, 2);
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       cluster.nodes.killAll();
 
-      NamedCluster.publish(network, 0, 1);
+      HostNameClusters.publish(network, 0, 1);
       cluster.nodes.start(0);
       cluster.nodes.start(1);
-      await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.leader().isPresent());
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.leader().isPresent());
       cluster.nodes.start(2); // started last so that it cannot win the election
-      await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.report(2).isPresent());
-      BadTimes.pass(Duration.ofSeconds(8)); // let failed lookups enter the DNS cache
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.report(2).isPresent());
+      FaultDuration.elapse(Duration.ofSeconds(8)); // let failed lookups enter the DNS cache
       assertThat(cluster.nodes.report(2).orElseThrow().text("leader")).isEqualTo("null");
 
-      NamedCluster.publish(network, 0, 1, 2);
-      assertFollows(cluster, 2, "late name", kept, KEPT_FAILED);
+      HostNameClusters.publish(network, 0, 1, 2);
+      assertFollows(cluster, 2, "late name", ttlSeconds, DEFAULT_NEGATIVE_DNS_TTL);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {-1, 1})
-  void aNodeThatComesBackElsewhereUnderItsNameIsFound(int kept) throws Exception {
+  void nodeIsReachedAfterItsIpAddressChanges(int ttlSeconds) throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = NamedCluster.of("moved-name", network, kept)) {
-      NamedCluster.publish(network, 0, 1, 2);
+        ChaosCluster cluster = HostNameClusters.of("moved-name", network, ttlSeconds)) {
+      HostNameClusters.publish(network, 0, 1, 2);
       cluster.nodes.startAll();
-      cluster.awaitWhole();
-      int moved = cluster.followerBut(-1);
+      cluster.awaitConverged();
+      int moved = cluster.followerOtherThan(-1);
 
       cluster.nodes.process(moved).kill();
       network.move(moved);
-      NamedCluster.publish(network, 0, 1, 2);
+      HostNameClusters.publish(network, 0, 1, 2);
       cluster.nodes.start(moved);
-      await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.report(moved).isPresent());
-      assertFollows(cluster, moved, "moved name", kept, KEPT);
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.report(moved).isPresent());
+      assertFollows(cluster, moved, "moved name", ttlSeconds, DEFAULT_DNS_TTL);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {-1, 1})
-  void allThatComeBackElsewhereUnderTheirNamesFindEachOther(int kept) throws Exception {
+  void clusterRecoversAfterAllIpAddressesChange(int ttlSeconds) throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = NamedCluster.of("moved-all", network, kept)) {
-      NamedCluster.publish(network, 0, 1, 2);
+        ChaosCluster cluster = HostNameClusters.of("moved-all", network, ttlSeconds)) {
+      HostNameClusters.publish(network, 0, 1, 2);
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
 
       cluster.nodes.killAll();
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
         network.move(node);
       }
       cluster.nodes.startAll(); // the names still resolve to the old addresses
-      BadTimes.pass(Duration.ofSeconds(8));
+      FaultDuration.elapse(Duration.ofSeconds(8));
       assertThat(cluster.nodes.leader()).isEmpty();
-      NamedCluster.publish(network, 0, 1, 2);
+      HostNameClusters.publish(network, 0, 1, 2);
       long begin = System.nanoTime();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       Duration took = Duration.ofNanos(System.nanoTime() - begin);
-      System.out.println("all nodes moved, DNS TTL " + kept + " s: converged after " + took);
-      assertThat(took).isLessThan(bound(kept, KEPT).plus(ChaosCluster.ELECTION_TIMEOUT));
+      System.out.println("all nodes moved, DNS TTL " + ttlSeconds + " s: converged after " + took);
+      assertThat(took)
+          .isLessThan(bound(ttlSeconds, DEFAULT_DNS_TTL).plus(ChaosCluster.ELECTION_TIMEOUT));
     }
   }
 
   @Test
-  void aNodeDoesNotNeedToKnowItsOwnName() throws Exception {
+  void nodeStartsWithoutResolvingItsOwnHostName() throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = NamedCluster.of("own-name", network, NamedCluster.BY_DEFAULT)) {
+        ChaosCluster cluster =
+            HostNameClusters.of("own-name", network, HostNameClusters.DEFAULT_TTL)) {
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
         List<Integer> others = new ArrayList<>(List.of(0, 1, 2));
         others.remove(Integer.valueOf(node));
-        NamedCluster.publishTo(network, node, others);
+        HostNameClusters.publishTo(network, node, others);
       }
       cluster.nodes.startAll();
 
-      cluster.awaitWhole();
+      cluster.awaitConverged();
     }
   }
 
   private static void assertFollows(
-      ChaosCluster cluster, int node, String what, int kept, Duration keptByItself) {
-    Duration took = cluster.awaitFollowing(node, ChaosCluster.PATIENCE);
-    System.out.println(what + ", DNS TTL " + kept + " s: caught up after " + took);
-    assertThat(took).as(what).isLessThan(bound(kept, keptByItself));
+      ChaosCluster cluster, int node, String description, int ttlSeconds, Duration defaultTtl) {
+    Duration took = cluster.awaitCaughtUp(node, ChaosCluster.TIMEOUT);
+    System.out.println(description + ", DNS TTL " + ttlSeconds + " s: caught up after " + took);
+    assertThat(took).as(description).isLessThan(bound(ttlSeconds, defaultTtl));
   }
 
-  private static Duration bound(int kept, Duration keptByItself) {
-    return (kept < 0 ? keptByItself : Duration.ofSeconds(kept)).plus(PAUSE);
+  private static Duration bound(int ttlSeconds, Duration defaultTtl) {
+    return (ttlSeconds < 0 ? defaultTtl : Duration.ofSeconds(ttlSeconds)).plus(RECONNECT_ALLOWANCE);
   }
 }

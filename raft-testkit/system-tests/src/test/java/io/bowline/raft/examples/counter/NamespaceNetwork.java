@@ -18,18 +18,18 @@ import java.util.stream.IntStream;
  */
 final class NamespaceNetwork implements Network {
   private static final String BRIDGE = "bowline-br";
-  private static final String NET = "10.77.61.";
-  private static final String NOBODY = "02:00:00:00:61:ff";
-  private static final Path FILES = Path.of("/etc/netns");
+  private static final String SUBNET_PREFIX = "10.77.61.";
+  private static final String UNUSED_MAC = "02:00:00:00:61:ff";
+  private static final Path NETNS_CONFIG = Path.of("/etc/netns");
 
-  /** Address of the unresponsive DNS server configured by {@link #unanswered}. */
-  private static final String DEAD = NET + "253";
+  /** Address of the unresponsive DNS server configured by {@link #useUnresponsiveDns}. */
+  private static final String DEAD_DNS_SERVER = SUBNET_PREFIX + "253";
 
   static final int PORT = 7100;
 
   private final int size;
   private final int[] hosts;
-  private final Set<String> forgot = new HashSet<>();
+  private final Set<String> blackholeRules = new HashSet<>();
 
   NamespaceNetwork(int size) throws IOException {
     this.size = size;
@@ -38,7 +38,7 @@ final class NamespaceNetwork implements Network {
     // Fix the bridge's MAC address. By default it borrows a port's, and changes when that port is
     // removed.
     run("ip link add " + BRIDGE + " address 02:00:00:00:61:fe type bridge");
-    run("ip addr add " + NET + "254/24 dev " + BRIDGE);
+    run("ip addr add " + SUBNET_PREFIX + "254/24 dev " + BRIDGE);
     run("ip link set " + BRIDGE + " up");
     for (int node = 0; node < size; node++) {
       String outside = "bowline-o" + node;
@@ -51,11 +51,11 @@ final class NamespaceNetwork implements Network {
       run("ip -n " + name(node) + " link set " + inside + " address " + mac(node) + " up");
       run("ip -n " + name(node) + " link set lo up");
     }
-    passAll();
+    restoreAllLinks();
   }
 
   /** Returns whether this process can create network namespaces. */
-  static boolean isPossible() {
+  static boolean isSupported() {
     try {
       return execute("ip netns add bowline-probe") == 0
           && execute("ip netns delete bowline-probe") == 0;
@@ -75,10 +75,10 @@ final class NamespaceNetwork implements Network {
   }
 
   @Override
-  public List<String> at(int node, List<String> command) {
-    List<String> there = new ArrayList<>(List.of("ip", "netns", "exec", name(node)));
-    there.addAll(command);
-    return there;
+  public List<String> wrapCommand(int node, List<String> command) {
+    List<String> wrapped = new ArrayList<>(List.of("ip", "netns", "exec", name(node)));
+    wrapped.addAll(command);
+    return wrapped;
   }
 
   @Override
@@ -103,18 +103,18 @@ final class NamespaceNetwork implements Network {
 
   /** Silently drops all packets from {@code node} to {@code peer}. */
   void drop(int node, int peer) throws IOException {
-    neighbour(node, host(peer), NOBODY);
+    setArpEntry(node, host(peer), UNUSED_MAC);
   }
 
   /** Restores delivery from {@code node} to {@code peer}. */
-  void pass(int node, int peer) throws IOException {
+  void restoreLink(int node, int peer) throws IOException {
     if (node != peer) {
-      neighbour(node, host(peer), mac(peer));
+      setArpEntry(node, host(peer), mac(peer));
     }
   }
 
   /** Silently drops all packets between the node and its peers, in both directions. */
-  void silence(int node) throws IOException {
+  void dropPeerTraffic(int node) throws IOException {
     for (int peer = 0; peer < size; peer++) {
       if (peer != node) {
         drop(node, peer);
@@ -146,21 +146,21 @@ final class NamespaceNetwork implements Network {
    */
   void congestionControl(String name) throws IOException {
     for (int node = 0; node < size; node++) {
-      String route = NET + "0/24 dev bowline-i" + node;
+      String route = SUBNET_PREFIX + "0/24 dev bowline-i" + node;
       run("ip -n " + name(node) + " route change " + route + " congctl " + name);
     }
   }
 
   /** Undoes {@link #drop} on every link. */
-  void passAll() throws IOException {
+  void restoreAllLinks() throws IOException {
     for (int node = 0; node < size; node++) {
       for (int peer = 0; peer < size; peer++) {
-        pass(node, peer);
+        restoreLink(node, peer);
       }
     }
   }
 
-  private static void neighbour(int node, String host, String mac) throws IOException {
+  private static void setArpEntry(int node, String host, String mac) throws IOException {
     String where = " dev bowline-i" + node + " nud permanent";
     run("ip -n " + name(node) + " neigh replace " + host + " lladdr " + mac + where);
   }
@@ -172,27 +172,28 @@ final class NamespaceNetwork implements Network {
     hosts[node] += 100;
     run("ip -n " + name(node) + " addr add " + host(node) + "/24" + device);
     for (int other = 0; other < size; other++) {
-      pass(other, node);
+      restoreLink(other, node);
     }
   }
 
   /**
    * Sets the node's {@code /etc/hosts}. Processes started after the first call also see updates.
    */
-  void names(int node, Map<String, String> addresses) throws IOException {
+  void writeHostsFile(int node, Map<String, String> addresses) throws IOException {
     StringBuilder lines = new StringBuilder("127.0.0.1 localhost\n");
     addresses.forEach((name, address) -> lines.append(address + " " + name + "\n"));
-    Files.createDirectories(FILES.resolve(name(node)));
+    Files.createDirectories(NETNS_CONFIG.resolve(name(node)));
     // Overwrite in place, because this file is bind-mounted over /etc/hosts.
-    Files.writeString(FILES.resolve(name(node)).resolve("hosts"), lines);
+    Files.writeString(NETNS_CONFIG.resolve(name(node)).resolve("hosts"), lines);
   }
 
   /** Makes new processes in the node's namespace use a DNS server that never responds. */
-  void unanswered(int node) throws IOException {
-    Files.createDirectories(FILES.resolve(name(node)));
+  void useUnresponsiveDns(int node) throws IOException {
+    Files.createDirectories(NETNS_CONFIG.resolve(name(node)));
     Files.writeString(
-        FILES.resolve(name(node)).resolve("resolv.conf"), "nameserver " + DEAD + "\n");
-    neighbour(node, DEAD, NOBODY);
+        NETNS_CONFIG.resolve(name(node)).resolve("resolv.conf"),
+        "nameserver " + DEAD_DNS_SERVER + "\n");
+    setArpEntry(node, DEAD_DNS_SERVER, UNUSED_MAC);
   }
 
   /**
@@ -201,19 +202,20 @@ final class NamespaceNetwork implements Network {
    *
    * @return the number of connection endpoints newly blackholed
    */
-  int forgetSilent(Duration silence) throws IOException {
-    int forgotten = 0;
+  int dropIdleConnections(Duration idleTimeout) throws IOException {
+    int dropped = 0;
     for (int node = 0; node < size; node++) {
-      for (SilentFlows.Flow flow : SilentFlows.at(name(node), NET, silence)) {
+      for (IdleTcpConnections.Flow flow :
+          IdleTcpConnections.find(name(node), SUBNET_PREFIX, idleTimeout)) {
         String ports = "ipproto tcp sport " + flow.localPort() + " dport " + flow.remotePort();
         String rule = "ip -n " + name(node) + " rule add " + ports + " pref 10 blackhole";
-        if (forgot.add(rule)) {
+        if (blackholeRules.add(rule)) {
           run(rule);
-          forgotten++;
+          dropped++;
         }
       }
     }
-    return forgotten;
+    return dropped;
   }
 
   @Override
@@ -226,9 +228,9 @@ final class NamespaceNetwork implements Network {
       execute("ip netns delete " + name(node)); // also deletes its end of the veth pair
       execute("ip link delete bowline-o" + node);
       for (String file : List.of("hosts", "resolv.conf")) {
-        Files.deleteIfExists(FILES.resolve(name(node)).resolve(file));
+        Files.deleteIfExists(NETNS_CONFIG.resolve(name(node)).resolve(file));
       }
-      Files.deleteIfExists(FILES.resolve(name(node)));
+      Files.deleteIfExists(NETNS_CONFIG.resolve(name(node)));
     }
     execute("ip link delete " + BRIDGE);
   }
@@ -239,7 +241,7 @@ final class NamespaceNetwork implements Network {
 
   /** Returns the node's IP address. */
   String host(int node) {
-    return NET + hosts[node];
+    return SUBNET_PREFIX + hosts[node];
   }
 
   private static String mac(int node) {

@@ -13,7 +13,7 @@ interface Network extends AutoCloseable {
   Map<Integer, String> routes(int node);
 
   /** Wraps a command line so that it runs in the node's network environment. */
-  List<String> at(int node, List<String> command);
+  List<String> wrapCommand(int node, List<String> command);
 
   /** Partitions the node from its peers. Clients can still reach it. */
   void isolate(int node) throws IOException;

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 
 /** Enlarges counter snapshots with a pseudo-random prefix, which is verified on restore. */
 record PaddedCounters(Counters counters, long paddingBytes) implements Snapshottable {
-  private static final int PIECE = 64 << 10;
+  private static final int CHUNK_BYTES = 64 << 10;
 
   @Override
   public StateSnapshot snapshot() {
@@ -20,10 +20,10 @@ record PaddedCounters(Counters counters, long paddingBytes) implements Snapshott
       DataOutputStream data = new DataOutputStream(out);
       data.writeLong(paddingBytes);
       SplittableRandom padding = new SplittableRandom(paddingBytes);
-      byte[] piece = new byte[PIECE];
-      for (long left = paddingBytes; left > 0; left -= PIECE) {
-        padding.nextBytes(piece);
-        data.write(piece);
+      byte[] chunk = new byte[CHUNK_BYTES];
+      for (long left = paddingBytes; left > 0; left -= CHUNK_BYTES) {
+        padding.nextBytes(chunk);
+        data.write(chunk);
       }
       state.writeTo(out);
     };
@@ -34,10 +34,10 @@ record PaddedCounters(Counters counters, long paddingBytes) implements Snapshott
     DataInputStream data = new DataInputStream(state);
     long bytes = data.readLong();
     SplittableRandom padding = new SplittableRandom(bytes);
-    byte[] expected = new byte[PIECE];
-    for (long left = bytes; left > 0; left -= PIECE) {
+    byte[] expected = new byte[CHUNK_BYTES];
+    for (long left = bytes; left > 0; left -= CHUNK_BYTES) {
       padding.nextBytes(expected);
-      if (!Arrays.equals(expected, data.readNBytes(PIECE))) {
+      if (!Arrays.equals(expected, data.readNBytes(CHUNK_BYTES))) {
         throw new IOException("snapshot padding is corrupt " + left + " bytes before its end");
       }
     }

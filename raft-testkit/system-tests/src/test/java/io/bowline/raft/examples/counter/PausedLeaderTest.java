@@ -29,30 +29,31 @@ class PausedLeaderTest {
   }
 
   private static void pause(int rounds) throws Exception {
-    Resumption resumption = new Resumption("failover time after SIGSTOP of the leader");
+    RecoveryTimes recoveryTimes = new RecoveryTimes("failover time after SIGSTOP of the leader");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("paused-leader", "real");
-        Increments load =
-            new Increments(cluster.nodes.addresses(), Duration.ofSeconds(20), history)) {
+        IncrementWorkload load =
+            new IncrementWorkload(cluster.nodes.addresses(), Duration.ofSeconds(20), history)) {
       load.start(16);
       for (int round = 0; round < rounds; round++) {
-        resumption.add(pauseOnce(cluster, history));
+        recoveryTimes.add(pauseOnce(cluster, history));
       }
       load.stop();
-      load.assertNothingLostOrDoubled();
+      load.assertExactlyOnce();
       history.assertLinearizable("paused-leader");
     }
-    resumption.assertWithinBounds();
+    recoveryTimes.assertWithinBounds();
   }
 
   private static Duration pauseOnce(ChaosCluster cluster, CounterHistory history) throws Exception {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);
-    try (Probes probes = new Probes(cluster.nodes.addresses(), history);
-        FreshWrites writes = new FreshWrites(cluster.nodes.addresses(), history);
-        StaleReads reads =
-            new StaleReads(cluster.nodes.addresses().get(leader), writes.acknowledged, history)) {
-      await().atMost(ChaosCluster.PATIENCE).until(() -> writes.acknowledged.get() > 10);
+    try (AvailabilityProbe probes = new AvailabilityProbe(cluster.nodes.addresses(), history);
+        SequentialWriter writes = new SequentialWriter(cluster.nodes.addresses(), history);
+        StaleReadDetector reads =
+            new StaleReadDetector(
+                cluster.nodes.addresses().get(leader), writes.acknowledged, history)) {
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> writes.acknowledged.get() > 10);
       long paused = System.nanoTime();
       cluster.nodes.process(leader).pause();
       LockSupport.parkNanos(PAUSE.toNanos());
@@ -60,12 +61,12 @@ class PausedLeaderTest {
       cluster.nodes.process(leader).resume();
 
       await()
-          .atMost(ChaosCluster.PATIENCE)
+          .atMost(ChaosCluster.TIMEOUT)
           .until(() -> cluster.nodes.report(leader).map(r -> r.number("term")).orElse(0L) > term);
       LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // give stale reads a chance to appear
-      List<StaleReads.Served> served = reads.stop();
+      List<StaleReadDetector.ServedRead> served = reads.stop();
 
-      StaleReads.assertFresh(served);
+      StaleReadDetector.assertFresh(served);
       assertThat(served).as("reads before the pause").isNotEmpty();
       assertThat(probes.acks.firstAfter(paused)).isNotZero();
       assertThat(writes.acknowledged.get()).isPositive();

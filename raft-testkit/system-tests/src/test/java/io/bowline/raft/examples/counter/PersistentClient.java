@@ -28,23 +28,26 @@ final class PersistentClient {
     Path file = Path.of(args[0]);
     List<String> addresses = List.of(args[1].split(",", -1));
     if (!Files.exists(file)) {
-      ClientReply.Done opened = done(addresses, line -> ask(line.openSession(KEY, TIMEOUT)));
+      ClientReply.Done opened =
+          retryUntilDone(addresses, client -> awaitReply(client.openSession(KEY, TIMEOUT)));
       Files.writeString(file, Long.toString(opened.index()));
     }
     long session = Long.parseLong(Files.readString(file));
     SessionHeader header = new SessionHeader(session, KEY, 1, 1);
     ClientReply.Done added =
-        done(addresses, line -> ask(line.add(header, ChaosNode.LAST_WORD, 7, TIMEOUT)));
-    ParentLink.serve(question -> "value=" + DirectLine.value(added));
+        retryUntilDone(
+            addresses,
+            client -> awaitReply(client.add(header, ChaosNode.CRASH_TRIGGER, 7, TIMEOUT)));
+    ParentLink.serve(request -> "value=" + SingleNodeClient.value(added));
   }
 
   /** Tries the nodes in round-robin order until the request succeeds. */
-  private static ClientReply.Done done(
-      List<String> addresses, Function<DirectLine, ClientReply> question) {
+  private static ClientReply.Done retryUntilDone(
+      List<String> addresses, Function<SingleNodeClient, ClientReply> request) {
     while (true) {
       for (String address : addresses) {
-        try (DirectLine line = DirectLine.to(address, TIMEOUT)) {
-          if (question.apply(line) instanceof ClientReply.Done done) {
+        try (SingleNodeClient client = SingleNodeClient.connect(address, TIMEOUT)) {
+          if (request.apply(client) instanceof ClientReply.Done done) {
             return done;
           }
         } catch (Exception e) {
@@ -55,7 +58,7 @@ final class PersistentClient {
     }
   }
 
-  private static ClientReply ask(java.util.concurrent.CompletableFuture<ClientReply> reply) {
+  private static ClientReply awaitReply(java.util.concurrent.CompletableFuture<ClientReply> reply) {
     try {
       return reply.get(TIMEOUT.toMillis() + 1_000, TimeUnit.MILLISECONDS);
     } catch (Exception e) {

@@ -48,7 +48,7 @@ final class ProxyNetwork implements Network {
   }
 
   @Override
-  public List<String> at(int node, List<String> command) {
+  public List<String> wrapCommand(int node, List<String> command) {
     return command;
   }
 
@@ -69,14 +69,14 @@ final class ProxyNetwork implements Network {
   }
 
   /** Resets each connection between the two nodes after it has carried {@code bytes} bytes. */
-  void dieAfter(int one, int other, long bytes) {
-    proxy(one, other).dieAfter(bytes);
-    proxy(other, one).dieAfter(bytes);
+  void resetAfterBytes(int one, int other, long bytes) {
+    proxy(one, other).resetAfterBytes(bytes);
+    proxy(other, one).resetAfterBytes(bytes);
   }
 
   /** Returns the number of connection attempts in the given direction. */
-  int dialled(int from, int to) {
-    return proxy(from, to).dialled();
+  int connectionAttempts(int from, int to) {
+    return proxy(from, to).connectionAttempts();
   }
 
   private TcpProxy proxy(int from, int to) {

@@ -8,8 +8,8 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Operator;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class RecoveredProcessesTest {
   private static final Path DIRECTORY = Path.of("target", "recovered");
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private String start = "--first";
 
@@ -52,28 +52,32 @@ class RecoveredProcessesTest {
   }
 
   @Test
-  void theLastOneGoesOnRefusesTheOldOnesAndGrowsAgain() throws Exception {
+  void recoveredSurvivorRejectsOldMembersAndAcceptsNewOnes() throws Exception {
     LocalCluster.wipe(DIRECTORY);
     try (LocalCluster cluster = new LocalCluster(DIRECTORY, 3, this::command);
         RaftClient<Command, List<Count>> old = ClientCommands.client(cluster.addresses())) {
       cluster.startAll();
-      cluster.awaitLeader(PATIENCE);
-      long index = adds(old, 3).index();
-      int last = cluster.awaitLeader(PATIENCE);
-      int[] dead = IntStream.range(0, 3).filter(number -> number != last).toArray();
+      cluster.awaitLeader(TIMEOUT);
+      long index = increment(old, 3).index();
+      int survivor = cluster.awaitLeader(TIMEOUT);
+      int[] dead = IntStream.range(0, 3).filter(number -> number != survivor).toArray();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(
-              () -> cluster.report(last).filter(now -> now.number("applied") >= index).isPresent());
+              () ->
+                  cluster
+                      .report(survivor)
+                      .filter(now -> now.number("applied") >= index)
+                      .isPresent());
 
-      cluster.process(last).pause();
+      cluster.process(survivor).pause();
       long attempts = old.stats().attempts();
       CompletableFuture<Outcome<List<Count>>> sent = old.submit(new Command("pears", 1));
-      await().atMost(PATIENCE).until(() -> old.stats().attempts() > attempts);
+      await().atMost(TIMEOUT).until(() -> old.stats().attempts() > attempts);
       cluster.killAll();
-      FoundingId founding = recover(cluster.data(last));
-      cluster.start(last);
-      cluster.awaitLeader(PATIENCE);
+      FoundingId bootstrapId = recover(cluster.data(survivor));
+      cluster.start(survivor);
+      cluster.awaitLeader(TIMEOUT);
 
       assertThat(sent.join()).isInstanceOf(Outcome.Unknown.class);
       assertThat(old.submitAndWait(new Command("apples", 100)))
@@ -83,16 +87,16 @@ class RecoveredProcessesTest {
                   assertThat(no.refusal())
                       .isInstanceOfSatisfying(
                           Refusal.OtherFounding.class,
-                          other -> assertThat(other.here()).isEqualTo(founding)));
-      isRefusedAsItWas(cluster, dead[0], founding);
-      growsAndOutlivesTheSurvivor(cluster, dead, last);
+                          other -> assertThat(other.here()).isEqualTo(bootstrapId)));
+      assertOldReplicaIsRejected(cluster, dead[0], bootstrapId);
+      assertRebuiltGroupToleratesLosingSurvivor(cluster, dead, survivor);
     }
   }
 
-  private static Outcome.Committed<List<Count>> adds(
+  private static Outcome.Committed<List<Count>> increment(
       RaftClient<Command, List<Count>> client, long added) throws InterruptedException {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> client.queryAndWait(new Command("apples", 0)) instanceof Outcome.Committed);
     Outcome<List<Count>> outcome = client.submitAndWait(new Command("apples", added));
     if (outcome instanceof Outcome.Committed<List<Count>> done) {
@@ -102,41 +106,45 @@ class RecoveredProcessesTest {
   }
 
   private static FoundingId recover(Path data) throws IOException {
-    RecoveryWish wish = RecoveryWish.keepingAll("a test");
+    RecoveryWish request = RecoveryWish.keepingAll("a test");
     Recovery.Result done =
-        Recovery.recover(new FileDisk(), data, wish, new SecureRandom(), System.out::print);
+        Recovery.recover(new FileDisk(), data, request, new SecureRandom(), System.out::print);
     return Objects.requireNonNull(done.identity().founding().id());
   }
 
-  private static String add(LocalCluster cluster, int number) {
+  private static String addCommand(LocalCluster cluster, int number) {
     return "add " + cluster.name(number) + " " + cluster.addresses().get(number);
   }
 
-  private static void isRefusedAsItWas(LocalCluster cluster, int number, FoundingId founding)
-      throws IOException {
+  private static void assertOldReplicaIsRejected(
+      LocalCluster cluster, int number, FoundingId bootstrapId) throws IOException {
     cluster.start(number);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
-            () -> Files.readString(cluster.log(number)).contains("has bootstrap ID " + founding));
-    assertThatThrownBy(() -> Operator.wish(cluster, add(cluster, number) + " --within=3", PATIENCE))
+            () ->
+                Files.readString(cluster.log(number)).contains("has bootstrap ID " + bootstrapId));
+    assertThatThrownBy(
+            () ->
+                AdminCommandRunner.runOnLeader(
+                    cluster, addCommand(cluster, number) + " --within=3", TIMEOUT))
         .hasMessageContaining("NOT_REACHED");
     cluster.process(number).kill();
   }
 
-  private void growsAndOutlivesTheSurvivor(LocalCluster cluster, int[] dead, int last)
-      throws IOException, InterruptedException {
+  private void assertRebuiltGroupToleratesLosingSurvivor(
+      LocalCluster cluster, int[] dead, int survivor) throws IOException, InterruptedException {
     start = "--join";
     for (int number : dead) {
       LocalCluster.wipe(cluster.data(number));
       cluster.start(number);
-      Operator.wish(cluster, add(cluster, number), PATIENCE);
+      AdminCommandRunner.runOnLeader(cluster, addCommand(cluster, number), TIMEOUT);
     }
-    cluster.process(last).kill();
-    cluster.awaitLeader(PATIENCE);
+    cluster.process(survivor).kill();
+    cluster.awaitLeader(TIMEOUT);
 
     try (RaftClient<Command, List<Count>> client = ClientCommands.client(cluster.addresses())) {
-      assertThat(adds(client, 1).reply()).containsExactly(new Count("apples", 4));
+      assertThat(increment(client, 1).reply()).containsExactly(new Count("apples", 4));
     }
   }
 }

@@ -16,19 +16,19 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RemovedNodeRestartsTest {
-  private static final int STARTS = BadTimes.rounds(15);
+  private static final int STARTS = FaultDuration.rounds(15);
   private static final List<String> FLAGS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Dbowline.log=INFO");
 
   @Test
-  void itStaysOutSaysWhyAndDisturbsNobody() throws IOException {
-    try (ChangingCluster cluster = new ChangingCluster("removed-restarts", FLAGS)) {
-      cluster.found();
+  void removedNodeLogsItsRemovalAndDoesNotDisruptGroup() throws IOException {
+    try (ReconfigurableCluster cluster = new ReconfigurableCluster("removed-restarts", FLAGS)) {
+      cluster.bootstrap();
       int leader = cluster.leader();
-      int removed = (leader + 1) % ChangingCluster.FOUNDERS;
-      int other = (leader + 2) % ChangingCluster.FOUNDERS;
+      int removed = (leader + 1) % ReconfigurableCluster.INITIAL_MEMBERS;
+      int other = (leader + 2) % ReconfigurableCluster.INITIAL_MEMBERS;
       cluster.nodes.process(removed).kill(); // so that the node misses its own removal
-      cluster.wish("remove " + cluster.nodes.name(removed));
+      cluster.runAdminCommand("remove " + cluster.nodes.name(removed));
       Report before = cluster.report(leader);
       String index = before.text("members");
       int linesBefore = log(cluster, leader).size() + log(cluster, other).size();
@@ -36,7 +36,7 @@ class RemovedNodeRestartsTest {
       for (int start = 0; start < STARTS; start++) {
         cluster.start(removed);
         await()
-            .atMost(ChangingCluster.PATIENCE)
+            .atMost(ReconfigurableCluster.TIMEOUT)
             .until(() -> cluster.report(removed).text("removed").equals(index));
         cluster.nodes.process(removed).kill();
       }
@@ -51,7 +51,7 @@ class RemovedNodeRestartsTest {
     }
   }
 
-  private static List<String> log(ChangingCluster cluster, int node) throws IOException {
+  private static List<String> log(ReconfigurableCluster cluster, int node) throws IOException {
     return Files.readAllLines(cluster.nodes.log(node));
   }
 }

@@ -18,51 +18,55 @@ class RestartedFollowerTest {
   private static final long[] PAUSES_MILLIS = {100, 1_000, 5_000};
 
   /** A leader steps down after two election timeouts without contact with a quorum. */
-  private static final Duration GIVES_UP = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
+  private static final Duration STEP_DOWN_TIMEOUT = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
   @Test
-  void restartsOfAFollowerDoNotMoveTheLeaderOfAQuietGroup() throws Exception {
+  void followerRestartsCauseNoElectionInIdleGroup() throws Exception {
     try (ChaosCluster cluster = new ChaosCluster("restarted-follower", "real")) {
       int leader = cluster.awaitLeader();
-      int follower = cluster.followerBut(-1);
+      int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
-      List<Long> followed = new ArrayList<>();
-      for (int round = 0; round < BadTimes.rounds(12); round++) {
-        followed.add(
+      List<Long> catchUpMillis = new ArrayList<>();
+      for (int round = 0; round < FaultDuration.rounds(12); round++) {
+        catchUpMillis.add(
             restart(cluster, follower, PAUSES_MILLIS[round % PAUSES_MILLIS.length]).toMillis());
         assertThat(cluster.term(leader)).as("term after restart %s", round).isEqualTo(term);
       }
-      System.out.println("catch-up times after restart (ms): " + followed + ", term unchanged");
+      System.out.println(
+          "catch-up times after restart (ms): " + catchUpMillis + ", term unchanged");
     }
   }
 
   @Test
-  void restartsWhileTheThirdIsDownMoveItOnlyWhereItHadNoQuorumForTooLong() throws Exception {
+  void restartOfOnlyLiveFollowerCausesElectionOnlyAfterQuorumTimeout() throws Exception {
     try (ChaosCluster cluster = new ChaosCluster("restarted-alone", "real")) {
-      int third = cluster.followerBut(-1);
-      int follower = cluster.followerBut(third);
+      int third = cluster.followerOtherThan(-1);
+      int follower = cluster.followerOtherThan(third);
       cluster.nodes.process(third).kill();
       List<String> rounds = new ArrayList<>();
-      for (int round = 0; round < BadTimes.rounds(10); round++) {
+      for (int round = 0; round < FaultDuration.rounds(10); round++) {
         long term = cluster.term(cluster.awaitLeader());
         int leader = cluster.awaitLeader();
-        int restarted = leader == follower ? cluster.followerBut(third) : follower;
+        int restarted = leader == follower ? cluster.followerOtherThan(third) : follower;
         long begin = System.nanoTime();
         cluster.nodes.process(restarted).kill();
         cluster.nodes.start(restarted);
         // a leader that has lost its quorum steps down, and then either of the two may win
         await()
-            .atMost(ChaosCluster.PATIENCE)
+            .atMost(ChaosCluster.TIMEOUT)
             .pollInterval(Duration.ofMillis(20))
-            .until(() -> cluster.follows(restarted) || cluster.follows(leader));
-        Duration without = Duration.ofNanos(System.nanoTime() - begin);
-        long moved = cluster.term(cluster.awaitLeader()) - term;
-        rounds.add(without.toMillis() + " ms " + moved);
-        if (without.compareTo(GIVES_UP) < 0) {
-          assertThat(moved).as("term increase after %s without a quorum", without).isZero();
+            .until(
+                () -> cluster.isCaughtUpFollower(restarted) || cluster.isCaughtUpFollower(leader));
+        Duration timeWithoutQuorum = Duration.ofNanos(System.nanoTime() - begin);
+        long termIncrease = cluster.term(cluster.awaitLeader()) - term;
+        rounds.add(timeWithoutQuorum.toMillis() + " ms " + termIncrease);
+        if (timeWithoutQuorum.compareTo(STEP_DOWN_TIMEOUT) < 0) {
+          assertThat(termIncrease)
+              .as("term increase after %s without a quorum", timeWithoutQuorum)
+              .isZero();
         }
-        assertThat(moved)
-            .as("term increase after %s without a quorum", without)
+        assertThat(termIncrease)
+            .as("term increase after %s without a quorum", timeWithoutQuorum)
             .isLessThanOrEqualTo(2);
       }
       System.out.println(
@@ -71,24 +75,25 @@ class RestartedFollowerTest {
   }
 
   @Test
-  void aFollowerThatTheLeaderReachesLateDoesNotMoveIt() throws Exception {
+  void delayedReconnectToFollowerCausesNoElection() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster = new ChaosCluster("late-dial", "real", network)) {
       int leader = cluster.awaitLeader();
-      int follower = cluster.followerBut(-1);
+      int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
-      List<Long> followed = new ArrayList<>();
-      for (int round = 0; round < BadTimes.rounds(6); round++) {
+      List<Long> catchUpMillis = new ArrayList<>();
+      for (int round = 0; round < FaultDuration.rounds(6); round++) {
         cluster.nodes.process(follower).kill();
         network.refuse(leader, follower);
         cluster.nodes.start(follower);
-        cluster.nodes.awaitListening(follower, ChaosCluster.PATIENCE);
-        BadTimes.pass(Duration.ofMillis(1_900));
+        cluster.nodes.awaitListening(follower, ChaosCluster.TIMEOUT);
+        FaultDuration.elapse(Duration.ofMillis(1_900));
         network.heal();
-        followed.add(cluster.awaitFollowing(follower, ChaosCluster.PATIENCE).toMillis());
+        catchUpMillis.add(cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT).toMillis());
         assertThat(cluster.term(leader)).as("term after start %s", round).isEqualTo(term);
       }
-      System.out.println("catch-up times after refusing connections for 1.9 s (ms): " + followed);
+      System.out.println(
+          "catch-up times after refusing connections for 1.9 s (ms): " + catchUpMillis);
     }
   }
 
@@ -96,8 +101,8 @@ class RestartedFollowerTest {
   private static Duration restart(ChaosCluster cluster, int node, long pauseMillis)
       throws Exception {
     cluster.nodes.process(node).kill();
-    BadTimes.pass(Duration.ofMillis(pauseMillis));
+    FaultDuration.elapse(Duration.ofMillis(pauseMillis));
     cluster.nodes.start(node);
-    return cluster.awaitFollowing(node, ChaosCluster.PATIENCE);
+    return cluster.awaitCaughtUp(node, ChaosCluster.TIMEOUT);
   }
 }

@@ -23,34 +23,35 @@ class RestartedLeaderTest {
   private static final int ROUNDS = 3;
 
   @Test
-  void theNextLeaderComesInTimeWhateverThePauseOfAQuietGroup() throws Exception {
-    Resumption resumption = new Resumption("failover time of an idle group");
+  void idleGroupElectsLeaderInTimeForAnyRestartDelay() throws Exception {
+    RecoveryTimes recoveryTimes = new RecoveryTimes("failover time of an idle group");
     try (ChaosCluster cluster = new ChaosCluster("restarted-leader", "real")) {
-      restartLeaders(cluster, resumption);
+      restartLeaders(cluster, recoveryTimes);
     }
-    resumption.assertWithinBounds();
+    recoveryTimes.assertWithinBounds();
   }
 
   @Test
-  void theNextLeaderComesInTimeWhateverThePauseUnderLoad() throws Exception {
-    Resumption resumption = new Resumption("failover time under load");
+  void loadedGroupElectsLeaderInTimeForAnyRestartDelay() throws Exception {
+    RecoveryTimes recoveryTimes = new RecoveryTimes("failover time under load");
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("restarted-loaded", "real");
-        Increments load =
-            new Increments(cluster.nodes.addresses(), Duration.ofSeconds(20), history)) {
+        IncrementWorkload load =
+            new IncrementWorkload(cluster.nodes.addresses(), Duration.ofSeconds(20), history)) {
       load.start(8);
-      restartLeaders(cluster, resumption);
+      restartLeaders(cluster, recoveryTimes);
       load.stop();
-      load.assertNothingLostOrDoubled();
+      load.assertExactlyOnce();
     }
-    resumption.assertWithinBounds();
+    recoveryTimes.assertWithinBounds();
   }
 
-  private static void restartLeaders(ChaosCluster cluster, Resumption resumption) throws Exception {
-    for (int round = 0; round < BadTimes.rounds(ROUNDS); round++) {
+  private static void restartLeaders(ChaosCluster cluster, RecoveryTimes recoveryTimes)
+      throws Exception {
+    for (int round = 0; round < FaultDuration.rounds(ROUNDS); round++) {
       for (long pause : PAUSES_MILLIS) {
-        cluster.awaitWhole();
-        resumption.add(restartLeader(cluster, pause));
+        cluster.awaitConverged();
+        recoveryTimes.add(restartLeader(cluster, pause));
       }
     }
   }
@@ -63,7 +64,7 @@ class RestartedLeaderTest {
     Thread starter =
         new Thread(
             () -> {
-              BadTimes.pass(Duration.ofMillis(pauseMillis));
+              FaultDuration.elapse(Duration.ofMillis(pauseMillis));
               try {
                 cluster.nodes.start(leader);
               } catch (IOException e) {
@@ -73,7 +74,7 @@ class RestartedLeaderTest {
             "starter");
     starter.start();
     await()
-        .atMost(ChaosCluster.PATIENCE)
+        .atMost(ChaosCluster.TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(
             () ->

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 final class RoutedTransport implements Transport {
   private final Transport transport;
   private final Map<NodeId, String> routes;
-  final Overheard overheard = new Overheard();
+  final InboundTrafficMonitor monitor = new InboundTrafficMonitor();
 
   RoutedTransport(Transport transport, Map<NodeId, String> routes) {
     this.transport = transport;
@@ -28,15 +28,15 @@ final class RoutedTransport implements Transport {
     Map<NodeId, List<String>> routed = new TreeMap<>(addresses);
     routed.replaceAll(
         (peer, known) -> {
-          String detour = routes.get(peer);
-          return detour == null ? known : List.of(detour);
+          String proxyAddress = routes.get(peer);
+          return proxyAddress == null ? known : List.of(proxyAddress);
         });
     transport.peers(group, routed);
   }
 
   @Override
   public void start(LocalNode local, TransportHandler handler) throws IOException {
-    transport.start(local, overheard.before(handler));
+    transport.start(local, monitor.wrap(handler));
   }
 
   @Override

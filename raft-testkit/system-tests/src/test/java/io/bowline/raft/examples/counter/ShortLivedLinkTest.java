@@ -20,94 +20,100 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ShortLivedLinkTest {
   /** Enough for the handshake, but not for the messages after it. */
-  private static final long FEW_BYTES = 300;
+  private static final long BYTES_BEFORE_RESET = 300;
 
   /**
    * There are two connections in each direction. Each is retried at most once per maximum backoff,
    * plus once when the peer connects.
    */
-  private static final double MAX_ATTEMPTS_A_SECOND = 8;
+  private static final double MAX_ATTEMPTS_PER_SECOND = 8;
 
   /** Allows for the maximum backoff of 2 s, the handshake, a log probe and the missed entries. */
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration MAX_CATCH_UP_TIME = Duration.ofSeconds(5);
 
   @Test
-  void connectionsThatAreResetAfterAFewBytesAreNotDialledWithoutEnd() throws Exception {
+  void reconnectsBackOffWhenConnectionsAreResetEarly() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster = new ChaosCluster("short-lived", "real", network);
-        PacedWrites writes = new PacedWrites(network.addresses())) {
+        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
       int leader = cluster.awaitLeader();
-      int follower = cluster.followerBut(-1);
+      int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
       long begin = System.nanoTime();
       long linesBefore = lines(cluster, leader);
-      network.dieAfter(leader, follower, FEW_BYTES);
-      BadTimes.pass(Duration.ofSeconds(10)); // let the backoff reach its maximum
+      network.resetAfterBytes(leader, follower, BYTES_BEFORE_RESET);
+      FaultDuration.elapse(Duration.ofSeconds(10)); // let the backoff reach its maximum
 
-      int before = network.dialled(leader, follower) + network.dialled(follower, leader);
+      int before =
+          network.connectionAttempts(leader, follower)
+              + network.connectionAttempts(follower, leader);
       long since = System.nanoTime();
       long cpu = cpuMillis(cluster, leader);
-      BadTimes.pass();
+      FaultDuration.elapse();
       double seconds = (System.nanoTime() - since) / 1e9;
-      int attempts = network.dialled(leader, follower) + network.dialled(follower, leader) - before;
+      int attempts =
+          network.connectionAttempts(leader, follower)
+              + network.connectionAttempts(follower, leader)
+              - before;
       long lines = lines(cluster, leader) - linesBefore;
       double used = (cpuMillis(cluster, leader) - cpu) / 1e3 / seconds;
       network.heal();
-      Duration back = cluster.awaitFollowing(follower, ChaosCluster.PATIENCE);
+      Duration catchUpTime = cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT);
 
       System.out.printf(
           "short-lived connections: %.1f attempts/s, leader %.2f CPU, %d log lines,"
               + " caught up"
               + " after %d ms%n",
-          attempts / seconds, used, lines, back.toMillis());
+          attempts / seconds, used, lines, catchUpTime.toMillis());
       assertThat(attempts / seconds)
           .as("connection attempts per second")
-          .isLessThan(MAX_ATTEMPTS_A_SECOND);
+          .isLessThan(MAX_ATTEMPTS_PER_SECOND);
       assertThat(attempts).as("attempts").isPositive();
       assertThat(lines).as("lines of the leader's log").isLessThan(60);
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
       assertThat(writes.failedSince(begin)).as("writes that failed").isZero();
-      assertThat(back).as("catch-up time").isLessThan(SOON);
+      assertThat(catchUpTime).as("catch-up time").isLessThan(MAX_CATCH_UP_TIME);
     }
   }
 
   @Test
-  void aFrameThatIsDamagedAgainAndAgainDoesNotLoop() throws Exception {
+  void retriesBackOffWhenFramesAreRepeatedlyCorrupt() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster = new ChaosCluster("damaged-frames", "real", network);
-        PacedWrites writes = new PacedWrites(network.addresses())) {
+        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
       int leader = cluster.awaitLeader();
-      int follower = cluster.followerBut(-1);
+      int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
       long begin = System.nanoTime();
-      cluster.ask(follower, "damage");
-      BadTimes.pass(Duration.ofSeconds(10));
+      cluster.send(follower, "damage");
+      FaultDuration.elapse(Duration.ofSeconds(10));
 
-      Report before = cluster.ask(follower, "status");
-      int dialled = network.dialled(leader, follower);
+      Report before = cluster.send(follower, "status");
+      int dialled = network.connectionAttempts(leader, follower);
       long since = System.nanoTime();
-      BadTimes.pass();
+      FaultDuration.elapse();
       double seconds = (System.nanoTime() - since) / 1e9;
-      Report after = cluster.ask(follower, "status");
+      Report after = cluster.send(follower, "status");
       double damaged = (after.number("damaged") - before.number("damaged")) / seconds;
-      double attempts = (network.dialled(leader, follower) - dialled) / seconds;
-      cluster.ask(follower, "mend");
-      long mended = System.nanoTime();
+      double attempts = (network.connectionAttempts(leader, follower) - dialled) / seconds;
+      cluster.send(follower, "mend");
+      long repairedNanos = System.nanoTime();
       await()
-          .atMost(ChaosCluster.PATIENCE)
-          .until(() -> cluster.ask(follower, "status").number("applied") > after.number("applied"));
-      Duration back =
-          Duration.ofNanos(System.nanoTime() - mended)
-              .plus(cluster.awaitFollowing(follower, ChaosCluster.PATIENCE));
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(
+              () -> cluster.send(follower, "status").number("applied") > after.number("applied"));
+      Duration catchUpTime =
+          Duration.ofNanos(System.nanoTime() - repairedNanos)
+              .plus(cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT));
 
       System.out.printf(
           "corrupt frames: %.1f/s, %.1f attempts/s, caught up after %d ms%n",
-          damaged, attempts, back.toMillis());
+          damaged, attempts, catchUpTime.toMillis());
       assertThat(damaged).as("corrupt frames per second").isBetween(0.1, 4.0);
       assertThat(attempts).as("connection attempts per second").isLessThan(4);
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
       assertThat(writes.failedSince(begin)).as("writes that failed").isZero();
-      assertThat(back).as("catch-up time").isLessThan(SOON);
+      assertThat(catchUpTime).as("catch-up time").isLessThan(MAX_CATCH_UP_TIME);
     }
   }
 

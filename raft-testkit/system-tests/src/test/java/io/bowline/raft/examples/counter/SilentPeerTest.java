@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class SilentPeerTest {
-  private static final Duration QUIET = Duration.ofSeconds(10);
+  private static final Duration BASELINE_TIME = Duration.ofSeconds(10);
 
   /** Twice the default heartbeat interval. */
   private static final long MAX_GAP_MILLIS = 200;
@@ -34,107 +34,108 @@ class SilentPeerTest {
 
   @BeforeEach
   void needsNamespaces() {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
   @Test
-  void aPeerThatFallsSilentIsNotNoticedByTheOthers() throws Exception {
+  void blackholedPeerDoesNotAffectOthers() throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster = new ChaosCluster("silent-peer", "real", network);
-        PacedWrites writes = new PacedWrites(network.addresses())) {
-      int silent = cluster.followerBut(-1);
-      Duration before = p99(writes, QUIET);
-      network.silence(silent);
-      assertUnnoticed(cluster, writes, silent, before);
+        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
+      int silent = cluster.followerOtherThan(-1);
+      Duration before = p99(writes, BASELINE_TIME);
+      network.dropPeerTraffic(silent);
+      assertOthersUnaffected(cluster, writes, silent, before);
 
-      network.passAll();
-      cluster.awaitFollowing(silent, Duration.ofSeconds(30));
+      network.restoreAllLinks();
+      cluster.awaitCaughtUp(silent, Duration.ofSeconds(30));
     }
   }
 
   @Test
-  void aPeerThatIsSilentFromBeforeTheStartIsNotNoticed() throws Exception {
-    startWithout(network -> {});
+  void peerUnreachableAtStartupDoesNotAffectOthers() throws Exception {
+    restartWithUnreachablePeer(network -> {});
   }
 
   @Test
-  void aPeerWhoseNameServerNeverAnswersIsNotNoticed() throws Exception {
-    startWithout(
+  void hangingDnsLookupForPeerDoesNotAffectOthers() throws Exception {
+    restartWithUnreachablePeer(
         network -> {
           for (int node = 0; node < ChaosCluster.SIZE; node++) {
-            network.names(node, Map.of());
-            network.unanswered(node);
+            network.writeHostsFile(node, Map.of());
+            network.useUnresponsiveDns(node);
           }
         });
   }
 
   /** A fault injected into the network before the nodes restart. */
   @FunctionalInterface
-  private interface Harm {
-    void to(NamespaceNetwork network) throws IOException;
+  private interface NetworkSetup {
+    void apply(NamespaceNetwork network) throws IOException;
   }
 
-  private static void startWithout(Harm harm) throws Exception {
+  private static void restartWithUnreachablePeer(NetworkSetup setup) throws Exception {
     int silent = 2;
     String name = "n3.lab";
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster =
-            new ChaosCluster("silent-start", "real", network, node -> named(network, node, name))) {
+            new ChaosCluster(
+                "silent-start", "real", network, node -> hostNameOptions(network, node, name))) {
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
-        network.names(node, Map.of(name, network.host(silent)));
+        network.writeHostsFile(node, Map.of(name, network.host(silent)));
       }
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       cluster.nodes.killAll();
 
-      harm.to(network);
-      network.silence(silent);
+      setup.apply(network);
+      network.dropPeerTraffic(silent);
       cluster.nodes.startAll();
       List<String> others = network.addresses().subList(0, silent);
-      await().atMost(ChaosCluster.PATIENCE).until(() -> cluster.nodes.leader().isPresent());
-      try (PacedWrites writes = new PacedWrites(others)) {
-        p99(writes, QUIET); // warm up the restarted JVMs
-        assertUnnoticed(cluster, writes, silent, p99(writes, QUIET));
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.leader().isPresent());
+      try (FixedRateWriter writes = new FixedRateWriter(others)) {
+        p99(writes, BASELINE_TIME); // warm up the restarted JVMs
+        assertOthersUnaffected(cluster, writes, silent, p99(writes, BASELINE_TIME));
       }
     }
   }
 
-  private static List<String> named(NamespaceNetwork network, int node, String third) {
+  private static List<String> hostNameOptions(NamespaceNetwork network, int node, String third) {
     List<String> all = new ArrayList<>(network.addresses().subList(0, 2));
     return List.of(
         "nodes=n1=" + all.get(0) + ",n2=" + all.get(1) + ",n3=" + third + ":7100",
         "listen=" + network.addresses().get(node));
   }
 
-  private static Duration p99(PacedWrites writes, Duration span) {
+  private static Duration p99(FixedRateWriter writes, Duration span) {
     long begin = System.nanoTime();
-    BadTimes.pass(span);
+    FaultDuration.elapse(span);
     return writes.p99Since(begin);
   }
 
-  private static void assertUnnoticed(
-      ChaosCluster cluster, PacedWrites writes, int silent, Duration before) {
+  private static void assertOthersUnaffected(
+      ChaosCluster cluster, FixedRateWriter writes, int silent, Duration before) {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);
-    int follower = cluster.followerBut(silent);
-    cluster.ask(follower, "clear");
-    cluster.ask(leader, "clear");
+    int follower = cluster.followerOtherThan(silent);
+    cluster.send(follower, "clear");
+    cluster.send(leader, "clear");
     long begin = System.nanoTime();
-    BadTimes.pass();
-    Report heard = cluster.ask(follower, "status");
-    long stalls = heard.number("stall") + cluster.ask(leader, "status").number("stall");
+    FaultDuration.elapse();
+    Report followerReport = cluster.send(follower, "status");
+    long stalls = followerReport.number("stall") + cluster.send(leader, "status").number("stall");
     Duration during = writes.p99Since(begin);
-    Map<String, Object> figures = new HashMap<>();
-    figures.put("p99 before", before);
-    figures.put("p99 during", during);
-    figures.put("heartbeats", heard.number("beats"));
-    figures.put("longest gap ms", heard.number("gap"));
-    figures.put("sum of the longest leader and follower stalls ms", stalls);
-    System.out.println("a silent peer: " + figures);
+    Map<String, Object> metrics = new HashMap<>();
+    metrics.put("p99 before", before);
+    metrics.put("p99 during", during);
+    metrics.put("heartbeats", followerReport.number("beats"));
+    metrics.put("longest gap ms", followerReport.number("gap"));
+    metrics.put("sum of the longest leader and follower stalls ms", stalls);
+    System.out.println("a silent peer: " + metrics);
 
     assertThat(cluster.term(leader)).as("term").isEqualTo(term);
-    assertThat(heard.number("beats")).as("heartbeats").isGreaterThan(100);
-    assertThat(heard.number("gap"))
+    assertThat(followerReport.number("beats")).as("heartbeats").isGreaterThan(100);
+    assertThat(followerReport.number("gap"))
         .as("longest heartbeat gap in ms, allowing for process stalls")
         .isLessThanOrEqualTo(MAX_GAP_MILLIS + stalls);
     assertThat(writes.countSince(begin)).as("writes").isGreaterThan(100);

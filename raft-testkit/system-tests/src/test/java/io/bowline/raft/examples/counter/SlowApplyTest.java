@@ -20,73 +20,73 @@ class SlowApplyTest {
   private static final String FULL_LOAD = "callers=256 bytes=1024";
 
   /** Allowed variation in live heap. The bounded caches are already full at the first sample. */
-  private static final long FLAT = 12 * MIB;
+  private static final long MAX_HEAP_VARIATION = 12 * MIB;
 
   @Test
-  void aStuckFollowerCostsTheOthersNothingAndCatchesUp() throws Exception {
-    try (TrialCluster cluster = new TrialCluster("stuck-follower", "-Xmx128m")) {
+  void blockedFollowerDoesNotReduceThroughputAndCatchesUp() throws Exception {
+    try (StressCluster cluster = new StressCluster("stuck-follower", "-Xmx128m")) {
       int leader = cluster.startAll();
-      int stuck = (leader + 1) % TrialCluster.SIZE;
-      cluster.ask(leader, FULL_LOAD);
-      TrialCluster.rest(Duration.ofSeconds(8));
+      int stuck = (leader + 1) % StressCluster.SIZE;
+      cluster.send(leader, FULL_LOAD);
+      StressCluster.runFor(Duration.ofSeconds(8));
       List<Double> ratios = new ArrayList<>();
-      List<Long> held = new ArrayList<>();
+      List<Long> heapSamples = new ArrayList<>();
       long behind = 0;
       for (int round = 0; round < 5; round++) {
-        double before = cluster.rateOf(leader, Duration.ofSeconds(3));
-        cluster.ask(stuck, "apply=block");
-        double during = cluster.rateOf(leader, Duration.ofSeconds(6));
-        held.add(cluster.held(stuck));
-        during = (during + cluster.rateOf(leader, Duration.ofSeconds(3))) / 2;
-        held.add(cluster.held(stuck));
-        Report report = cluster.ask(stuck, "apply=go");
+        double before = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
+        cluster.send(stuck, "apply=block");
+        double during = cluster.measureCommitRate(leader, Duration.ofSeconds(6));
+        heapSamples.add(cluster.liveHeapBytes(stuck));
+        during = (during + cluster.measureCommitRate(leader, Duration.ofSeconds(3))) / 2;
+        heapSamples.add(cluster.liveHeapBytes(stuck));
+        Report report = cluster.send(stuck, "apply=go");
         behind = Math.max(behind, report.number("commit") - report.number("lastApplied"));
         cluster.awaitApplied(stuck, cluster.report(leader).number("applied"));
-        double after = cluster.rateOf(leader, Duration.ofSeconds(3));
+        double after = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
         ratios.add(2 * during / (before + after));
       }
-      cluster.ask(leader, "rest=1");
+      cluster.send(leader, "rest=1");
       double ratio = DoubleStream.of(sorted(ratios)).skip(2).findFirst().orElseThrow();
       System.out.printf(
           "stuck follower: %.0f %% of baseline throughput (%s), %d commands behind,"
               + " live heap %s MiB%n",
-          100 * ratio, ratios, behind, mib(held));
+          100 * ratio, ratios, behind, mib(heapSamples));
 
       assertThat(behind).as("apply backlog in commands of 1 KiB").isGreaterThan(32_000);
       assertThat(ratio).isGreaterThanOrEqualTo(0.95);
-      assertFlat(held);
-      awaitEqual(cluster);
+      assertHeapStable(heapSamples);
+      awaitConverged(cluster);
     }
   }
 
   @Test
-  void aSlowLeaderRefusesAtALimitAndRecoversAtOnce() throws Exception {
-    try (TrialCluster cluster = new TrialCluster("slow-leader", "-Xmx128m")) {
+  void slowLeaderShedsLoadAndRecoversQuickly() throws Exception {
+    try (StressCluster cluster = new StressCluster("slow-leader", "-Xmx128m")) {
       int leader = cluster.startAll();
-      cluster.ask(leader, "apply=20000000");
-      cluster.ask(leader, "rate=10000 bytes=1024");
-      TrialCluster.rest(Duration.ofSeconds(6));
-      List<Long> held = heldOver(cluster, leader, 3);
+      cluster.send(leader, "apply=20000000");
+      cluster.send(leader, "rate=10000 bytes=1024");
+      StressCluster.runFor(Duration.ofSeconds(6));
+      List<Long> heapSamples = sampleHeap(cluster, leader, 3);
       Report settled = cluster.report(leader);
-      held.addAll(heldOver(cluster, leader, 3));
+      heapSamples.addAll(sampleHeap(cluster, leader, 3));
       Report slow = cluster.report(leader);
-      cluster.ask(leader, "apply=go");
-      long go = System.nanoTime();
+      cluster.send(leader, "apply=go");
+      long unblockedNanos = System.nanoTime();
       await()
           .atMost(Duration.ofSeconds(5))
           .pollInterval(Duration.ofMillis(10))
-          .until(() -> isTaken(cluster.ask(leader, "propose=1")));
-      long millis = (System.nanoTime() - go) / 1_000_000;
-      cluster.ask(leader, "rest=1");
+          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
+      long millis = (System.nanoTime() - unblockedNanos) / 1_000_000;
+      cluster.send(leader, "rest=1");
       System.out.println(
           "slow leader: live heap "
-              + mib(held)
+              + mib(heapSamples)
               + " MiB, recovered after "
               + millis
               + " ms; "
               + slow);
 
-      assertFlat(held);
+      assertHeapStable(heapSamples);
       assertThat(slow.text("limit")).isEqualTo("applyBacklogMillis");
       assertThat(slow.number("overloaded")).isEqualTo(slow.number("refused")).isGreaterThan(50_000);
       assertThat(slow.number("committed")).isGreaterThan(100);
@@ -95,70 +95,76 @@ class SlowApplyTest {
       assertThat(slow.number("unknown")).isLessThan(12_000).isEqualTo(settled.number("unknown"));
       assertThat(slow.number("pending")).isLessThan(600);
       assertThat(slow.number("late")).isZero();
-      awaitEqual(cluster);
+      awaitConverged(cluster);
     }
   }
 
   @Test
-  void whenAllAreStuckCallsEndAndNothingGrows() throws Exception {
-    try (TrialCluster cluster = new TrialCluster("all-stuck", "-Xmx128m").with("timeout=3000")) {
+  void callsCompleteAndHeapStaysBoundedWhenAllNodesBlock() throws Exception {
+    try (StressCluster cluster =
+        new StressCluster("all-stuck", "-Xmx128m").withOptions("timeout=3000")) {
       int leader = cluster.startAll();
-      cluster.ask(leader, "rate=10000 bytes=1024");
-      TrialCluster.rest(Duration.ofSeconds(3));
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
-        cluster.ask(node, "apply=block");
+      cluster.send(leader, "rate=10000 bytes=1024");
+      StressCluster.runFor(Duration.ofSeconds(3));
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        cluster.send(node, "apply=block");
       }
-      TrialCluster.rest(Duration.ofSeconds(4));
-      List<List<Long>> held = new ArrayList<>();
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
-        held.add(heldOver(cluster, node, 2));
+      StressCluster.runFor(Duration.ofSeconds(4));
+      List<List<Long>> heapSamples = new ArrayList<>();
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        heapSamples.add(sampleHeap(cluster, node, 2));
       }
       Report stuck = cluster.report(leader);
-      for (int node = 0; node < TrialCluster.SIZE; node++) {
-        held.get(node).addAll(heldOver(cluster, node, 1));
-        cluster.ask(node, "apply=go");
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        heapSamples.get(node).addAll(sampleHeap(cluster, node, 1));
+        cluster.send(node, "apply=go");
       }
-      await().atMost(Duration.ofSeconds(5)).until(() -> isTaken(cluster.ask(leader, "propose=1")));
-      cluster.ask(leader, "rest=1");
+      await()
+          .atMost(Duration.ofSeconds(5))
+          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
+      cluster.send(leader, "rest=1");
       System.out.println(
-          "all nodes stuck: live heap MiB " + held.stream().map(SlowApplyTest::mib).toList());
+          "all nodes stuck: live heap MiB "
+              + heapSamples.stream().map(SlowApplyTest::mib).toList());
       System.out.println(stuck);
 
-      held.forEach(SlowApplyTest::assertFlat);
+      heapSamples.forEach(SlowApplyTest::assertHeapStable);
       assertThat(stuck.number("overloaded")).isEqualTo(stuck.number("refused")).isPositive();
       assertThat(stuck.number("pending")).isLessThan(100);
       assertThat(stuck.number("late")).isZero();
-      awaitEqual(cluster);
+      awaitConverged(cluster);
     }
   }
 
-  private static List<Long> heldOver(TrialCluster cluster, int node, int looks) {
-    List<Long> held = new ArrayList<>();
-    for (int look = 0; look < looks; look++) {
-      TrialCluster.rest(Duration.ofSeconds(4));
-      held.add(cluster.held(node));
+  private static List<Long> sampleHeap(StressCluster cluster, int node, int samples) {
+    List<Long> heapSamples = new ArrayList<>();
+    for (int sample = 0; sample < samples; sample++) {
+      StressCluster.runFor(Duration.ofSeconds(4));
+      heapSamples.add(cluster.liveHeapBytes(node));
     }
-    return held;
+    return heapSamples;
   }
 
-  private static boolean isTaken(Report call) {
+  private static boolean isCommitted(Report call) {
     return call.text("outcome").startsWith("Committed");
   }
 
-  private static void assertFlat(List<Long> held) {
-    long least = held.stream().mapToLong(Long::longValue).min().orElseThrow();
-    long most = held.stream().mapToLong(Long::longValue).max().orElseThrow();
-    assertThat(most - least).as("variation in live heap bytes: %s", held).isLessThan(FLAT);
+  private static void assertHeapStable(List<Long> heapSamples) {
+    long min = heapSamples.stream().mapToLong(Long::longValue).min().orElseThrow();
+    long max = heapSamples.stream().mapToLong(Long::longValue).max().orElseThrow();
+    assertThat(max - min)
+        .as("variation in live heap bytes: %s", heapSamples)
+        .isLessThan(MAX_HEAP_VARIATION);
   }
 
   /** Waits until all nodes have applied the same commands, asserting that none has halted. */
-  private static void awaitEqual(TrialCluster cluster) {
+  private static void awaitConverged(StressCluster cluster) {
     await()
-        .atMost(TrialCluster.PATIENCE)
+        .atMost(StressCluster.TIMEOUT)
         .until(
             () -> {
               Report first = cluster.report(0);
-              for (int node = 0; node < TrialCluster.SIZE; node++) {
+              for (int node = 0; node < StressCluster.SIZE; node++) {
                 Report report = cluster.report(node);
                 assertThat(report.text("halted")).isEmpty();
                 if (report.number("applied") != first.number("applied")

@@ -36,17 +36,17 @@ class SlowLineTest {
 
   @BeforeEach
   void needsNamespaces() throws IOException {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
     network = new NamespaceNetwork(ChaosCluster.SIZE);
   }
 
   @Test
-  void aFollowerCatchesUpByEntries() throws Exception {
+  void heartbeatsArriveDuringLogCatchUp() throws Exception {
     assertThat(catchUp("by entries", List.of()).number("snapshot")).isZero();
   }
 
   @Test
-  void aFollowerCatchesUpByASnapshot() throws Exception {
+  void heartbeatsArriveDuringSnapshotTransfer() throws Exception {
     List<String> options = List.of("snapshots=500000", "padding=" + BACKLOG_BYTES);
     assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
   }
@@ -56,7 +56,7 @@ class SlowLineTest {
    * keep the queue short.
    */
   @Test
-  void anEntryOfFourMebibytesReachesBothFollowers() throws Exception {
+  void heartbeatsArriveWhileReplicatingLargeEntry() throws Exception {
     network.congestionControl("cubic");
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network);
         RaftClient<Command, List<Count>> client = client()) {
@@ -67,14 +67,14 @@ class SlowLineTest {
       int[] followers = IntStream.range(0, ChaosCluster.SIZE).filter(n -> n != leader).toArray();
       for (int follower : followers) {
         network.throttle(follower, BYTES_PER_SECOND, QUEUE_SECONDS);
-        cluster.ask(follower, "clear");
+        cluster.send(follower, "clear");
       }
       long begin = System.nanoTime();
 
       write(client, 4 << 20);
 
       for (int follower : followers) {
-        assertHeard(cluster, follower, "an entry of 4 MiB", begin);
+        assertTimelyHeartbeats(cluster, follower, "an entry of 4 MiB", begin);
       }
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
     }
@@ -86,25 +86,26 @@ class SlowLineTest {
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
         RaftClient<Command, List<Count>> client = client()) {
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
-      int away = cluster.followerBut(leader);
-      cluster.nodes.process(away).kill();
+      int lagging = cluster.followerOtherThan(leader);
+      cluster.nodes.process(lagging).kill();
       for (int bytes = 0; bytes < BACKLOG_BYTES; bytes += ENTRY_BYTES) {
         write(client, ENTRY_BYTES);
       }
-      network.throttle(away, BYTES_PER_SECOND, QUEUE_SECONDS);
+      network.throttle(lagging, BYTES_PER_SECOND, QUEUE_SECONDS);
 
-      cluster.nodes.start(away);
+      cluster.nodes.start(lagging);
       await()
-          .atMost(ChaosCluster.PATIENCE)
-          .until(() -> cluster.ask(away, "status").number("beats") > 0);
-      cluster.ask(away, "clear");
-      Report heard = assertHeard(cluster, away, "catching up " + how, System.nanoTime());
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> cluster.send(lagging, "status").number("beats") > 0);
+      cluster.send(lagging, "clear");
+      Report report =
+          assertTimelyHeartbeats(cluster, lagging, "catching up " + how, System.nanoTime());
 
       assertThat(cluster.term(leader)).as("term").isEqualTo(term);
-      return heard;
+      return report;
     }
   }
 
@@ -116,8 +117,8 @@ class SlowLineTest {
         .replies(Counters.COUNTS)
         .addresses(network.addresses())
         .transport(ClientCommands.TRANSPORT)
-        .timeout(ChaosCluster.PATIENCE)
-        .attemptTimeout(ChaosCluster.PATIENCE)
+        .timeout(ChaosCluster.TIMEOUT)
+        .attemptTimeout(ChaosCluster.TIMEOUT)
         .open();
   }
 
@@ -132,24 +133,24 @@ class SlowLineTest {
    * Asserts that heartbeats kept arriving during catch-up. Checking the term is not enough, because
    * pre-vote stops a follower that misses heartbeats from raising it.
    */
-  private static Report assertHeard(
-      ChaosCluster cluster, int follower, String what, long beginNanos) {
-    cluster.awaitFollowing(follower, ChaosCluster.PATIENCE.multipliedBy(2));
+  private static Report assertTimelyHeartbeats(
+      ChaosCluster cluster, int follower, String description, long beginNanos) {
+    cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT.multipliedBy(2));
     Duration took = Duration.ofNanos(System.nanoTime() - beginNanos);
-    Report heard = cluster.ask(follower, "status");
+    Report report = cluster.send(follower, "status");
     System.out.printf(
         Locale.ROOT,
         "%s at %d KiB/s: %,d ms; longest time without a heartbeat %,d ms%n",
-        what,
+        description,
         BYTES_PER_SECOND >> 10,
         took.toMillis(),
-        heard.number("gap"));
+        report.number("gap"));
     assertThat(took)
         .as("transfer time over the throttled link")
         .isGreaterThan(Duration.ofSeconds(5));
-    assertThat(heard.number("gap"))
+    assertThat(report.number("gap"))
         .as("longest time without a heartbeat, ms")
         .isLessThan(ChaosCluster.ELECTION_TIMEOUT.toMillis());
-    return heard;
+    return report;
   }
 }

@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Timeout;
 class SnapshotCatchUpTest {
   private static final SessionKey KEY = new SessionKey(1, 2);
   private static final Duration TIMEOUT = Duration.ofSeconds(40);
-  private static final long STATE = 32 << 20;
+  private static final long STATE_BYTES = 32 << 20;
   private static final int OUTSTANDING = 64;
 
   private static Path file(ChaosCluster cluster, int node, String name) {
     return cluster.nodes.data(node).resolve(name);
   }
 
-  private static long received(ChaosCluster cluster, int node) {
+  private static long receivedBytes(ChaosCluster cluster, int node) {
     try {
       return Files.size(file(cluster, node, "snapshots/received.tmp"));
     } catch (IOException e) {
@@ -44,57 +44,61 @@ class SnapshotCatchUpTest {
 
   private static void awaitReceived(ChaosCluster cluster, int node, long bytes) {
     await()
-        .atMost(ChaosCluster.PATIENCE)
+        .atMost(ChaosCluster.TIMEOUT)
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> received(cluster, node) >= bytes);
+        .until(() -> receivedBytes(cluster, node) >= bytes);
   }
 
   /** Sends an increment with a fixed sequence number, so a repeat must return the cached reply. */
-  private static ClientReply.Done paid(ChaosCluster cluster, int node, long session)
+  private static ClientReply.Done sendFixedCommand(ChaosCluster cluster, int node, long session)
       throws Exception {
     String address = cluster.nodes.addresses().get(node);
-    try (DirectLine line = DirectLine.to(address, ChaosCluster.PATIENCE)) {
+    try (SingleNodeClient client = SingleNodeClient.connect(address, ChaosCluster.TIMEOUT)) {
       SessionHeader first = new SessionHeader(session, KEY, 1, 1);
-      return (ClientReply.Done) line.add(first, "paid", 7, TIMEOUT).get(60, TimeUnit.SECONDS);
+      return (ClientReply.Done) client.add(first, "paid", 7, TIMEOUT).get(60, TimeUnit.SECONDS);
     }
   }
 
   private static long openSession(ChaosCluster cluster, int leader) throws Exception {
     String address = cluster.nodes.addresses().get(leader);
-    try (DirectLine line = DirectLine.to(address, ChaosCluster.PATIENCE)) {
-      return ((ClientReply.Done) line.openSession(KEY, TIMEOUT).get(60, TimeUnit.SECONDS)).index();
+    try (SingleNodeClient client = SingleNodeClient.connect(address, ChaosCluster.TIMEOUT)) {
+      return ((ClientReply.Done) client.openSession(KEY, TIMEOUT).get(60, TimeUnit.SECONDS))
+          .index();
     }
   }
 
   @Test
-  void whoWasAwayComesBackAlthoughItsConnectionsAndBothSidesDieOnTheWay() throws Exception {
+  void snapshotTransferSurvivesResetsAndCrashesOfBothSides() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
-    List<String> options = List.of("snapshots=200000", "speed=" + (16 << 20), "padding=" + STATE);
+    List<String> options =
+        List.of("snapshots=200000", "speed=" + (16 << 20), "padding=" + STATE_BYTES);
     try (ChaosCluster cluster =
         new ChaosCluster("snapshot-catch-up", "real", network, node -> options)) {
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       CounterHistory history = new CounterHistory();
-      try (Increments load = new Increments(cluster.nodes.addresses(), TIMEOUT, history)) {
+      try (IncrementWorkload load =
+          new IncrementWorkload(cluster.nodes.addresses(), TIMEOUT, history)) {
         load.start(OUTSTANDING);
         int leader = cluster.awaitLeader();
-        int away = cluster.followerBut(leader);
+        int lagging = cluster.followerOtherThan(leader);
         long session = openSession(cluster, leader);
-        ClientReply.Done paid = paid(cluster, leader, session);
-        cluster.nodes.process(away).kill();
-        awaitCompacted(cluster, away);
+        ClientReply.Done firstReply = sendFixedCommand(cluster, leader, session);
+        cluster.nodes.process(lagging).kill();
+        awaitCompacted(cluster, lagging);
 
         for (int other = 0; other < ChaosCluster.SIZE; other++) {
-          if (other != away) {
-            network.dieAfter(other, away, STATE / 4); // at least three resets per transfer
+          if (other != lagging) {
+            network.resetAfterBytes(
+                other, lagging, STATE_BYTES / 4); // at least three resets per transfer
           }
         }
-        cluster.nodes.start(away);
-        awaitReceived(cluster, away, STATE / 2);
-        cluster.nodes.process(away).kill();
-        long before = received(cluster, away);
-        cluster.nodes.start(away);
-        awaitReceived(cluster, away, before + 1);
+        cluster.nodes.start(lagging);
+        awaitReceived(cluster, lagging, STATE_BYTES / 2);
+        cluster.nodes.process(lagging).kill();
+        long before = receivedBytes(cluster, lagging);
+        cluster.nodes.start(lagging);
+        awaitReceived(cluster, lagging, before + 1);
         int sender = cluster.awaitLeader();
         cluster.nodes.process(sender).kill();
         cluster.awaitLeader();
@@ -102,30 +106,30 @@ class SnapshotCatchUpTest {
 
         await()
             .atMost(Duration.ofMinutes(3))
-            .until(() -> cluster.ask(away, "status").number("snapshot") > 0);
+            .until(() -> cluster.send(lagging, "status").number("snapshot") > 0);
         network.heal();
         load.stop();
-        cluster.awaitWhole();
-        load.assertNothingLostOrDoubled();
+        cluster.awaitConverged();
+        load.assertExactlyOnce();
         history.assertLinearizable("snapshot-catch-up");
-        assertOnlyTypedRefusals(load);
+        assertNoInvalidRefusals(load);
 
-        lead(cluster, away);
-        assertThat(paid(cluster, away, session)).isEqualTo(paid);
+        forceLeader(cluster, lagging);
+        assertThat(sendFixedCommand(cluster, lagging, session)).isEqualTo(firstReply);
       }
     }
   }
 
-  private static void awaitCompacted(ChaosCluster cluster, int away) {
+  private static void awaitCompacted(ChaosCluster cluster, int lagging) {
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
-      if (node != away) {
+      if (node != lagging) {
         Path first = file(cluster, node, "log/00000000000000000001.log");
         await().atMost(Duration.ofMinutes(2)).until(() -> !Files.exists(first));
       }
     }
   }
 
-  private static void assertOnlyTypedRefusals(Increments load) {
+  private static void assertNoInvalidRefusals(IncrementWorkload load) {
     assertThat(load.calls)
         .allMatch(
             call ->
@@ -136,12 +140,12 @@ class SnapshotCatchUpTest {
   }
 
   /** Kills and restarts leaders until the wanted node is elected. */
-  private static void lead(ChaosCluster cluster, int wanted) throws IOException {
+  private static void forceLeader(ChaosCluster cluster, int wanted) throws IOException {
     for (int leader = cluster.awaitLeader(); leader != wanted; leader = cluster.awaitLeader()) {
       cluster.nodes.process(leader).kill();
       cluster.awaitLeader();
       cluster.nodes.start(leader);
-      cluster.awaitWhole();
+      cluster.awaitConverged();
     }
   }
 }

@@ -20,10 +20,10 @@ final class TcpProxy implements AutoCloseable {
   private final InetSocketAddress target;
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger dialled = new AtomicInteger();
+  private final AtomicInteger connectionAttempts = new AtomicInteger();
   private boolean held; // guarded by this
   private volatile boolean refused;
-  private volatile long life = Long.MAX_VALUE;
+  private volatile long byteLimit = Long.MAX_VALUE;
   private volatile boolean closed;
 
   TcpProxy(InetSocketAddress target) throws IOException {
@@ -48,20 +48,20 @@ final class TcpProxy implements AutoCloseable {
   }
 
   /** Resets each connection once it has carried {@code bytes} bytes in either direction. */
-  void dieAfter(long bytes) {
-    life = bytes;
+  void resetAfterBytes(long bytes) {
+    byteLimit = bytes;
   }
 
   /** Returns the number of connection attempts so far. */
-  int dialled() {
-    return dialled.get();
+  int connectionAttempts() {
+    return connectionAttempts.get();
   }
 
   /** Clears all faults and delivers the delayed bytes. */
   synchronized void release() {
     held = false;
     refused = false;
-    life = Long.MAX_VALUE;
+    byteLimit = Long.MAX_VALUE;
     notifyAll();
   }
 
@@ -78,32 +78,32 @@ final class TcpProxy implements AutoCloseable {
   private void accept() {
     try {
       while (true) {
-        Socket near = listener.accept();
-        dialled.incrementAndGet();
+        Socket inbound = listener.accept();
+        connectionAttempts.incrementAndGet();
         if (refused) {
-          reset(near);
+          reset(inbound);
           continue;
         }
-        sockets.add(near);
-        daemon("dial", () -> dial(near));
+        sockets.add(inbound);
+        daemon("dial", () -> dial(inbound));
       }
     } catch (IOException e) {
       // the listener was closed: no more connections
     }
   }
 
-  private void dial(Socket near) {
-    Socket far = new Socket();
-    sockets.add(far);
+  private void dial(Socket inbound) {
+    Socket outbound = new Socket();
+    sockets.add(outbound);
     try {
       awaitRelease(); // a partition also delays connection setup
-      far.connect(target, 1_000);
-      near.setTcpNoDelay(true);
-      far.setTcpNoDelay(true);
-      daemon("back", () -> pump(far, near));
-      pump(near, far);
+      outbound.connect(target, 1_000);
+      inbound.setTcpNoDelay(true);
+      outbound.setTcpNoDelay(true);
+      daemon("back", () -> pump(outbound, inbound));
+      pump(inbound, outbound);
     } catch (IOException e) {
-      drop(near, far); // the target is not listening
+      drop(inbound, outbound); // the target is not listening
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -116,10 +116,10 @@ final class TcpProxy implements AutoCloseable {
       OutputStream out = to.getOutputStream();
       long carried = 0;
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-        long most = Math.max(0, life - carried);
-        deliver(out, buffer, (int) Math.min(n, most));
+        long remaining = Math.max(0, byteLimit - carried);
+        deliver(out, buffer, (int) Math.min(n, remaining));
         carried += n;
-        if (n >= most) {
+        if (n >= remaining) {
           reset(from, to);
         }
       }
@@ -169,8 +169,8 @@ final class TcpProxy implements AutoCloseable {
     }
   }
 
-  private void daemon(String what, Runnable task) {
-    Thread thread = new Thread(task, "proxy to " + target + " " + what);
+  private void daemon(String role, Runnable task) {
+    Thread thread = new Thread(task, "proxy to " + target + " " + role);
     thread.setDaemon(true);
     thread.start();
   }

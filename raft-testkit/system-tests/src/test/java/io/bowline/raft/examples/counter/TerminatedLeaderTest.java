@@ -17,10 +17,10 @@ class TerminatedLeaderTest {
       List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=INFO");
 
   @Test
-  void aLeaderHandsOverBeforeItsProcessEnds() throws IOException {
-    try (ChangingCluster cluster = new ChangingCluster("terminated-leader", FLAGS)) {
-      cluster.found();
-      cluster.wish("set sessions 77"); // once this commits, a follower is up to date
+  void leaderTransfersLeadershipOnSigterm() throws IOException {
+    try (ReconfigurableCluster cluster = new ReconfigurableCluster("terminated-leader", FLAGS)) {
+      cluster.bootstrap();
+      cluster.runAdminCommand("set sessions 77"); // once this commits, a follower is up to date
       int old = cluster.leader();
       NodeProcess process = cluster.nodes.process(old);
 

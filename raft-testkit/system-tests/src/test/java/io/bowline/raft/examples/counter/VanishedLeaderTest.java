@@ -35,49 +35,50 @@ class VanishedLeaderTest {
           "-Dbowline.log=INFO");
 
   @Test
-  void writesGoOnAfterOneToTwoElectionTimeouts() throws Exception {
-    assumeTrue(NamespaceNetwork.isPossible(), "needs root and iproute2");
+  void writesResumeAfterOneToTwoElectionTimeouts() throws Exception {
+    assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
     NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
     List<Duration> gaps = new ArrayList<>();
     try (ChaosCluster cluster =
             new ChaosCluster("vanished-leader", "real", network, node -> FLAGS);
-        OpenLoad load = new OpenLoad(network.addresses())) {
+        OpenLoopWorkload load = new OpenLoopWorkload(network.addresses())) {
       cluster.nodes.startAll();
-      cluster.awaitWhole();
+      cluster.awaitConverged();
       load.connect();
       for (int step = 1; step <= 10; step++) {
         load.rate(RATE * step / 10);
-        BadTimes.pass(SECOND);
+        FaultDuration.elapse(SECOND);
       }
       System.out.println("| round | leader | terms | gap ms |\n|---|---|---|---|");
       while (gaps.size() < ROUNDS) {
-        gaps.add(vanish(cluster, network, load, gaps.size() + 1));
+        gaps.add(unplugLeaderAndMeasureGap(cluster, network, load, gaps.size() + 1));
       }
-      load.endAndCheck();
+      load.stopAndVerify();
     }
     // The gap can be slightly under one timeout, because election timers start at the leader's
     // last message, shortly before its last reply to a client.
-    Duration least = TIMEOUT.multipliedBy(9).dividedBy(10);
-    assertThat(gaps).allSatisfy(gap -> assertThat(gap).isBetween(least, TIMEOUT.multipliedBy(2)));
+    Duration minGap = TIMEOUT.multipliedBy(9).dividedBy(10);
+    assertThat(gaps).allSatisfy(gap -> assertThat(gap).isBetween(minGap, TIMEOUT.multipliedBy(2)));
   }
 
-  private static Duration vanish(
-      ChaosCluster cluster, NamespaceNetwork network, OpenLoad load, int round) throws IOException {
+  private static Duration unplugLeaderAndMeasureGap(
+      ChaosCluster cluster, NamespaceNetwork network, OpenLoopWorkload load, int round)
+      throws IOException {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);
     load.takeGap();
     network.unplug(leader);
-    BadTimes.pass(SECOND.dividedBy(2));
+    FaultDuration.elapse(SECOND.dividedBy(2));
     long before = load.acknowledged();
-    await().atMost(ChaosCluster.PATIENCE).until(() -> load.acknowledged() > before + 2L * RATE);
+    await().atMost(ChaosCluster.TIMEOUT).until(() -> load.acknowledged() > before + 2L * RATE);
     Duration gap = load.takeGap();
 
     network.plug(leader);
-    long committed = cluster.ask(cluster.awaitLeader(), "status").number("commit");
+    long committed = cluster.send(cluster.awaitLeader(), "status").number("commit");
     await()
-        .atMost(ChaosCluster.PATIENCE)
-        .until(() -> cluster.ask(leader, "status").number("applied") >= committed);
-    BadTimes.pass(SECOND.multipliedBy(2));
+        .atMost(ChaosCluster.TIMEOUT)
+        .until(() -> cluster.send(leader, "status").number("applied") >= committed);
+    FaultDuration.elapse(SECOND.multipliedBy(2));
     System.out.printf(
         Locale.ROOT,
         "| %d | %s | %d to %d | %,d |%n",

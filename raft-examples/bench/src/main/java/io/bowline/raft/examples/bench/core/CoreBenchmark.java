@@ -106,7 +106,7 @@ public class CoreBenchmark {
     receive(new Message.PreVoteReply(PEERS.get(0), 1, true));
     step(new Input.Durable(write));
     receive(new Message.VoteReply(PEERS.get(0), 1, true));
-    settle(1);
+    replicate(1);
   }
 
   /** One batch, from its proposal to its commit. */
@@ -114,7 +114,7 @@ public class CoreBenchmark {
   public long proposeReplicateCommit() {
     now += 1_000;
     step(new Input.Propose(last, entries, (long) entries * PAYLOAD_BYTES));
-    settle(entries);
+    replicate(entries);
     if (committed != last) {
       throw new IllegalStateException(committed + " of " + last + " are committed");
     }
@@ -122,7 +122,7 @@ public class CoreBenchmark {
   }
 
   /** Feeds the core the send, fsync and acknowledgement events for {@code count} new entries. */
-  private void settle(int count) {
+  private void replicate(int count) {
     last += count;
     for (NodeId peer : PEERS) {
       step(new Input.Sent(new Peer(peer, incarnations(peer)), 1, last, (long) count * FRAME_BYTES));

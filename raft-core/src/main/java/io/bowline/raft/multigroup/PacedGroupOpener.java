@@ -1,0 +1,135 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.OpenGroups.Replica;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.transport.Transport;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+
+/**
+ * Opens many groups concurrently, but no faster than they find leaders. Opening all of them at once
+ * would overload the host, delay heartbeats and cause repeated elections.
+ *
+ * <p>Thread-safe.
+ */
+public final class PacedGroupOpener {
+  private static final long POLL_INTERVAL_NANOS = 20_000_000L;
+
+  private static final int MAX_CONCURRENT_OPENS = 8;
+
+  /** Opening pauses while this many recently opened groups have no leader. */
+  private static final int MAX_LEADERLESS = 32;
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final OpenGroups openGroups;
+  private final Function<GroupId, CompletableFuture<String>> opening;
+  private final IntConsumer progress;
+  private final Map<GroupId, CompletableFuture<String>> problems = new TreeMap<>();
+  private final AtomicInteger finished = new AtomicInteger();
+
+  // Guarded by this.
+  private final Deque<GroupId> waiting;
+  private final StartupElectionTracker elections;
+  private int started;
+
+  /** {@code opening} opens one group. Its result is an error message, or empty on success. */
+  public PacedGroupOpener(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      OpenGroups openGroups,
+      Collection<GroupId> groups,
+      Function<GroupId, CompletableFuture<String>> opening,
+      IntConsumer progress) {
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.openGroups = openGroups;
+    this.opening = opening;
+    this.progress = progress;
+    this.elections =
+        new StartupElectionTracker(this::hasLeader, this::reachesQuorum, environment.nanoTime());
+    this.waiting = new ArrayDeque<>(groups);
+    groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
+  }
+
+  /** Starts opening the groups, and returns the future result of each. */
+  public Map<GroupId, CompletableFuture<String>> start() {
+    tick();
+    return problems;
+  }
+
+  private synchronized void tick() {
+    long now = environment.nanoTime();
+    int electing = elections.countLeaderless(now);
+    while (!waiting.isEmpty()
+        && started - finished.get() < MAX_CONCURRENT_OPENS
+        && electing < MAX_LEADERLESS) {
+      GroupId group = waiting.remove();
+      started++;
+      electing++;
+      elections.add(group, now);
+      var unused = opening.apply(group).thenAccept(problem -> onFinished(group, problem));
+    }
+    if (!waiting.isEmpty()) {
+      Runnable unused = environment.schedule(now + POLL_INTERVAL_NANOS, this::tick);
+    }
+  }
+
+  private boolean hasLeader(GroupId group) {
+    Replica node = openGroups.replica(group);
+    return node != null && node.runtime().view().leader() != null;
+  }
+
+  private boolean reachesQuorum(GroupId group) {
+    Replica node = openGroups.replica(group);
+    if (node == null) {
+      return false;
+    }
+    List<Member> voters =
+        node.runtime().membership().members().stream().filter(one -> one.role().votes()).toList();
+    return 2 * voters.stream().filter(one -> isResponding(one.id(), node)).count() > voters.size();
+  }
+
+  /** Returns whether the host is responding, even if it has not opened the group yet. */
+  private boolean isResponding(NodeId other, Replica node) {
+    try {
+      return other.equals(self) || transport.isAnsweredBy(other);
+    } catch (RuntimeException | Error e) {
+      node.runtime().reportUserCodeFailure("the transport", e);
+      return false;
+    }
+  }
+
+  private void onFinished(GroupId group, String problem) {
+    try {
+      progress.accept(finished.incrementAndGet());
+    } finally {
+      Objects.requireNonNull(problems.get(group)).complete(problem);
+    }
+  }
+
+  /**
+   * Fails the groups that are still queued. Called when the host closes, because its timers then
+   * stop.
+   */
+  public synchronized void stop() {
+    waiting.forEach(
+        group -> Objects.requireNonNull(problems.get(group)).complete("the host was closed"));
+    waiting.clear();
+  }
+}

@@ -1,0 +1,113 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.ThreeMembers.BOOTSTRAP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.NodeId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests failures while the leader reads entries from disk for a lagging follower. */
+class CatchUpReadFailureTest {
+  @TempDir Path root;
+  private final AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
+  private ThreeMembers members = new ThreeMembers(Path.of("."));
+
+  @BeforeEach
+  void setUp() throws Exception {
+    members = new ThreeMembers(root);
+    members.disk = id -> new ThrowingDisk();
+    members.config =
+        id ->
+            RaftConfig.builder()
+                .heartbeatInterval(Duration.ofMillis(20))
+                .electionTimeout(Duration.ofMillis(400))
+                .tailCacheBytes(0)
+                .build();
+    members.openAll(BOOTSTRAP);
+  }
+
+  @AfterEach
+  void tearDown() {
+    members.close();
+  }
+
+  /** A disk that fails one read on a background thread. */
+  private final class ThrowingDisk extends ForwardingDisk {
+    ThrowingDisk() {
+      super(new FileDisk());
+    }
+
+    @Override
+    protected DiskFile wrap(DiskFile file) {
+      return new ForwardingDiskFile(file) {
+        @Override
+        public int read(ByteBuffer target, long position) throws IOException {
+          if (Thread.currentThread().getName().contains("-background-")) {
+            Throwable failure = thrown.getAndSet(null);
+            if (failure instanceof Error error) {
+              throw error;
+            } else if (failure instanceof RuntimeException exception) {
+              throw exception;
+            }
+          }
+          return super.read(target, position);
+        }
+      };
+    }
+  }
+
+  /**
+   * Makes a follower miss entries that are not cached, arms the read failure, and returns the
+   * follower's ID.
+   */
+  private String makeFollowerLag(Throwable failure) {
+    String behind = members.follower();
+    members.network().isolate(NodeId.of(behind));
+    String large = "x".repeat(10_000);
+    for (int i = 0; i < 20; i++) {
+      await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit(large));
+    }
+    thrown.set(failure);
+    members.network().heal();
+    return behind;
+  }
+
+  @Test
+  void failedLogReadIsRetried() {
+    String behind = makeFollowerLag(new IllegalStateException("once"));
+
+    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
+
+    assertThat(thrown.get()).as("the failure was injected").isNull();
+    assertThat(members.halted).isEmpty();
+  }
+
+  @Test
+  void outOfMemoryDuringLogReadHaltsOnlyThatNode() {
+    String behind = makeFollowerLag(new OutOfMemoryError("direct buffer memory"));
+
+    await().atMost(Duration.ofSeconds(20)).until(() -> !members.halted.isEmpty());
+
+    assertThat(members.halted.values())
+        .singleElement()
+        .asString()
+        .contains("out of memory")
+        .contains("direct buffer memory");
+    await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit("after"));
+    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).contains("after"));
+  }
+}

@@ -1,0 +1,231 @@
+package io.bowline.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.transport.TransportHandler;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Checks that docs/guide/extensions.md lists every extension point, and that the failure behavior
+ * it documents matches the tests.
+ */
+class ExtensionsPageTest {
+  private static final Path ROOT = Path.of("..");
+  private static final Path PAGE = ROOT.resolve("docs/guide/extensions.md");
+  private static final Pattern TEST =
+      Pattern.compile("`([A-Z]\\w+(?:Test|Properties|Rules))(?:#(\\w+))?`");
+
+  /** Extension points that have no Bowline interface: future callbacks and the logging backend. */
+  private static final List<String> WITHOUT_AN_INTERFACE = List.of("callback", "Logger");
+
+  /**
+   * Finds the interfaces that users can implement: builder parameters and the types that those
+   * return.
+   */
+  private static Set<Class<?>> extensionPoints() {
+    ArrayDeque<Class<?>> next = new ArrayDeque<>();
+    for (Class<?> builder :
+        List.of(RaftHost.Builder.class, GroupBuilder.class, RaftClientBuilder.class)) {
+      for (Method method : builder.getMethods()) {
+        next.addAll(List.of(method.getParameterTypes()));
+      }
+    }
+    // Add the optional state machine interfaces and the snapshot settings.
+    next.addAll(List.of(StateMachine.class, Snapshottable.class, DurableState.class));
+    for (Method setting : SnapshotConfig.class.getMethods()) {
+      next.addAll(List.of(setting.getParameterTypes()));
+    }
+    // A custom transport implements the interfaces that it passes to the handler.
+    for (Method handlerMethod : TransportHandler.class.getMethods()) {
+      next.addAll(List.of(handlerMethod.getParameterTypes()));
+    }
+    Set<Class<?>> found = new HashSet<>();
+    while (!next.isEmpty()) {
+      Class<?> type = next.remove();
+      if (isExtensionPoint(type) && found.add(type)) {
+        for (Method method : type.getMethods()) {
+          next.add(method.getReturnType());
+        }
+      }
+    }
+    return found;
+  }
+
+  private static boolean isExtensionPoint(Class<?> type) {
+    boolean ours = type.getPackageName().startsWith("io.bowline.raft");
+    return type.isInterface()
+        && !type.isSealed()
+        && (ours || type == Executor.class || type == RandomGenerator.class);
+  }
+
+  private static String name(Class<?> type) {
+    Class<?> outer = type.getEnclosingClass();
+    return outer == null
+        ? type.getSimpleName()
+        : outer.getSimpleName() + "." + type.getSimpleName();
+  }
+
+  private static List<String> page() throws IOException {
+    return Files.readAllLines(PAGE);
+  }
+
+  /**
+   * Returns the rows of the Markdown table with the given first heading, keyed by their first cell.
+   */
+  private static Map<String, String> table(String heading) throws IOException {
+    Map<String, String> rows = new TreeMap<>();
+    boolean within = false;
+    for (String line : page()) {
+      within = line.startsWith("| " + heading + " |") || (within && line.startsWith("|"));
+      if (within && line.startsWith("| `")) {
+        String first = line.substring(3, line.indexOf('`', 3));
+        assertThat(rows.put(first, line)).as("duplicate row: %s", first).isNull();
+      }
+    }
+    return rows;
+  }
+
+  @Test
+  void pageListsEveryExtensionPoint() throws IOException {
+    Set<String> wanted = new TreeSet<>(WITHOUT_AN_INTERFACE);
+    extensionPoints().forEach(type -> wanted.add(name(type)));
+
+    assertThat(table("Extension point").keySet()).containsExactlyElementsOf(wanted);
+  }
+
+  @Test
+  void everyExtensionPointNamesAnExistingTest() throws IOException {
+    Map<String, String> sources = sources();
+    for (Map.Entry<String, String> row : table("Extension point").entrySet()) {
+      assertThat(checkNamedTests(row.getValue(), sources))
+          .as("tests of %s", row.getKey())
+          .isPositive();
+    }
+  }
+
+  @Test
+  void testsNamedByContributorPagesExist() throws IOException {
+    StringBuilder pages = new StringBuilder(Files.readString(ROOT.resolve("docs/development.md")));
+    try (Stream<Path> design = Files.list(ROOT.resolve("docs/design"))) {
+      for (Path page : design.filter(path -> path.toString().endsWith(".md")).toList()) {
+        pages.append(Files.readString(page));
+      }
+    }
+
+    assertThat(checkNamedTests(pages.toString(), sources())).isPositive();
+    Matcher scenario = Pattern.compile("`([a-z0-9-]+\\.scenario)`").matcher(pages);
+    while (scenario.find()) {
+      assertThat(Path.of("src/test/resources/scenarios").resolve(scenario.group(1))).exists();
+    }
+  }
+
+  /** Asserts that every test named in the text exists, and returns how many it names. */
+  private static int checkNamedTests(String text, Map<String, String> sources) {
+    Matcher test = TEST.matcher(text);
+    int named = 0;
+    while (test.find()) {
+      named++;
+      assertThat(sources).containsKey(test.group(1));
+      if (test.group(2) != null) {
+        assertThat(sources.get(test.group(1)))
+            .as(test.group())
+            .containsPattern("(void|ArchRule) " + test.group(2) + "\\b");
+      }
+    }
+    return named;
+  }
+
+  /** Returns the test sources, keyed by class name. */
+  private static Map<String, String> sources() throws IOException {
+    Map<String, String> sources = new HashMap<>();
+    for (String root :
+        List.of(
+            "raft-core/src/test/java",
+            "raft-grpc-transport/src/test/java",
+            "raft-testkit/src/test/java",
+            "raft-testkit/cli/src/test/java",
+            "raft-testkit/compatibility-tests/src/test/java",
+            "raft-testkit/src/main/java/io/bowline/raft/testkit/junit",
+            "raft-testkit/system-tests/src/test/java",
+            "raft-examples/counter/src/test/java")) {
+      try (Stream<Path> all = Files.walk(ROOT.resolve(root))) {
+        for (Path file : all.filter(path -> path.toString().endsWith(".java")).toList()) {
+          String name = file.getFileName().toString().replace(".java", "");
+          sources.merge(name, Files.readString(file), String::concat);
+        }
+      }
+    }
+    return sources;
+  }
+
+  private static String label(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  @Test
+  void documentedRequestResultsMatchTests() throws IOException {
+    List<String> wanted = new ArrayList<>();
+    StateMachineFailureTest.TABLE.forEach(
+        (point, ends) -> {
+          StringBuilder line = new StringBuilder("| `" + point + "` |");
+          ends.values().forEach(end -> line.append(' ').append(label(end)).append(" |"));
+          wanted.add(line.toString());
+        });
+
+    assertThat(table("Failing code").values()).containsExactlyInAnyOrderElementsOf(wanted);
+  }
+
+  @Test
+  void documentedMethodFailureEffectsMatchTests() throws IOException {
+    Map<String, Set<String>> methods = new TreeMap<>();
+    Map<String, String> effects = new TreeMap<>();
+    ExtensionPointFailureTest.ROWS.forEach(
+        (method, effect) -> addToRow(methods, effects, method, label(effect)));
+    TransportFailureTest.ROWS.forEach(
+        (method, effect) -> addToRow(methods, effects, method, label(effect)));
+    List<String> wanted = new ArrayList<>();
+    methods.forEach(
+        (point, names) ->
+            wanted.add(
+                "| `"
+                    + point
+                    + "` | "
+                    + effects.get(point)
+                    + " | "
+                    + String.join(", ", names)
+                    + " |"));
+
+    assertThat(table("Interface").values()).containsExactlyInAnyOrderElementsOf(wanted);
+  }
+
+  /** Groups the methods of an interface that have the same expected effect into one table row. */
+  private static void addToRow(
+      Map<String, Set<String>> methods, Map<String, String> effects, String method, String effect) {
+    String point = method.substring(0, method.indexOf('.'));
+    String name = method.substring(method.indexOf('.') + 1);
+    String known = effects.get(point);
+    String row = known == null || known.equals(effect) ? point : point + ": " + effect;
+    effects.put(row, effect);
+    methods.computeIfAbsent(row, any -> new TreeSet<>()).add(name);
+  }
+}

@@ -1,0 +1,56 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.Polling.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.slf4j.LoggerFactory;
+
+/** Captures the library's log messages, formatted as {@code %level %msg}, until it is closed. */
+final class LogCapture implements AutoCloseable {
+  static {
+    readLogback();
+  }
+
+  private final Logger logger = (Logger) LoggerFactory.getLogger("io.bowline");
+  private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
+  final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
+
+  LogCapture() {
+    appender.list = events;
+    appender.start();
+    logger.addAppender(appender);
+  }
+
+  /** Lets the test read Logback, which the library's module descriptor does not require. */
+  private static void readLogback() {
+    ModuleLayer.boot().modules().stream()
+        .filter(module -> module.getName().startsWith("ch.qos.logback"))
+        .forEach(LogCapture.class.getModule()::addReads);
+  }
+
+  /** Returns the captured lines that contain the text. */
+  List<String> lines(String text) {
+    return events.stream()
+        .map(event -> event.getLevel() + " " + event.getFormattedMessage())
+        .filter(line -> line.contains(text))
+        .toList();
+  }
+
+  /** Waits for a line that contains the text, and returns the first one. */
+  String awaitLine(String text) {
+    return await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> lines(text), found -> !found.isEmpty())
+        .get(0);
+  }
+
+  @Override
+  public void close() {
+    logger.detachAppender(appender);
+  }
+}

@@ -1,0 +1,97 @@
+package io.bowline.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.RaftException.Reason;
+import io.bowline.raft.ThreeMembers.OpenMode;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.directory.Renewal;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests bootstrap, join and resume on directories that were created in each possible way. */
+class OpenModesTest {
+  private static final OpenMode BOOTSTRAP_OR_RESUME =
+      group -> group.bootstrapOrResume(ThreeMembers.INITIAL_MEMBERS);
+
+  @TempDir Path root;
+  private ThreeMembers members = new ThreeMembers(Path.of("."));
+
+  @BeforeEach
+  void setUp() {
+    members = new ThreeMembers(root);
+  }
+
+  @AfterEach
+  void tearDown() {
+    members.close();
+  }
+
+  private Identity openAndReadIdentity(OpenMode opening) throws Exception {
+    members.open("n1", opening);
+    members.close("n1");
+    return SegmentedStorage.identityOf(members.directory("n1"));
+  }
+
+  private void assertRefused(OpenMode opening, Reason reason, String message) {
+    assertThatThrownBy(() -> members.open("n1", opening))
+        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(RaftException.class, e -> assertThat(e.reason()).isEqualTo(reason));
+  }
+
+  @Test
+  void resumeRefusesMissingDirectory() {
+    assertRefused(ThreeMembers.RESUME, Reason.NO_DIRECTORY, "is not mounted");
+  }
+
+  @Test
+  void bootstrappedDirectoryCanOnlyBeResumed() throws Exception {
+    Identity made = openAndReadIdentity(ThreeMembers.BOOTSTRAP);
+
+    assertRefused(
+        ThreeMembers.BOOTSTRAP,
+        Reason.MADE_BY_BOOTSTRAP,
+        "made by bootstrap, bootstrap not complete");
+    assertRefused(GroupBuilder::join, Reason.MADE_BY_BOOTSTRAP, "tools renew");
+
+    Identity resumed = openAndReadIdentity(BOOTSTRAP_OR_RESUME);
+    assertThat(resumed.incarnation()).isEqualTo(made.incarnation());
+    assertThat(resumed.startCounter())
+        .as("a refused open does not increment the boot counter")
+        .isEqualTo(2);
+  }
+
+  @Test
+  void joinedDirectoryOpensInEveryModeExceptBootstrap() throws Exception {
+    Identity made = openAndReadIdentity(GroupBuilder::join);
+
+    assertRefused(ThreeMembers.BOOTSTRAP, Reason.MADE_BY_JOIN, "made by join, waiting to be added");
+
+    openAndReadIdentity(GroupBuilder::join);
+    openAndReadIdentity(ThreeMembers.RESUME);
+    Identity resumed = openAndReadIdentity(BOOTSTRAP_OR_RESUME);
+    assertThat(resumed.incarnation()).isEqualTo(made.incarnation());
+    assertThat(resumed.founding()).isEqualTo(Founding.JOINING);
+  }
+
+  @Test
+  void renewedDirectoryOpensLikeAJoinedOne() throws Exception {
+    openAndReadIdentity(ThreeMembers.BOOTSTRAP);
+    Identity renewed =
+        Renewal.renew(new FileDisk(), members.directory("n1"), new SplittableRandom(1)).identity();
+
+    assertRefused(ThreeMembers.BOOTSTRAP, Reason.MADE_BY_JOIN, "made by join or renew");
+
+    openAndReadIdentity(BOOTSTRAP_OR_RESUME);
+    assertThat(openAndReadIdentity(GroupBuilder::join).incarnation())
+        .isEqualTo(renewed.incarnation());
+  }
+}

@@ -1,0 +1,109 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.OneNodeGroups.SINGLE_MEMBER;
+import static io.bowline.raft.OneNodeGroups.awaitServing;
+import static io.bowline.raft.OneNodeGroups.outcome;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what happens to queued requests when the Raft stage throws. */
+class RaftStageFailureTest {
+  @TempDir Path directory;
+  private final CountDownLatch release = new CountDownLatch(1);
+  private volatile boolean held;
+  private volatile boolean breaks;
+
+  /**
+   * Pauses the Raft stage so that requests queue up for one loop iteration, then throws during that
+   * iteration.
+   */
+  private final class FailingEnvironment extends ForwardingEnvironment {
+    FailingEnvironment(NodeEnvironment real) {
+      super(real);
+    }
+
+    @Override
+    public Executor executor(Stage stage) {
+      Executor delegate = super.executor(stage);
+      return stage != Stage.RAFT ? delegate : task -> delegate.execute(() -> run(task));
+    }
+
+    private void run(Runnable task) {
+      try {
+        if (held) {
+          release.await();
+        }
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+      task.run();
+    }
+
+    @Override
+    public boolean allowsInlineExecution() {
+      return false;
+    }
+
+    @Override
+    public Runnable schedule(long deadlineNanos, Runnable task) {
+      if (breaks && Thread.currentThread().getName().contains("-raft-")) {
+        throw new IllegalStateException("no timer");
+      }
+      return super.schedule(deadlineNanos, task);
+    }
+  }
+
+  @Test
+  void nodeHaltsAndFailsAllQueuedRequests() throws Exception {
+    NodeEnvironment real = NodeEnvironment.real("n1", null, new FileDisk());
+    try (OneNodeGroups groups = new OneNodeGroups(directory)) {
+      RaftHost host = groups.host(h -> h.environment(new FailingEnvironment(real)));
+      RaftNode<String, Long> node =
+          awaitServing(
+              groups
+                  .group(host, "g", new CountingMachine())
+                  .config(
+                      RaftConfig.builder()
+                          .heartbeatInterval(Duration.ofMillis(20))
+                          .electionTimeout(Duration.ofMillis(150))
+                          .proposalTimeout(Duration.ofSeconds(1))
+                          .build())
+                  .bootstrap(SINGLE_MEMBER));
+      Awaitility.await() // let the last deadline timer expire, so a new one is needed
+          .pollDelay(Duration.ofMillis(1_200))
+          .until(node::isLeader);
+      held = true;
+      CompletableFuture<Outcome<Long>> appended = node.propose("x");
+      CompletableFuture<Outcome<Long>> taken = node.read("x");
+      breaks = true;
+      release.countDown();
+
+      assertThat(outcome(appended)) // unknown if it was appended before the failure
+          .isInstanceOfAny(Outcome.Unknown.class, Outcome.NotCommitted.class);
+      assertThat(outcome(taken)).isInstanceOf(Outcome.NotCommitted.class);
+      assertThat(outcome(node.propose("y"))).isInstanceOf(Outcome.NotCommitted.class);
+      NodeStatus status = node.status().orTimeout(20, SECONDS).join();
+      assertThat(status.haltedBecause()).contains("the Raft stage threw").contains("no timer");
+      assertThat(node.isLeader()).isFalse();
+      breaks = false;
+      assertThat(node.close(Duration.ofSeconds(10))).isTrue();
+      Awaitility.await().until(() -> node.runtime().isIdle());
+      awaitServing(groups.group(groups.host(h -> {}), "g", new CountingMachine()).resume());
+    }
+    real.close();
+  }
+}

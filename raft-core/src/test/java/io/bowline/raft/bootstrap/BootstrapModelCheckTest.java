@@ -1,0 +1,85 @@
+package io.bowline.raft.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.bootstrap.BootstrapModelChecker.Without;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Checks exhaustively that a bootstrap never creates two groups, and that it can once a rule of
+ * docs/design/identity.md is disabled.
+ */
+class BootstrapModelCheckTest {
+  private static BootstrapModelChecker explored(
+      int size, int wipes, int restarts, Without without, boolean checksDataLoss) {
+    BootstrapModelChecker exploration =
+        new BootstrapModelChecker(size, wipes, restarts, without, checksDataLoss);
+    exploration.run();
+    System.out.printf(
+        "bootstrap of %d members, %d wipes, %d restarts, without %s: %d states, %d " + "terminal%n",
+        size, wipes, restarts, without, exploration.states, exploration.terminalStates);
+    exploration.violation.forEach(step -> System.out.println("  " + step));
+    return exploration;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2, 1", "2, 2, 1", "3, 0, 1", "3, 2, 0"})
+  void bootstrapTerminatesWithAtMostOneGroup(int size, int wipes, int restarts) {
+    BootstrapModelChecker exploration = explored(size, wipes, restarts, Without.NOTHING, false);
+
+    assertThat(exploration.violation).isEmpty();
+    assertThat(exploration.terminalStates).isPositive();
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"3, 2, 1", "3, 3, 0"})
+  void bootstrapTerminatesWithAtMostOneGroupUnderMoreFaults(int size, int wipes, int restarts) {
+    assertThat(explored(size, wipes, restarts, Without.NOTHING, false).violation).isEmpty();
+  }
+
+  @Test
+  void withoutWaitingForAllMembersOneWipeCreatesTwoGroups() {
+    List<String> violation = explored(3, 1, 0, Without.BARRIER, false).violation;
+
+    assertThat(violation)
+        .contains("n1 is wiped")
+        .last()
+        .asString()
+        .contains("with different records");
+  }
+
+  @Test
+  @Tag("slow")
+  void withStaleRepliesOneWipeCreatesTwoGroups() {
+    List<String> violation = explored(3, 1, 0, Without.NEWEST_ANSWERS, false).violation;
+
+    assertThat(violation)
+        .contains("n2 is wiped")
+        .last()
+        .asString()
+        .contains("with different records");
+  }
+
+  /**
+   * Node n3 combines a stale "fresh" reply from n2 with one from the wiped n1, and forms a second
+   * group.
+   */
+  @Test
+  @Tag("slow")
+  void withoutAllThreeRulesOneWipeLosesAcknowledgedEntries() {
+    List<String> violation = explored(3, 1, 0, Without.ALL_THREE, true).violation;
+
+    assertThat(violation).contains("n1 is wiped").last().asString().contains("not all wiped");
+  }
+
+  @Tag("long")
+  @Test
+  void waitingForAllMembersAlonePreventsDataLoss() {
+    assertThat(explored(3, 1, 0, Without.ALL_BUT_BARRIER, true).violation).isEmpty();
+  }
+}

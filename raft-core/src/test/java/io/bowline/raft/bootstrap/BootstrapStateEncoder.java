@@ -1,0 +1,97 @@
+package io.bowline.raft.bootstrap;
+
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Membership;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Encodes a replica's bootstrap state as an int, to keep the model checker's states small. */
+final class BootstrapStateEncoder {
+  private static final List<Founding.State> STATES =
+      List.of(Founding.State.FRESH, Founding.State.WRITTEN, Founding.State.COMPLETE);
+
+  private final List<int[]> records = new ArrayList<>();
+  private final List<int[]> rotations = new ArrayList<>();
+  private final List<Membership> memberships = new ArrayList<>();
+  private final Map<List<Integer>, Integer> numbers = new HashMap<>();
+
+  int record(int[] incarnations) {
+    List<Integer> key = new ArrayList<>();
+    for (int each : incarnations) {
+      key.add(each);
+    }
+    return numbers.computeIfAbsent(
+        key,
+        k -> {
+          records.add(incarnations.clone());
+          memberships.add(BootstrapFixtures.record(incarnations));
+          return records.size() - 1;
+        });
+  }
+
+  int[] incarnations(int encoded) {
+    return records.get(encoded >> 8);
+  }
+
+  /** Re-encodes a state for a rotated member order. Results are cached by rotation number. */
+  int rotated(int encoded, int rotation, int[] order) {
+    int number = encoded >> 8;
+    while (rotations.size() <= number) {
+      rotations.add(new int[order.length]);
+    }
+    int[] known = rotations.get(number);
+    if (known[rotation] == 0) {
+      int[] incarnations = records.get(number);
+      int[] rotated = new int[incarnations.length];
+      for (int i = 0; i < rotated.length; i++) {
+        rotated[i] = incarnations[order[i]];
+      }
+      known[rotation] = 1 + record(rotated);
+    }
+    return (encoded & 255) | ((known[rotation] - 1) << 8);
+  }
+
+  /**
+   * Encodes a state: the incarnation in bits 0 to 3, the phase in bits 4 to 7, the record number
+   * above.
+   */
+  int encode(int incarnation, Founding founding) {
+    Membership record = founding.record();
+    int number = 0;
+    if (record != null) {
+      int[] incarnations = new int[record.members().size()];
+      for (int i = 0; i < incarnations.length; i++) {
+        incarnations[i] = (int) requireNonNull(record.members().get(i).incarnation()).low();
+      }
+      number = record(incarnations);
+    }
+    return incarnation | (STATES.indexOf(founding.state()) << 4) | (number << 8);
+  }
+
+  Founding decode(int encoded) {
+    Founding.State state = state(encoded);
+    return state == Founding.State.FRESH
+        ? Founding.FRESH
+        : new Founding(state, memberships.get(encoded >> 8));
+  }
+
+  static int incarnation(int encoded) {
+    return encoded & 15;
+  }
+
+  private static Founding.State state(int encoded) {
+    return STATES.get((encoded >> 4) & 15);
+  }
+
+  static boolean isComplete(int encoded) {
+    return state(encoded) == Founding.State.COMPLETE;
+  }
+
+  static boolean isFresh(int encoded) {
+    return state(encoded) == Founding.State.FRESH;
+  }
+}

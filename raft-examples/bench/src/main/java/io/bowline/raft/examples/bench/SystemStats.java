@@ -1,0 +1,127 @@
+package io.bowline.raft.examples.bench;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads process and file system statistics on Linux. */
+final class SystemStats {
+  private static final double TICKS_PER_SECOND = 100; // USER_HZ is 100 on every Linux
+  private static final Pattern COMPILER = Pattern.compile("\\d+ \\(C[12] Compiler");
+  private static final Set<String> MEMORY_ONLY = Set.of("tmpfs", "ramfs");
+
+  private SystemStats() {}
+
+  /** User and system seconds of a process so far. */
+  static double cpuSeconds(long pid) throws IOException {
+    return seconds(Files.readString(Path.of("/proc/" + pid + "/stat")));
+  }
+
+  /** Returns the CPU seconds used by a JVM's JIT compiler threads. */
+  static double compilerSeconds(long pid) throws IOException {
+    double sum = 0;
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+      for (Path thread : threads.toList()) {
+        String stat = stat(thread);
+        sum += COMPILER.matcher(stat).lookingAt() ? seconds(stat) : 0;
+      }
+    }
+    return sum;
+  }
+
+  private static String stat(Path thread) {
+    try {
+      return Files.readString(thread.resolve("stat"));
+    } catch (IOException e) {
+      return ""; // The thread has exited.
+    }
+  }
+
+  private static double seconds(String stat) {
+    // The second field, the name in parentheses, may contain spaces, so split after it.
+    List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
+    return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
+  }
+
+  /** Returns the cumulative CPU time stolen by the hypervisor, summed over all CPUs. */
+  static long stolenMillis() throws IOException {
+    String all = Files.readAllLines(Path.of("/proc/stat")).get(0);
+    return (long) (Long.parseLong(all.split(" +", -1)[8]) * 1000 / TICKS_PER_SECOND);
+  }
+
+  /** Returns the size of a file tree. Files deleted concurrently count as empty. */
+  static long bytes(File file) {
+    File[] inside = file.listFiles();
+    return inside == null ? file.length() : Stream.of(inside).mapToLong(SystemStats::bytes).sum();
+  }
+
+  /** Resident memory of a process now. */
+  static long residentBytes(long pid) throws IOException {
+    for (String line : Files.readAllLines(Path.of("/proc/" + pid + "/status"))) {
+      if (line.startsWith("VmRSS:")) {
+        return Long.parseLong(line.replaceAll("\\D", "")) << 10;
+      }
+    }
+    return 0;
+  }
+
+  /**
+   * The file system under a directory, for the report.
+   *
+   * @throws IOException if it is kept in memory only: an fsync there measures nothing
+   */
+  static String fileSystem(Path directory) throws IOException {
+    FileStore store = Files.getFileStore(directory);
+    if (MEMORY_ONLY.contains(store.type())) {
+      throw new IOException(
+          directory
+              + " is on "
+              + store.type()
+              + ", where an fsync does nothing: give --directory on a disk");
+    }
+    return store.type() + " on " + store.name();
+  }
+
+  /** The TCP connections that this process has to the ports of those addresses. */
+  static long connectionsTo(List<String> addresses) throws IOException {
+    Set<String> own = new HashSet<>();
+    try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
+      descriptors.forEach(descriptor -> own.add(target(descriptor)));
+    }
+    List<Integer> ports =
+        addresses.stream().map(address -> Integer.valueOf(address.replaceAll(".*:", ""))).toList();
+    long count = 0;
+    for (Path table : List.of(Path.of("/proc/self/net/tcp"), Path.of("/proc/self/net/tcp6"))) {
+      List<String> rows = Files.exists(table) ? Files.readAllLines(table) : List.of();
+      count +=
+          rows.stream()
+              .skip(1)
+              .map(row -> row.strip().split(" +", -1)) // number, local, remote, ..., inode
+              .filter(row -> own.contains("socket:[" + row[9] + "]"))
+              .filter(row -> ports.contains(Integer.valueOf(row[2].replaceAll(".*:", ""), 16)))
+              .count();
+    }
+    return count;
+  }
+
+  private static String target(Path descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor).toString();
+    } catch (IOException e) {
+      return ""; // The descriptor was closed concurrently.
+    }
+  }
+
+  /** Returns the number of file descriptors that the process has open. */
+  static int descriptors(long pid) {
+    String[] all = new File("/proc/" + pid + "/fd").list();
+    return all == null ? 0 : all.length;
+  }
+}

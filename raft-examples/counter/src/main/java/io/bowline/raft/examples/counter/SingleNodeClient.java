@@ -1,0 +1,130 @@
+package io.bowline.raft.examples.counter;
+
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongFunction;
+
+/**
+ * A client for exactly one node, which neither follows redirects nor retries requests. Requests
+ * that are pending when the connection closes complete as {@code Unknown}.
+ */
+final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable {
+  private static final long RETRY_NANOS = 20_000_000;
+
+  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
+  private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
+  private final AtomicLong ids = new AtomicLong();
+  private final Map<Long, CompletableFuture<ClientReply>> pending = new ConcurrentHashMap<>();
+  private final ClientTransport.Connection connection;
+
+  private SingleNodeClient(String address) {
+    connection = transport.connect(address, this);
+  }
+
+  /** Connects and completes the handshake, retrying until the timeout expires. */
+  static SingleNodeClient connect(String address, Duration timeout)
+      throws TimeoutException, InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      SingleNodeClient client = new SingleNodeClient(address);
+      try {
+        client.opened.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+        ClientReply answer =
+            client.handshake().get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (answer instanceof ClientReply.Founded) {
+          return client;
+        }
+        client.close();
+        LockSupport.parkNanos(RETRY_NANOS); // the node has not opened the group yet
+      } catch (ExecutionException e) {
+        client.close();
+        LockSupport.parkNanos(RETRY_NANOS); // connection refused: the node may still be starting
+      } catch (TimeoutException | InterruptedException e) {
+        client.close();
+        throw e;
+      }
+    }
+  }
+
+  private CompletableFuture<ClientReply> handshake() {
+    return send(id -> new ClientRequest.Greet(id, CounterMain.GROUP, RETRY_NANOS, null));
+  }
+
+  CompletableFuture<ClientReply> query(String counter, Duration timeout) {
+    Payload query = Payload.of(Counters.COMMANDS.encode(new Counters.Command(counter, 0)));
+    return send(id -> new ClientRequest.Query(id, CounterMain.GROUP, timeout.toNanos(), query));
+  }
+
+  CompletableFuture<ClientReply> openSession(SessionKey key, Duration timeout) {
+    return send(id -> new ClientRequest.OpenSession(id, CounterMain.GROUP, timeout.toNanos(), key));
+  }
+
+  CompletableFuture<ClientReply> add(
+      SessionHeader session, String counter, long amount, Duration timeout) {
+    Payload add = Payload.of(Counters.COMMANDS.encode(new Counters.Command(counter, amount)));
+    return send(
+        id -> new ClientRequest.Command(id, CounterMain.GROUP, timeout.toNanos(), session, add));
+  }
+
+  /** The value in a reply to {@link #query} or {@link #add}. */
+  static long value(ClientReply.Done done) {
+    return Counters.COUNTS.decode(done.reply().view()).get(0).value();
+  }
+
+  private CompletableFuture<ClientReply> send(LongFunction<ClientRequest> request) {
+    long id = ids.incrementAndGet();
+    CompletableFuture<ClientReply> reply = new CompletableFuture<>();
+    pending.put(id, reply);
+    if (!connection.send(List.of(request.apply(id)))) {
+      pending.remove(id);
+      reply.complete(new ClientReply.Unknown(id, "not sent"));
+    }
+    return reply;
+  }
+
+  @Override
+  public void opened() {
+    opened.complete(true);
+  }
+
+  @Override
+  public void replies(List<ClientReply> replies) {
+    for (ClientReply reply : replies) {
+      CompletableFuture<ClientReply> future = pending.remove(reply.id());
+      if (future != null) {
+        future.complete(reply);
+      }
+    }
+  }
+
+  @Override
+  public void writable() {
+    // Requests are never queued here, so there is nothing to resume.
+  }
+
+  @Override
+  public void closed(String reason) {
+    opened.completeExceptionally(new IllegalStateException(reason));
+    pending.forEach((id, future) -> future.complete(new ClientReply.Unknown(id, reason)));
+  }
+
+  @Override
+  public void close() {
+    transport.close();
+  }
+}

@@ -1,0 +1,38 @@
+package io.bowline.raft.examples.lab;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/** Runs membership commands on the current leader's admin console, retrying across elections. */
+public final class AdminCommandRunner {
+  private static final long RETRY_DELAY_NANOS = 20_000_000;
+
+  private AdminCommandRunner() {}
+
+  /**
+   * Runs a console command and returns the reply, which starts with {@code done}.
+   *
+   * @throws IOException if the command is rejected permanently or times out; the message includes
+   *     the last reply
+   */
+  public static String runOnLeader(LocalCluster cluster, String line, Duration timeout)
+      throws IOException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    String command = line;
+    String answer;
+    do {
+      answer = cluster.process(cluster.awaitLeader(timeout)).ask(command, timeout).orElse("silent");
+      if (answer.startsWith("done")) {
+        return answer;
+      }
+      if (answer.startsWith("unknown")) {
+        command = line + answer.substring(answer.lastIndexOf(" --at="));
+      } else if (!answer.matches("refused (NOT_LEADER|NOT_READY).*")) {
+        break;
+      }
+      LockSupport.parkNanos(RETRY_DELAY_NANOS);
+    } while (System.nanoTime() - deadline < 0);
+    throw new IOException(command + ": " + answer);
+  }
+}

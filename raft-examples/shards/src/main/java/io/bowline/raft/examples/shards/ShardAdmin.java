@@ -1,0 +1,169 @@
+package io.bowline.raft.examples.shards;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.Wish;
+import io.bowline.raft.grpc.proto.WishStep;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Adds hosts, and creates, moves and destroys shards. It works from any host, and every call is
+ * safe to retry.
+ */
+final class ShardAdmin implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final long PAUSE_MILLIS = 50;
+
+  private final Shards shards;
+  private final GroupAdmin groups;
+  private final GrpcAdmin remote = GrpcAdmin.plaintext();
+
+  ShardAdmin(Shards shards, GroupAdmin groups) {
+    this.shards = shards;
+    this.groups = groups;
+  }
+
+  /** Records a host's address in the map. Each initial host calls this at every start. */
+  void announce(String id, String address) throws IOException, InterruptedException {
+    shards.change(ShardMapStateMachine.Kind.HOST, id, List.of(address), 0, 0);
+  }
+
+  /**
+   * Adds a running host as a learner of the map group, so that it shares a group with every other
+   * host.
+   */
+  void addHost(String id, String address) throws IOException, InterruptedException {
+    changeMembership(
+        ShardMapStateMachine.GROUP.value(),
+        List.copyOf(shards.refreshMap().hosts().values()),
+        WishStep.newBuilder().setKind(WishStep.Kind.ADD_LEARNER).setId(id).setAddress(address));
+    announce(id, address);
+  }
+
+  /** Creates a shard without slots on the given hosts. */
+  void createShard(String id, List<String> on) throws IOException, InterruptedException {
+    ShardMap map = shards.refreshMap();
+    Member[] members =
+        on.stream()
+            .map(host -> Member.voter(NodeId.of(host), address(map, host)))
+            .toArray(Member[]::new);
+    require(groups.create(GroupId.of(id), Membership.of(members)).join());
+    shards.change(ShardMapStateMachine.Kind.SHARD, id, on, 0, 0);
+  }
+
+  /**
+   * Moves a replica. The new one catches up before it votes, and the old one is destroyed after it
+   * leaves the membership.
+   */
+  void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
+    ShardMap map = shards.refreshMap();
+    FoundingId bootstrapId = bootstrapId(map, shard);
+    require(groups.join(GroupId.of(shard), NodeId.of(to)).join());
+    changeMembership(
+        shard,
+        map.addressesOf(shard),
+        WishStep.newBuilder()
+            .setKind(WishStep.Kind.REPLACE)
+            .setOld(from)
+            .setId(to)
+            .setAddress(address(map, to)));
+    List<String> hosts =
+        map.shards().getOrDefault(shard, List.of()).stream()
+            .map(host -> host.equals(from) ? to : host)
+            .toList();
+    shards.change(ShardMapStateMachine.Kind.SHARD, shard, hosts, 0, 0);
+    require(groups.destroy(GroupId.of(shard), bootstrapId, List.of(NodeId.of(from))).join());
+  }
+
+  /** Destroys an empty shard. Removes it from the map first, so that no slot can move to it. */
+  void destroyShard(String id) throws IOException, InterruptedException {
+    ShardMap map = shards.refreshMap();
+    FoundingId bootstrapId = bootstrapId(map, id);
+    if (shards
+        .change(ShardMapStateMachine.Kind.SHARD, id, List.of(), 0, 0)
+        .shards()
+        .containsKey(id)) {
+      throw new IllegalArgumentException("shard '" + id + "' has slots: move them first");
+    }
+    require(
+        groups
+            .destroy(
+                GroupId.of(id),
+                bootstrapId,
+                map.shards().getOrDefault(id, List.of()).stream().map(NodeId::of).toList())
+            .join());
+  }
+
+  private FoundingId bootstrapId(ShardMap map, String shard)
+      throws IOException, InterruptedException {
+    if (!map.shards().containsKey(shard)) {
+      throw new IllegalArgumentException(
+          "there is no shard '" + shard + "', only " + map.shards().keySet());
+    }
+    return shards.bootstrapId(shard);
+  }
+
+  private static String address(ShardMap map, String host) {
+    String address = map.hosts().get(host);
+    if (address == null) {
+      throw new IllegalArgumentException("there is no host '" + host + "': add it first");
+    }
+    return address;
+  }
+
+  private static void require(GroupsOutcome<NodeId> outcome) throws IOException {
+    if (!outcome.isDone()) {
+      throw new IOException("the operation failed on these hosts: " + outcome.problems());
+    }
+  }
+
+  /**
+   * Sends a membership change to each host until the leader completes it. The request names a
+   * membership index, learned from a conflict reply, because only then does a change that an
+   * earlier call already made count as success.
+   */
+  private void changeMembership(String group, List<String> addresses, WishStep.Builder step)
+      throws IOException, InterruptedException {
+    Wish.Builder change = Wish.newBuilder().addSteps(step).setAt(0);
+    AdminRequest.Builder template =
+        AdminRequest.newBuilder().setGroup(group).setWithinMillis(TIMEOUT.toMillis());
+    List<String> all = Stream.concat(addresses.stream(), Stream.of(step.getAddress())).toList();
+    String last = "";
+    long end = System.nanoTime() + TIMEOUT.toNanos();
+    for (int attempt = 0; System.nanoTime() - end < 0; attempt++) {
+      try {
+        AdminRequest request = template.setChange(change).build();
+        AdminOutcome outcome =
+            remote
+                .ask(all.get(attempt % all.size()), request, TIMEOUT, progress -> {})
+                .getOutcome();
+        if (outcome.getKind() == AdminOutcome.Kind.DONE) {
+          return;
+        } else if (outcome.getReason().equals("CONFLICT")) {
+          change.setAt(outcome.getIndex());
+        }
+        last = outcome.getReason().equals("NOT_LEADER") ? last : outcome.getMessage();
+      } catch (IOException down) {
+        last = String.valueOf(down.getMessage());
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+    throw new IOException("the members of '" + group + "' were not changed: " + last);
+  }
+
+  @Override
+  public void close() {
+    remote.close();
+  }
+}

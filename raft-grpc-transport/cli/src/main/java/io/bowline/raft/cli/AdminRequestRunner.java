@@ -1,0 +1,195 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.CatchUpView;
+import io.bowline.raft.grpc.proto.GroupView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one admin request: finds the leader, sends the request, prints progress and retries until
+ * the timeout. Used by one thread, apart from the progress timer.
+ */
+final class AdminRequestRunner {
+  static final String NO_ANSWER = "NO_ANSWER";
+
+  /** Added to the RPC deadline so that the node can report its own timeout first. */
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  private static final long RETRY_DELAY_MILLIS = 200;
+
+  private final ConnectionOptions remote;
+  private final GrpcAdmin admin;
+  private final Duration timeout;
+  private final long startNanos = System.nanoTime();
+  private volatile String progressMessage = "";
+
+  /** Outcome of an earlier attempt whose change may have been applied, or null if there is none. */
+  private @Nullable AdminOutcome unknownOutcome;
+
+  private long expectedMembershipIndex;
+
+  AdminRequestRunner(ConnectionOptions remote, GrpcAdmin admin, Duration timeout) {
+    this.remote = remote;
+    this.admin = admin;
+    this.timeout = timeout;
+  }
+
+  static AdminOutcome refused(String reason, String message) {
+    return AdminOutcome.newBuilder()
+        .setKind(AdminOutcome.Kind.REFUSED)
+        .setReason(reason)
+        .setMessage(message)
+        .build();
+  }
+
+  /** Returns the refusal for a survey that no node answered, with each address's error. */
+  static AdminOutcome noResponse(Survey survey) {
+    return refused(
+        NO_ANSWER,
+        survey.answers().stream()
+                .map(answer -> answer.address() + ": " + answer.failure())
+                .collect(Collectors.joining("; "))
+            + "; check --nodes and --tls");
+  }
+
+  /** Sets the progress message that is printed every second while the request runs. */
+  void setProgress(String line) {
+    progressMessage = line;
+  }
+
+  /**
+   * Builds the request from the leader's status and sends it. A change with an unknown outcome is
+   * retried with its original expected membership index, so it is applied at most once.
+   */
+  AdminOutcome run(Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts)
+      throws InterruptedException {
+    while (true) {
+      AdminOutcome outcome = attempt(request, parts);
+      boolean retryable =
+          unknownOutcome != null || Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason());
+      if (!retryable || remote.only || remainingTime().toMillis() < 2 * RETRY_DELAY_MILLIS) {
+        return unknownOutcome == null ? outcome : unknownOutcome;
+      }
+      Thread.sleep(RETRY_DELAY_MILLIS);
+    }
+  }
+
+  private Duration remainingTime() {
+    return timeout.minusNanos(System.nanoTime() - startNanos);
+  }
+
+  private AdminOutcome attempt(
+      Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts) {
+    Survey survey =
+        Survey.only(admin, remote.nodes().subList(0, 1), remote.group, Duration.ofSeconds(5));
+    if (!remote.only
+        && !survey.groups().values().stream().anyMatch(all -> all.get(0).group().hasMayFail())) {
+      survey = remote.survey(admin);
+    }
+    Map<String, List<Survey.Seen>> groups = survey.groups();
+    if (survey.hosts().isEmpty()) {
+      return noResponse(survey);
+    } else if (groups.size() > 1) {
+      throw remote.usageError(
+          "the nodes host "
+              + groups.size()
+              + " groups: select one with --group (bowline admin status lists them)");
+    } else if (groups.isEmpty()) {
+      return refused(
+          "NOT_SERVED",
+          "the nodes do not host this group, or this certificate has no access to "
+              + "it: run bowline admin status without --group to list the groups");
+    }
+    Survey.Seen target = groups.values().iterator().next().get(0);
+    AdminRequest.Builder builder =
+        request.apply(target.group()).setGroup(target.group().getGroup());
+    builder.setWithinMillis(Math.max(1_000, remainingTime().toMillis()));
+    if (builder.hasChange() && !builder.getChange().hasAt()) {
+      expectedMembershipIndex =
+          unknownOutcome == null ? target.group().getMembershipIndex() : expectedMembershipIndex;
+      builder.getChangeBuilder().setAt(expectedMembershipIndex);
+    }
+    AdminOutcome outcome = send(target, builder.build(), parts);
+    if (builder.hasChange() && !Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason())) {
+      unknownOutcome = outcome.getKind() == AdminOutcome.Kind.UNKNOWN ? outcome : null;
+    }
+    return outcome;
+  }
+
+  private AdminOutcome send(Survey.Seen target, AdminRequest request, GrpcAdmin.Receiver parts) {
+    ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
+    Future<?> unused =
+        ticks.scheduleWithFixedDelay(
+            () -> remote.printProgress(progress(target)), 1, 1, TimeUnit.SECONDS);
+    try {
+      return admin
+          .ask(
+              target.address(),
+              request,
+              Duration.ofMillis(request.getWithinMillis()).plus(GRACE),
+              reply -> {
+                if (reply.hasProgress()) {
+                  CatchUpView now = reply.getProgress();
+                  setProgress(
+                      now.getId()
+                          + " is catching up: "
+                          + Table.formatBytes(now.getBytes())
+                          + " sent, "
+                          + Table.formatBytes(now.getBytesPerSecond())
+                          + "/s, "
+                          + now.getLagEntries()
+                          + " entries remaining");
+                } else {
+                  parts.accept(reply);
+                }
+              })
+          .getOutcome();
+    } catch (IOException e) {
+      String remedy =
+          request.hasChange()
+              ? "retry with --at " + request.getChange().getAt()
+              : "check the status and retry";
+      return AdminOutcome.newBuilder()
+          .setKind(AdminOutcome.Kind.UNKNOWN)
+          .setIndex(request.getChange().getAt())
+          .setMessage(e.getMessage() + ": " + remedy)
+          .build();
+    } finally {
+      ticks.shutdownNow();
+    }
+  }
+
+  private String progress(Survey.Seen target) {
+    String line = progressMessage;
+    if (line.isEmpty()) {
+      line =
+          Survey.only(
+                  admin,
+                  List.of(target.address()),
+                  target.group().getGroup(),
+                  Duration.ofSeconds(1))
+              .hosts()
+              .stream()
+              .flatMap(host -> host.getGroupsList().stream())
+              .flatMap(view -> view.getSnapshotWorkList().stream())
+              .map(StatusTables::formatSnapshotProgress)
+              .findFirst()
+              .orElse("waiting for " + target.host().getNode());
+    }
+    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: " + line;
+  }
+}

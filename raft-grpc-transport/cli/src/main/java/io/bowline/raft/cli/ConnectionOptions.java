@@ -1,0 +1,137 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.model.ConfigException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/** Connection and output options shared by the commands that contact running nodes. */
+final class ConnectionOptions {
+  static final int DONE = 0;
+  static final int REFUSED = 1;
+  static final int UNKNOWN = 3;
+  static final int UNREACHABLE = 4;
+
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Output formats. The names are the values of {@code --output}. */
+  enum Format {
+    table,
+    json
+  }
+
+  @Option(
+      names = "--nodes",
+      split = "\\s*,\\s*",
+      splitSynopsisLabel = ",",
+      scope = ScopeType.INHERIT,
+      paramLabel = "HOST:PORT",
+      defaultValue = "${env:BOWLINE_NODES}",
+      description =
+          "Addresses of one or more nodes; the others are discovered. Default: "
+              + "$$BOWLINE_NODES.")
+  @Nullable List<String> nodes;
+
+  @Option(
+      names = "--tls",
+      scope = ScopeType.INHERIT,
+      paramLabel = "DIR",
+      defaultValue = "${env:BOWLINE_TLS}",
+      description = "Directory with tls.crt, tls.key and ca.crt. Default: $$BOWLINE_TLS.")
+  @Nullable Path tls;
+
+  @Option(names = "--plaintext", scope = ScopeType.INHERIT, description = "Connect without TLS.")
+  boolean plaintext;
+
+  @Option(
+      names = "--group",
+      scope = ScopeType.INHERIT,
+      description = "Group ID. Required to act on a group if the nodes host several.")
+  String group = "";
+
+  @Option(
+      names = "--only",
+      scope = ScopeType.INHERIT,
+      description =
+          "Contact only the nodes in --nodes, and send requests to the first instead of"
+              + " the leader.")
+  boolean only;
+
+  @Option(
+      names = "--output",
+      scope = ScopeType.INHERIT,
+      description = "Output format: table, or json (one object per line).")
+  Format output = Format.table;
+
+  @Spec(Spec.Target.MIXEE)
+  CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  CommandLine.ParameterException usageError(String why) {
+    return new CommandLine.ParameterException(spec.commandLine(), why);
+  }
+
+  List<String> nodes() {
+    if (nodes == null || nodes.isEmpty()) {
+      throw usageError("no nodes specified: pass --nodes HOST:PORT or set BOWLINE_NODES");
+    }
+    return nodes;
+  }
+
+  GrpcAdmin connect() {
+    if (plaintext) {
+      return GrpcAdmin.plaintext();
+    } else if (tls == null) {
+      throw usageError("pass either --tls DIR with an admin certificate or --plaintext");
+    }
+    try {
+      return GrpcAdmin.of(
+          Tls.of(tls.resolve("tls.crt"), tls.resolve("tls.key"), tls.resolve("ca.crt")));
+    } catch (ConfigException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    }
+  }
+
+  Survey survey(GrpcAdmin admin) {
+    return only
+        ? Survey.only(admin, nodes(), group, STATUS_TIMEOUT)
+        : Survey.of(admin, nodes(), group, STATUS_TIMEOUT);
+  }
+
+  boolean isJson() {
+    return output == Format.json;
+  }
+
+  /** Prints to standard error, so that standard output contains only results. */
+  void printProgress(String line) {
+    Terminal.printError(spec, line);
+  }
+
+  /** Prints the outcome and returns its exit code. */
+  int printOutcome(AdminOutcome outcome) {
+    String reason = outcome.getReason().isEmpty() ? "" : " " + outcome.getReason();
+    Terminal.println(
+        isJson()
+            ? LiveView.json(outcome)
+            : outcome.getKind().name().toLowerCase(Locale.ROOT)
+                + reason
+                + ": "
+                + outcome.getMessage());
+    return switch (outcome.getKind()) {
+      case DONE -> DONE;
+      case REFUSED ->
+          outcome.getReason().equals(AdminRequestRunner.NO_ANSWER) ? UNREACHABLE : REFUSED;
+      default -> UNKNOWN;
+    };
+  }
+}

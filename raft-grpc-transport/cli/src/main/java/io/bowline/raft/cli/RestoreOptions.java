@@ -1,0 +1,87 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * Options for a group that is restored from a backup. Also manages the receipt file that prevents
+ * restoring the same group twice.
+ */
+final class RestoreOptions {
+  @Option(names = "--cluster", required = true, description = "Cluster ID of the new group.")
+  String cluster = "";
+
+  @Option(names = "--session-seconds", description = "Seconds after which an idle session expires.")
+  long sessionSeconds =
+      Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos()).toSeconds();
+
+  @Option(names = "--sessions", description = "Maximum number of sessions.")
+  int sessions = GroupSettings.defaults().maxSessions();
+
+  @Option(names = "--lease-millis", description = "Maximum lease duration; 0 disables leases.")
+  long leaseMillis;
+
+  GroupSettings settings() {
+    return new GroupSettings(
+        TimeUnit.SECONDS.toNanos(sessionSeconds),
+        sessions,
+        GroupSettings.defaults().maxRepliesPerSession(),
+        TimeUnit.MILLISECONDS.toNanos(leaseMillis),
+        Membership.FEATURE_LEVEL);
+  }
+
+  AdminRequest request(String group) {
+    GroupSettings requested = settings();
+    AdminRequest.Builder request = AdminRequest.newBuilder().setGroup(group);
+    request
+        .getRestoreBuilder()
+        .setCluster(cluster)
+        .getSettingsBuilder()
+        .setSessionLifetimeNanos(requested.sessionLifetimeNanos())
+        .setMaxSessions(requested.maxSessions())
+        .setMaxRepliesPerSession(requested.maxRepliesPerSession())
+        .setMaxReplyBytes(requested.maxReplyBytes())
+        .setLeaseBoundNanos(requested.leaseBoundNanos())
+        .setFeatureLevel(requested.featureLevel())
+        .setApplicationLevel(requested.applicationLevel());
+    return request.build();
+  }
+
+  /**
+   * The receipt is stored next to the backup, because a node cannot detect a restore on another
+   * node.
+   */
+  private Path receipt(Path backup, String group) {
+    return Path.of(backup + "." + cluster + "." + group + ".restored");
+  }
+
+  /** Returns an error message if the backup was already restored as this group, otherwise null. */
+  @Nullable String duplicateRestoreError(Path backup, String group) {
+    Path receipt = receipt(backup, group);
+    return Files.exists(receipt)
+        ? backup
+            + " was restored as this cluster and group before. Restoring it again would "
+            + "create a second group with the same name. Join this node to the existing "
+            + "group or, if that group is gone, delete "
+            + receipt
+        : null;
+  }
+
+  void writeReceipt(Path backup, String group, String where, Consumer<String> warning) {
+    try {
+      Files.writeString(receipt(backup, group), where + "\n");
+    } catch (IOException e) {
+      warning.accept(
+          "cannot write the receipt file, so a duplicate restore will not be detected: " + e);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.bowline.raft.cli;
+
+import com.google.gson.Gson;
+import io.bowline.raft.storage.Identity;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** The named values that make up a command's result, printed as text or as one line of JSON. */
+final class ResultFields {
+  private static final Gson GSON = new Gson();
+
+  private final Map<String, Object> fields = new LinkedHashMap<>();
+
+  /** Starts a result with the identity fields of a data directory. */
+  static ResultFields of(Identity identity) {
+    return new ResultFields()
+        .add("node", identity.node())
+        .add("group", identity.group())
+        .add("cluster", identity.cluster())
+        .add("incarnation", identity.incarnation())
+        .add("state", identity.founding().state().name().toLowerCase(Locale.ROOT));
+  }
+
+  ResultFields add(String name, Object value) {
+    boolean isPlain = value instanceof Number || value instanceof Boolean;
+    fields.put(name, isPlain ? value : value.toString());
+    return this;
+  }
+
+  /** Prints all fields on one line in either format. */
+  void printLine(boolean json) {
+    if (json) {
+      print(true);
+    } else {
+      List<String> pairs = new ArrayList<>();
+      fields.forEach((name, value) -> pairs.add(name + " " + value));
+      Terminal.println(String.join("  ", pairs));
+    }
+  }
+
+  void print(boolean json) {
+    if (json) {
+      Terminal.println(GSON.toJson(fields));
+    } else {
+      fields.forEach(
+          (name, value) -> Terminal.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
+    }
+  }
+}

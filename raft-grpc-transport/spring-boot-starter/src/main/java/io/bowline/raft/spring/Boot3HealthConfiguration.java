@@ -1,0 +1,20 @@
+package io.bowline.raft.spring;
+
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/** Registers the {@code bowline} health indicator on Spring Boot 3. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(HealthIndicator.class)
+class Boot3HealthConfiguration {
+  @Bean
+  @ConditionalOnMissingBean(name = "bowlineHealthIndicator")
+  HealthIndicator bowlineHealthIndicator(GroupHealth group) {
+    return () ->
+        (group.isServing() ? Health.up() : Health.down()).withDetails(group.details()).build();
+  }
+}

@@ -1,0 +1,118 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.RunReport;
+import io.bowline.raft.testkit.SimulatedRun;
+import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.campaign.Regression;
+import io.bowline.raft.testkit.campaign.Shrinker;
+import io.bowline.raft.testkit.picture.RunPicture;
+import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports a simulation failure with its replay command and, on request, a shrunk plan, a regression
+ * test and an HTML timeline.
+ */
+final class FailureReporter {
+  private final @Nullable Path html;
+  private final boolean shrink;
+  private final Path output;
+
+  FailureReporter(@Nullable Path html, boolean shrink, Path output) {
+    this.html = html;
+    this.shrink = shrink;
+    this.output = output;
+  }
+
+  /** Replays a plan and returns the exit code. */
+  int replay(RunPlan plan) throws IOException {
+    RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
+    SimulationFailure failure = report.failure();
+    System.out.println(
+        String.format(
+            Locale.ROOT,
+            "seed 0x%X: %d nodes, %d clients, %d operations, %.3f simulated s, %,d events, hash"
+                + " %016x",
+            report.seed(),
+            report.nodes(),
+            report.clients(),
+            report.operations(),
+            report.simulatedNanos() / 1e9,
+            report.events(),
+            report.hash()));
+    if (failure == null) {
+      System.out.println("all checks passed");
+      writeTimeline(plan, report);
+      return 0;
+    }
+    reportFailure(
+        new CampaignFailure(
+            plan, failure.check(), failure.step(), String.valueOf(failure.getMessage())));
+    return 1;
+  }
+
+  /** Prints a failure, then shrinks and draws it if the options ask for that. */
+  void reportFailure(CampaignFailure failure) throws IOException {
+    System.out.println(failure.message().stripTrailing());
+    if (failure.plan().schedule() == null) {
+      System.out.println("replay   " + ReplayArguments.commandFor(failure));
+    }
+    CampaignFailure smallest = shrink ? shrinkAndSave(failure) : failure;
+    if (html != null && !failure.check().equals(CampaignFailure.UNCAUGHT)) {
+      writeTimeline(smallest.plan(), new SimulatedRun(smallest.plan(), RunObserver.NONE).run());
+    }
+  }
+
+  private CampaignFailure shrinkAndSave(CampaignFailure failure) throws IOException {
+    Shrinker.Shrunk shrunk =
+        new Shrinker(failure, line -> System.err.print("\r\u001b[K" + line)).shrink();
+    System.err.println();
+    if (!shrunk.reproduced()) {
+      System.out.println("shrunk   no: the recorded faults alone do not reproduce the failure");
+      return failure;
+    }
+    RunPlan plan = shrunk.failure().plan();
+    Path file =
+        output.resolve(
+            String.format(Locale.ROOT, "%s-%X.plan", failure.check(), failure.plan().seed()));
+    Files.createDirectories(output);
+    Files.writeString(file, PlanFile.format(plan));
+    int faultCount = plan.schedule() == null ? 0 : plan.schedule().strikes().size();
+    System.out.println(
+        String.format(
+            Locale.ROOT,
+            "shrunk   by %d replays from %d faults to %d, %d nodes, %d clients%nreplay   simulate"
+                + " --replay %s",
+            shrunk.replays(),
+            shrunk.strikesBefore(),
+            faultCount,
+            plan.nodes(),
+            plan.clients(),
+            file));
+    System.out.println(shrunk.failure().message());
+    System.out.println();
+    System.out.print(Regression.testMethod(shrunk.failure()));
+    return shrunk.failure();
+  }
+
+  private void writeTimeline(RunPlan plan, RunReport report) throws IOException {
+    Path file = html;
+    if (file != null) {
+      RunPicture picture = new RunPicture(report.nodes(), report.clients());
+      RunReport drawn = new SimulatedRun(plan, picture).run();
+      if (drawn.hash() != report.hash()) {
+        throw new IllegalStateException(
+            "the run recorded for the timeline has a different hash than the replay");
+      }
+      picture.write(file, String.format(Locale.ROOT, "Bowline, seed 0x%X", plan.seed()));
+      System.out.println("timeline " + file);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.simulation.FaultArea;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Parses and formats {@code --replay} arguments. */
+final class ReplayArguments {
+  private ReplayArguments() {}
+
+  /** Reads the argument as a plan file if that file exists, and as a seed otherwise. */
+  static RunPlan plan(String argument, int nodes, Set<FaultArea> areas, CommandSpec spec)
+      throws IOException {
+    Path file = Path.of(argument);
+    try {
+      if (Files.isRegularFile(file)) {
+        return PlanFile.parse(Files.readString(file));
+      }
+      return RunPlan.of(Long.decode(argument)).withNodes(nodes).withAreas(areas);
+    } catch (NumberFormatException e) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(),
+          "--replay=" + argument + " is neither a seed such as 0x5DEE nor an existing file");
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(), "--replay=" + argument + ": " + e.getMessage());
+    }
+  }
+
+  /** Returns the command that reproduces a failure. */
+  static String commandFor(CampaignFailure failure) {
+    RunPlan plan = failure.plan();
+    StringBuilder line = new StringBuilder("simulate --replay ");
+    line.append(String.format(Locale.ROOT, "0x%X", plan.seed()));
+    if (plan.nodes() != 0) {
+      line.append(" --nodes ").append(plan.nodes());
+    }
+    if (plan.areas().size() < FaultArea.values().length) {
+      line.append(" --only ");
+      line.append(String.join(",", plan.areas().stream().map(FaultArea::name).toList()));
+    }
+    return line.toString().replace("_", "-");
+  }
+}

@@ -1,0 +1,112 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.campaign.MutantCompiler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Many mutants compiled into one set of classes, each disabled until {@link MutantSwitch} enables
+ * it. One warm JVM can then test them all, which avoids the JIT compilation that dominates a short
+ * campaign. Read-only once compiled, and shared between threads.
+ */
+final class SwitchableMutants {
+  private final Path classes;
+  private final Map<String, Integer> numbers = new LinkedHashMap<>();
+
+  private final Set<String> requestedKeys = new TreeSet<>();
+
+  private SwitchableMutants(Path classes) {
+    this.classes = classes;
+  }
+
+  /** Compiles the mutants together, skipping any that overlap another or do not compile. */
+  static SwitchableMutants compile(Path root, Path classes, List<Mutant> mutants)
+      throws IOException {
+    BugHunter.delete(classes);
+    SwitchableMutants all = new SwitchableMutants(classes);
+    Map<String, List<Mutant>> files = new LinkedHashMap<>();
+    for (Mutant mutant : mutants) {
+      files.computeIfAbsent(mutant.file(), file -> new ArrayList<>()).add(mutant);
+      all.requestedKeys.add(mutant.key());
+    }
+    int before = 0;
+    try (MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath())) {
+      for (Map.Entry<String, List<Mutant>> file : files.entrySet()) {
+        String text = Files.readString(root.resolve(file.getKey()));
+        all.add(compiler, file.getKey(), text, file.getValue(), before);
+        before += file.getValue().size();
+      }
+    }
+    return all;
+  }
+
+  private void add(
+      MutantCompiler compiler, String file, String text, List<Mutant> mutants, int before)
+      throws IOException {
+    Map<Mutant, Integer> included = new LinkedHashMap<>();
+    for (Mutant mutant : mutants) {
+      if (included.keySet().stream().noneMatch(mutant::overlaps)) {
+        included.put(mutant, before + included.size() + 1);
+      }
+    }
+    if (!compiles(compiler, file, text, included)) { // retry singly: an edit may drop a declaration
+      Map<Mutant, Integer> all = included;
+      included = new LinkedHashMap<>();
+      for (Map.Entry<Mutant, Integer> next : all.entrySet()) {
+        included.put(next.getKey(), next.getValue());
+        if (!compiles(compiler, file, text, included)) {
+          included.remove(next.getKey());
+        }
+      }
+      compiles(compiler, file, text, included);
+    }
+    included.forEach((mutant, number) -> numbers.put(mutant.key(), number));
+  }
+
+  private boolean compiles(
+      MutantCompiler compiler, String file, String text, Map<Mutant, Integer> included)
+      throws IOException {
+    List<Mutant> lastToFirst = new ArrayList<>(included.keySet());
+    lastToFirst.sort(Comparator.comparingInt(Mutant::start).reversed());
+    String all = text;
+    for (Mutant mutant : lastToFirst) {
+      all = mutant.applySwitchable(all, included.getOrDefault(mutant, 0));
+    }
+    return compiler.compile(Map.of(file, all), classes).isEmpty();
+  }
+
+  Path classes() {
+    return classes;
+  }
+
+  /** Returns the mutant's switch number, or 0 if it must be compiled separately. */
+  int number(Mutant mutant) {
+    return numbers.getOrDefault(mutant.key(), 0);
+  }
+
+  /** Returns the keys of all requested mutants, including skipped ones. */
+  Set<String> requestedKeys() {
+    return requestedKeys;
+  }
+
+  /** Returns the keys of the compiled mutants. */
+  Set<String> keys() {
+    return new TreeSet<>(numbers.keySet());
+  }
+
+  /** Returns the keys for a comma-separated list of switch numbers. */
+  Set<String> keys(String numberList) {
+    Set<String> some = Set.of(numberList.split(",", -1));
+    Set<String> keys = keys();
+    keys.removeIf(key -> !some.contains(String.valueOf(numbers.get(key))));
+    return keys;
+  }
+}

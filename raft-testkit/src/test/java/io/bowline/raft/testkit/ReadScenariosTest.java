@@ -1,0 +1,173 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.faults.LeadershipFault;
+import io.bowline.raft.testkit.faults.NetworkFault;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests each read mode when the leader is unreachable or has crashed. The election timeout is one
+ * second.
+ */
+class ReadScenariosTest {
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  private final SimulatedCluster cluster = SimulatedCluster.of(3);
+  private final SimulatedService<String, String> diary =
+      cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+  private final NodeId leader = cluster.leader();
+  private final NodeId follower = cluster.followers().get(0);
+
+  private int slot(NodeId node) {
+    return cluster.cluster().slot(node);
+  }
+
+  private long now() {
+    return cluster.cluster().simulation().now();
+  }
+
+  private Outcome.Committed<String> write(String entry) {
+    return (Outcome.Committed<String>) diary.tryToWrite(entry);
+  }
+
+  private Outcome<String> readAt(NodeId node, ReadMode mode) {
+    return diary.at(node).tryToRead("", mode);
+  }
+
+  private static String reply(Outcome<String> outcome) {
+    assertThat(outcome).isInstanceOf(Outcome.Committed.class);
+    return ((Outcome.Committed<String>) outcome).reply();
+  }
+
+  private static Outcome.NotCommitted<String> assertRefused(
+      Outcome<String> outcome, Class<? extends Refusal> why) {
+    assertThat(outcome).isInstanceOf(Outcome.NotCommitted.class);
+    Outcome.NotCommitted<String> not = (Outcome.NotCommitted<String>) outcome;
+    assertThat(not.refusal()).isInstanceOf(why);
+    return not;
+  }
+
+  private void enableLeases() {
+    cluster.change(
+        new MemberChange.Settings(
+            ClusterSettings.withLeases(GroupSettings.defaults(), ELECTION_TIMEOUT.toNanos())));
+    write("rain");
+    cluster.letPass(ELECTION_TIMEOUT);
+  }
+
+  /** Covers the bug reported as KAFKA-20514. */
+  @Test
+  void partitionedFollowerServesOnlyReadsThatTolerateItsStaleness() {
+    Outcome.Committed<String> rain = write("rain");
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).isEqualTo("rain");
+    cluster.cluster().network().block(slot(follower), slot(leader), true);
+    cluster.cluster().network().block(slot(leader), slot(follower), true);
+    Outcome.Committed<String> sun = write("sun");
+
+    long before = now();
+    assertRefused(readAt(follower, ReadMode.anyMember()), Refusal.Unconfirmed.class);
+    assertThat(now() - before).isLessThan(ELECTION_TIMEOUT.toNanos() * 12 / 10);
+    assertThat(reply(readAt(follower, ReadMode.atMostOld(ELECTION_TIMEOUT.multipliedBy(5)))))
+        .isEqualTo("rain");
+    assertThat(readAt(follower, ReadMode.atMostOld(ELECTION_TIMEOUT)))
+        .isInstanceOf(Outcome.NotCommitted.class);
+    assertThat(reply(readAt(follower, ReadMode.atLeast(rain)))).isEqualTo("rain");
+    assertThat(
+            assertRefused(readAt(follower, ReadMode.atLeast(sun)), Refusal.NotYet.class).refusal())
+        .isEqualTo(new Refusal.NotYet(sun.index(), rain.index()));
+
+    cluster.cluster().network().heal();
+    cluster.settle();
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).contains("sun");
+  }
+
+  @Test
+  void followerReturnsLeaderHintWhenReadIndexRequestsAreLost() {
+    write("rain");
+    cluster.strike(new NetworkFault.HalfOpen(follower, leader));
+
+    assertThat(
+            assertRefused(readAt(follower, ReadMode.anyMember()), Refusal.Unconfirmed.class)
+                .leader())
+        .isEqualTo(leader);
+  }
+
+  @Test
+  void followerReadSucceedsAcrossLeaderChange() {
+    write("rain");
+    cluster.settle();
+    cluster.crash(leader);
+    cluster.cluster().network().resetDeadConnections();
+
+    assertThat(reply(readAt(follower, ReadMode.anyMember()))).isEqualTo("rain");
+  }
+
+  @Test
+  @SuppressWarnings("unchecked") // The node runs a Diary.
+  void followerAtCapacityRejectsFollowerReadAsOverloaded() {
+    write("rain");
+    RaftNode<String, String> node =
+        (RaftNode<String, String>)
+            Objects.requireNonNull(cluster.cluster().node(slot(follower)).node());
+    CompletableFuture<Outcome<String>> last = node.read("", ReadMode.anyMember());
+    while (!last.isDone()) {
+      last = node.read("", ReadMode.anyMember());
+    }
+
+    assertRefused(last.join(), Refusal.Overloaded.class);
+    assertRefused(node.read("").join(), Refusal.NotLeader.class);
+  }
+
+  @Test
+  void isolatedLeaderServesLeaseReadsUntilExpiry() {
+    enableLeases();
+
+    cluster.isolate(leader);
+
+    assertThat(reply(readAt(leader, ReadMode.lease()))).isEqualTo("rain");
+    write("sun");
+    assertThat(readAt(leader, ReadMode.lease())).isInstanceOf(Outcome.NotCommitted.class);
+  }
+
+  @Test
+  void restartedVoterHonoursLeaseGrant() {
+    enableLeases();
+
+    cluster.strike(new LeadershipFault.StartInPromise(follower));
+    cluster.letPass(ELECTION_TIMEOUT.multipliedBy(6));
+
+    assertThat(cluster.leader()).isNotEqualTo(leader);
+    assertThat(cluster.cluster().simulation().marks().seen())
+        .containsKey(ReadCoverage.PROMISE_OUTLIVED_ITS_PROCESS.text());
+  }
+
+  @Test
+  void detectsStaleLeaseReadWhenClockDriftExceedsBound() {
+    enableLeases();
+    cluster.isolate(leader);
+
+    // Suspend the clock directly, so that the checkers do not excuse the stale read.
+    cluster.cluster().node(slot(leader)).clock().suspend(20 * ELECTION_TIMEOUT.toNanos(), now());
+    write("sun");
+
+    assertThatThrownBy(() -> readAt(leader, ReadMode.lease()))
+        .isInstanceOf(SimulationFailure.class)
+        .hasMessageContainingAll("LINEARIZABLE", "Lease");
+  }
+}

@@ -1,0 +1,79 @@
+package io.bowline.raft.testkit;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchRule;
+import io.bowline.raft.testkit.checks.CheckerFixture;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests that no testkit package depends on a package in a higher layer. */
+class TestkitLayeringTest {
+  private static final String TESTKIT = "io.bowline.raft.testkit";
+
+  /** The layers, lowest first. The empty name is the top-level package. */
+  private static final List<String> LAYERS =
+      List.of(
+          "linearizability",
+          "simulation",
+          "disk",
+          "network",
+          "service",
+          "checks",
+          "cluster",
+          "groups",
+          "faults",
+          "",
+          "picture",
+          "campaign",
+          "jqwik",
+          "junit");
+
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .importPackages(TESTKIT);
+
+  /** Returns the index of the class's layer, or -1 for a class outside the testkit. */
+  private static int layerIndex(JavaClass c) {
+    String name = c.getPackageName();
+    if (!name.equals(TESTKIT) && !name.startsWith(TESTKIT + ".")) {
+      return -1;
+    }
+    String layer = name.substring(TESTKIT.length()).replaceFirst("^\\.", "").split("\\.", 2)[0];
+    assertThat(LAYERS).as("layer of package %s", name).contains(layer);
+    return LAYERS.indexOf(layer);
+  }
+
+  private static ArchRule noUpwardDependencies(String layer) {
+    int layerIndex = LAYERS.indexOf(layer);
+    return noClasses()
+        .that(describe("are in layer '" + layer + "'", c -> layerIndex(c) == layerIndex))
+        .should()
+        .dependOnClassesThat(describe("are in a higher layer", c -> layerIndex(c) > layerIndex));
+  }
+
+  @Test
+  void noLayerDependsOnHigherLayer() {
+    LAYERS.forEach(layer -> noUpwardDependencies(layer).check(CLASSES));
+  }
+
+  /**
+   * Proves that the rule can fail, using a test helper in {@code checks} that depends on {@code
+   * cluster}.
+   */
+  @Test
+  void detectsUpwardDependency() {
+    JavaClasses helper = new ClassFileImporter().importClasses(CheckerFixture.class);
+
+    assertThat(noUpwardDependencies("checks").evaluate(helper).getFailureReport().getDetails())
+        .isNotEmpty()
+        .allMatch(line -> line.contains("NodeSettings"));
+  }
+}

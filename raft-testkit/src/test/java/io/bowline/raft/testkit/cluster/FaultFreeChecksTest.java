@@ -1,0 +1,207 @@
+package io.bowline.raft.testkit.cluster;
+
+import static io.bowline.raft.testkit.checks.CheckerFixture.assertViolation;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Kind;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.time.Duration;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the checks of fault-free phases detect violations and accept correct behaviour. */
+class FaultFreeChecksTest {
+  private static final Duration FAST_REPLY = Duration.ofMillis(1);
+  private static final Duration HEARTBEAT = Duration.ofMillis(100);
+
+  private final Simulation simulation = new Simulation(23);
+  private final Cluster cluster =
+      new Cluster(simulation, ClusterSettings.faultFree(3, 1), new Ledger());
+
+  private void enterFaultFreePhase() {
+    cluster.start();
+    simulation.run(Duration.ofSeconds(5));
+    cluster.faultFreePhases().begin();
+    while (!cluster.faultFreePhases().isActive()) {
+      simulation.run(FAST_REPLY);
+      assertThat(simulation.now()).isLessThan(20_000_000_000L);
+    }
+  }
+
+  private int follower() {
+    return (cluster.leaderSlot() + 1) % 3;
+  }
+
+  private void cutOff(int slot) {
+    for (int other = 0; other < 3; other++) {
+      if (other != slot) {
+        cluster.network().blockPermanently(slot, other);
+        cluster.network().blockPermanently(other, slot);
+      }
+    }
+  }
+
+  private FaultFreeCallListener.TrackedCall startRead(int slot) {
+    return Objects.requireNonNull(cluster.history().trackIfFaultFree(Kind.READ, slot));
+  }
+
+  private void completeReadAfter(Duration after) {
+    FaultFreeCallListener.TrackedCall asked = startRead(cluster.leaderSlot());
+    simulation.run(after);
+    asked.ended(new Outcome.Committed<>(new FoundingId(0, 0), 1, "it"));
+  }
+
+  @Test
+  void detectsUnjustifiedRefusal() {
+    enterFaultFreePhase();
+    Outcome<?> overloaded =
+        new Outcome.NotCommitted<>(new Refusal.Overloaded("maxWaitingReads", 8, 8), null);
+    Outcome<?> elsewhere =
+        new Outcome.NotCommitted<>(new Refusal.NotLeader(), cluster.id(cluster.leaderSlot()));
+
+    startRead(follower()).ended(elsewhere);
+
+    assertViolation("CALM_SERVES", () -> startRead(follower()).ended(overloaded));
+    assertViolation("CALM_SERVES", () -> startRead(cluster.leaderSlot()).ended(elsewhere));
+    assertViolation("CALM_SERVES", () -> startRead(follower()).ended(new Outcome.Unknown<>("")));
+  }
+
+  @Test
+  void allowsFairShareRefusalOnlyAbove80PercentOfLimit() {
+    enterFaultFreePhase();
+    for (int i = 0; i < 40; i++) {
+      cluster.history().invoked(cluster.leaderSlot(), true, new Prng(i));
+    }
+
+    startRead(cluster.leaderSlot()).ended(overloaded("fair share of maxWaitingReads", 50));
+
+    assertViolation(
+        "CALM_SERVES",
+        () -> startRead(cluster.leaderSlot()).ended(overloaded("maxWaitingReads", 50)));
+    assertViolation(
+        "CALM_SERVES",
+        () ->
+            startRead(cluster.leaderSlot()).ended(overloaded("fair share of maxWaitingReads", 60)));
+  }
+
+  private static Outcome<?> overloaded(String limit, long allowed) {
+    return new Outcome.NotCommitted<>(new Refusal.Overloaded(limit, allowed, 40), null);
+  }
+
+  @Test
+  void allowsOverloadConfirmedByCallCount() {
+    enterFaultFreePhase();
+    Outcome<?> overloaded =
+        new Outcome.NotCommitted<>(new Refusal.Overloaded("maxWaitingReads", 2, 2), null);
+    for (int i = 0; i < 2; i++) {
+      cluster.history().invoked(cluster.leaderSlot(), true, new Prng(i));
+    }
+
+    startRead(cluster.leaderSlot()).ended(overloaded);
+  }
+
+  @Test
+  void detectsCallDelayedByHeartbeatInterval() {
+    enterFaultFreePhase();
+    completeReadAfter(FAST_REPLY);
+
+    assertViolation("CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
+  }
+
+  @Test
+  void detectsCallThatNeverCompletes() {
+    enterFaultFreePhase();
+    startRead(cluster.leaderSlot());
+    simulation.run(HEARTBEAT);
+
+    assertViolation("CALM_IN_TIME", cluster.faultFreePhases()::end);
+  }
+
+  @Test
+  void ignoresCallThatCompletesAfterPhaseEnds() {
+    enterFaultFreePhase();
+    FaultFreeCallListener.TrackedCall asked = startRead(cluster.leaderSlot());
+    simulation.run(FAST_REPLY);
+    cluster.faultFreePhases().end();
+
+    asked.ended(new Outcome.Unknown<>("a fault was injected"));
+
+    assertThat(cluster.history().trackIfFaultFree(Kind.READ, 0)).isNull();
+  }
+
+  @Test
+  void detectsHighMedianLatency() {
+    enterFaultFreePhase();
+    for (int i = 0; i < 200; i++) {
+      completeReadAfter(Duration.ofMillis(10)); // Within the limit for a single call.
+    }
+
+    assertViolation("CALM_MEDIAN", cluster.faultFreePhases()::end);
+  }
+
+  @Test
+  void detectsCampaignDespiteHealthyLeader() {
+    Message startRead = new Message.PreVote(cluster.id(0), 9, new EntryId(9, 9));
+    cluster
+        .faultFreePhases()
+        .stabilityChecks()
+        .sent(0, 1, startRead); // Allowed before the phase begins.
+    enterFaultFreePhase();
+
+    assertViolation(
+        "CALM_NO_CAMPAIGN",
+        () -> cluster.faultFreePhases().stabilityChecks().sent(0, 1, startRead));
+  }
+
+  @Test
+  void detectsLeaderStepDown() {
+    cluster.faultFreePhases().leadershipLost(0, 1);
+    enterFaultFreePhase();
+
+    assertViolation("CALM_LEADER_STAYS", () -> cluster.faultFreePhases().leadershipLost(0, 1));
+  }
+
+  @Test
+  void detectsUnprovokedStepDownBeforeNodesSettle() {
+    cluster.start();
+    simulation.run(Duration.ofSeconds(5));
+    long term = simulation.marks().newestTerm;
+    cluster.faultFreePhases().begin();
+    cutOff(follower()); // Prevents the nodes from settling.
+    cluster.faultFreePhases().leadershipLost(0, term); // Allowed: faults were recent.
+    simulation.run(Duration.ofMillis(2_500));
+
+    cluster.faultFreePhases().leadershipLost(0, term - 1); // Allowed: a higher term exists.
+
+    assertViolation("CALM_LEADER_STAYS", () -> cluster.faultFreePhases().leadershipLost(0, term));
+  }
+
+  @Test
+  void detectsLaggingFollower() {
+    enterFaultFreePhase();
+    simulation.run(Duration.ofSeconds(5));
+    cluster.node(follower()).crash();
+
+    assertViolation("CALM_KEEPS_UP", () -> simulation.run(Duration.ofSeconds(5)));
+  }
+
+  @Test
+  void allowsNodeWithCorruptDiskToLag() {
+    enterFaultFreePhase();
+    int follower = follower();
+    cluster.node(follower).crash();
+    cluster.protocol().markCorrupted(follower);
+
+    simulation.run(Duration.ofSeconds(5));
+
+    assertThat(cluster.faultFreePhases().isActive()).isTrue();
+  }
+}

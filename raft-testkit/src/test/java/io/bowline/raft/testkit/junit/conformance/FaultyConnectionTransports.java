@@ -1,0 +1,206 @@
+package io.bowline.raft.testkit.junit.conformance;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.LocalNode;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Faulty transports that each violate a rule about handshakes, peer identity or reconnecting. */
+final class FaultyConnectionTransports {
+  private FaultyConnectionTransports() {}
+
+  static final class AltersHandshakeNumber extends LoopbackTransport {
+    AltersHandshakeNumber(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    void deliverHandshake(LoopbackLink link, GroupWord word) {
+      GroupWord delivered = word;
+      if (word instanceof GroupWord.Answer a) {
+        delivered = new GroupWord.Answer(a.group(), a.number() + 1, a.self(), a.remembered());
+      }
+      super.deliverHandshake(link, delivered);
+    }
+  }
+
+  static final class IgnoresClusterId extends LoopbackTransport {
+    IgnoresClusterId(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    @Nullable String refusal(NodeId expected, LocalNode one, LocalNode other) {
+      return expected.equals(other.node()) ? null : super.refusal(expected, one, other);
+    }
+  }
+
+  static final class DoesNotLogRefusals extends LoopbackTransport {
+    DoesNotLogRefusals(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean logsRefusals() {
+      return false;
+    }
+  }
+
+  static final class DoesNotLogDialerRefusals extends LoopbackTransport {
+    DoesNotLogDialerRefusals(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    void refused(LoopbackLink link, String reason) {
+      if (!link.isDialled()) {
+        super.refused(link, reason);
+      }
+    }
+  }
+
+  static final class NeverRetriesHandshake extends LoopbackTransport {
+    NeverRetriesHandshake(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean retriesRefusedLink(boolean notServed) {
+      return notServed;
+    }
+  }
+
+  static final class IgnoresNodeId extends LoopbackTransport {
+    IgnoresNodeId(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    @Nullable String refusal(NodeId expected, LocalNode one, LocalNode other) {
+      return super.refusal(other.node(), one, other);
+    }
+  }
+
+  static final class IgnoresCloseGroup extends LoopbackTransport {
+    IgnoresCloseGroup(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void closeGroup(GroupId group) {}
+  }
+
+  static final class DialsOnce extends LoopbackTransport {
+    private final boolean redialsAfterCleanClose;
+
+    DialsOnce(LoopbackNet net, @Nullable String address, boolean redialsAfterCleanClose) {
+      super(net, address);
+      this.redialsAfterCleanClose = redialsAfterCleanClose;
+    }
+
+    @Override
+    boolean redials(LoopbackConnection ended) {
+      return ended.wasCut() != redialsAfterCleanClose;
+    }
+  }
+
+  static final class SkipsAdmissionCheck extends LoopbackTransport {
+    SkipsAdmissionCheck(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean requiresAdmission() {
+      return false;
+    }
+  }
+
+  static final class RoutesByNodeIdOnly extends LoopbackTransport {
+    RoutesByNodeIdOnly(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean leadsTo(LoopbackLink link, Peer to) {
+      return link.admitted() != null && to.id().equals(link.peer());
+    }
+  }
+
+  static final class KeepsOldStream extends LoopbackTransport {
+    KeepsOldStream(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    void admitted(LoopbackLink link, Peer peer) {}
+  }
+
+  static final class IgnoresReset extends LoopbackTransport {
+    IgnoresReset(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void reset(GroupId group, Peer peer, String reason) {}
+  }
+
+  static final class ResetsByNodeIdOnly extends LoopbackTransport {
+    ResetsByNodeIdOnly(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void reset(GroupId group, Peer peer, String reason) {
+      super.reset(
+          group,
+          new Peer(peer.id(), TransportTestHost.replicaState(peer.id(), 1).incarnation()),
+          reason);
+    }
+  }
+
+  /**
+   * Ignores Hello messages on connections whose peers tried to send before this transport opened
+   * its first group.
+   */
+  static final class ForgetsHellos extends LoopbackTransport {
+    private final long sendsAtStart = net.sends.get();
+    private volatile @Nullable List<LoopbackConnection> forgotten;
+
+    ForgetsHellos(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean retriesRefusedLink(boolean notServed) {
+      return !notServed;
+    }
+
+    @Override
+    public void openGroup(GroupId group) {
+      if (forgotten == null) {
+        forgotten = net.sends.get() > sendsAtStart ? List.copyOf(accepted) : List.of();
+      }
+      super.openGroup(group);
+    }
+
+    @Override
+    boolean deliversHello(LoopbackConnection connection) {
+      List<LoopbackConnection> lost = forgotten;
+      return lost == null || !lost.contains(connection);
+    }
+  }
+
+  static final class DialsFirstAddressOnly extends LoopbackTransport {
+    DialsFirstAddressOnly(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    String chooseAddress(List<String> addresses, int attempt) {
+      return addresses.get(0);
+    }
+  }
+}

@@ -1,0 +1,38 @@
+package io.bowline.raft.testkit.junit.conformance;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import org.jspecify.annotations.Nullable;
+
+/** A loopback transport that also supports host messages. */
+@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
+class HostMessageLoopbackTransport extends LoopbackTransport {
+  HostMessageLoopbackTransport(LoopbackNet net, @Nullable String address) {
+    super(net, address);
+  }
+
+  /** Returns whether host messages for the peer should use this connection. */
+  boolean routesTo(NodeId peer, LoopbackConnection connection) {
+    return !connection.forEntries && connection.acceptor.node().equals(peer);
+  }
+
+  NodeId senderId(LoopbackConnection on) {
+    return node();
+  }
+
+  @Override
+  public boolean carriesWords() {
+    return true;
+  }
+
+  @Override
+  public boolean tell(NodeId to, Payload message) {
+    for (LoopbackConnection one : dialed) {
+      if (!one.isClosed() && routesTo(to, one)) {
+        one.sendHostMessage(new LoopbackConnection.HostMessage(senderId(one), message));
+        return true;
+      }
+    }
+    return false;
+  }
+}

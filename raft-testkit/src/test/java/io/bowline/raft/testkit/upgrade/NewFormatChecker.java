@@ -1,0 +1,78 @@
+package io.bowline.raft.testkit.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.upgrade.LevelTwo.NewFormat;
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * Watches messages and snapshots for the formats of feature level 2, and fails the simulation if
+ * one appears too early.
+ */
+final class NewFormatChecker implements SimulatedNetwork.Observer {
+  private final Simulation simulation;
+  private final Set<NewFormat> seen = EnumSet.noneOf(NewFormat.class);
+  private long lowestEntry = Long.MAX_VALUE;
+  private boolean allowed;
+
+  NewFormatChecker(Simulation simulation) {
+    this.simulation = simulation;
+  }
+
+  /**
+   * Permits the new formats. Call this just before requesting the level increase that will commit.
+   */
+  void allow() {
+    allowed = true;
+  }
+
+  @Override
+  public void sent(int from, int to, Message message) {
+    if (message instanceof Message.Heartbeat && isStamped(message)) {
+      recordUse(NewFormat.FIELD, from);
+    } else if (message instanceof Message.AppendEntries append) {
+      for (EntryBatch.Cursor entry = append.entries().cursor(); entry.next(); ) {
+        if (entry.type().code() == LevelTwo.ENTRY_TYPE) {
+          lowestEntry = Math.min(lowestEntry, entry.index());
+          recordUse(NewFormat.ENTRY, from);
+        }
+      }
+    }
+  }
+
+  /**
+   * Reads the new heartbeat field by reflection, because this class is compiled against level 1.
+   */
+  private static boolean isStamped(Message heartbeat) {
+    try {
+      return (int) heartbeat.getClass().getMethod(LevelTwo.FIELD).invoke(heartbeat) != 0;
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("the simulation was not loaded from the level 2 build", e);
+    }
+  }
+
+  void checkSnapshots(Machine machine) {
+    if (!seen.contains(NewFormat.SECTION) && machine.anySnapshotContains(LevelTwo.SECTION)) {
+      recordUse(NewFormat.SECTION, machine.slot());
+    }
+  }
+
+  private void recordUse(NewFormat format, int slot) {
+    if (!allowed) {
+      throw simulation.failure(
+          "WAITS_FOR_THE_RAISE",
+          "slot " + slot + " wrote the new " + format + " before the feature level was raised");
+    }
+    seen.add(format);
+  }
+
+  void assertAllUsedAfter(long raiseIndex) {
+    assertThat(seen).containsExactly(NewFormat.values());
+    assertThat(lowestEntry).isGreaterThan(raiseIndex);
+  }
+}
