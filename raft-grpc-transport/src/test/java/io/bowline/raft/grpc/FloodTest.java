@@ -112,10 +112,10 @@ class FloodTest {
   @Test
   void connectionsAndStreamsWithoutHelloAreLimitedAndTimeOut() throws IOException {
     RawHttp2Connection first = floodConnection();
-    RawHttp2Connection greeted = new RawHttp2Connection("127.0.0.67", node.transport.address());
-    open.add(greeted);
-    greeted.openClientStream();
-    greeted.open(REQUESTS);
+    RawHttp2Connection accepted = new RawHttp2Connection("127.0.0.67", node.transport.address());
+    open.add(accepted);
+    accepted.openClientStream();
+    accepted.open(REQUESTS);
     RawHttp2Connection last = first;
     for (int i = 0; i < 1_000; i++) {
       last = floodConnection();

@@ -51,7 +51,7 @@ public final class CompatibilityLevels {
    * Explains why this node is too old for the given levels, or returns null if it supports them.
    */
   public @Nullable String describeUnsupported(
-      public int featureLevel, int applicationLevel, String subject) {
+      int featureLevel, int applicationLevel, String subject) {
     if (featureLevel > Membership.FEATURE_LEVEL) {
       return new NewerFormatException(subject, featureLevel).getMessage();
     }

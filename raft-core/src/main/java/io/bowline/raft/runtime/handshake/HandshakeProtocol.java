@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * (identity 5, 7, 11, 12).
  *
  * <ol>
- *   <li>{@code Hello}: the dialler sends its identity and boot ID.
- *   <li>{@code Answer}: the acceptor sends its own, and the boot ID it remembers for the dialler.
- *   <li>{@code Confirm}: the dialler sends the boot ID it remembers for the acceptor.
+ *   <li>{@code Hello}: the dialer sends its identity and boot ID.
+ *   <li>{@code Answer}: the acceptor sends its own, and the boot ID it remembers for the dialer.
+ *   <li>{@code Confirm}: the dialer sends the boot ID it remembers for the acceptor.
  *   <li>{@code Confirmed}: the acceptor has admitted the link.
  * </ol>
  *
@@ -70,7 +70,7 @@ final class HandshakeProtocol {
   private static final class LinkState {
     final GroupLink link;
 
-    /** The sequence number of the dialler's latest hello. */
+    /** The sequence number of the dialer's latest hello. */
     long number;
 
     /** Whether this node's latest hello or answer described its bootstrap as complete. */
@@ -242,9 +242,8 @@ final class HandshakeProtocol {
 
   void onMessage(GroupLink link, GroupWord message) {
     LinkState state = links.computeIfAbsent(link, LinkState::new);
-    boolean fromDialler =
-        message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;
-    if (fromDialler == link.isDialled()) {
+    boolean fromDialer = message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;
+    if (fromDialer == link.isDialled()) {
       refuse(
           state,
           "handshake message "
@@ -330,7 +329,7 @@ final class HandshakeProtocol {
     }
   }
 
-  // ---- as the dialler
+  // ---- as the dialer
 
   private void onAnswer(LinkState state, GroupWord.Answer answer) {
     DirectoryState remote = answer.self();

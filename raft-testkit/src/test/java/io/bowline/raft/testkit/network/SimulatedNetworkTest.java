@@ -196,7 +196,7 @@ class SimulatedNetworkTest {
   void noMessagePassesOnARefusedConnection() throws IOException {
     Host a = new Host(0, 1);
     Host b = new Host(1, 1);
-    b.refusal = "stranger";
+    b.refusal = "unknown peer";
     simulation.run(SECOND);
 
     assertThat(a.send(heartbeat(0, 1))).isFalse();
