@@ -149,7 +149,7 @@ def begin():
     for node in nodes[1:]:
         node.start('bootstrap')
     leader, _, _ = roles()
-    seen('a group is founded', waits, nodes[0].says('is founded'), nodes[0].says(': started'), leader.says('role=LEADER'))
+    seen('a group is founded', waits, nodes[0].says('bootstrap is complete'), nodes[0].says(': started'), leader.says('role=LEADER'))
     spawn(['prometheus', '--config.file=prometheus.yml', f'--web.listen-address={PROMETHEUS}'], 'prometheus.log')
     for node in nodes:
         threading.Thread(target=load, args=[node], daemon=True).start()
@@ -194,7 +194,7 @@ def lost_nodes():
 def bad_disk():
     _, node, _ = roles()
     slow = node.disk('delay_enter=1500000')
-    seen('a disk stalls', node.says('does not serve'))
+    seen('a disk stalls', node.says('not serving'))
     fires('BowlineSlowDisk')
     slow.terminate()
     slow.wait()
@@ -222,9 +222,9 @@ def mistakes():
     leader, other, _ = roles()
     forget()
     leader.stop(signal.SIGTERM)
-    seen('the leader is shut down', leader.says('hands over'), leader.says(': stopped'))
+    seen('the leader is shut down', leader.says('starting leadership transfer'), leader.says(': stopped'))
     leader.start('bootstrap-or-resume', '--bowline.members.n4=127.0.0.1:7304')
-    seen('a start names other members', leader.says('is not its stored membership'))
+    seen('a start names other members', leader.says('differs from its stored membership'))
     leader.stop()
     shutil.rmtree(WORK / 'data' / leader.id)
     leader.start('bootstrap-or-resume')
