@@ -78,7 +78,7 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "keeps the old log suffix after an overwrite",
               () -> new KeepsOldSuffix(1),
-              "anOverwriteDropsWhatStoodBehindIt",
+              "overwriteTruncatesLaterEntries",
               "overwrittenEntriesNeverReappear",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(

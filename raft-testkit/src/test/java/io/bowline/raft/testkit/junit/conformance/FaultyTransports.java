@@ -101,7 +101,7 @@ final class FaultyTransports {
               "clusterMismatchIsRejectedAndLoggedOnBothSides",
               "rejectedPeerCannotSendUntilHandlerAdmitsIt",
               "dialingSideCanRejectHandshake",
-              "whoAnswersInPlaceOfAnotherIsRefused",
+              "peerWithUnexpectedNodeIdIsRejected",
               "resetClosesAndReconnectsOnlyTargetReplica"),
           faulty(
               "never retries a rejected handshake",
@@ -114,7 +114,7 @@ final class FaultyTransports {
           faulty(
               "does not verify the peer's node ID",
               FaultyConnectionTransports.IgnoresNodeId::new,
-              "whoAnswersInPlaceOfAnotherIsRefused"),
+              "peerWithUnexpectedNodeIdIsRejected"),
           faulty(
               "delivers messages to the wrong group",
               FaultyDeliveryTransports.MixesGroups::new,
