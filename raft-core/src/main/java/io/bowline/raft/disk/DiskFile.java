@@ -15,7 +15,8 @@ public interface DiskFile extends Closeable {
    * #writeUnit}, so a disk can use it without copying.
    */
   static ByteBuffer memory(int bytes) {
-    int alignedBytes = bytes + MOST_UNIT - 1 & -MOST_UNIT; // alignedSlice aligns the end too
+    // Round the size up, because alignedSlice would cut off an unaligned end.
+    int alignedBytes = bytes + MOST_UNIT - 1 & -MOST_UNIT;
     return ByteBuffer.allocateDirect(alignedBytes + MOST_UNIT)
         .alignedSlice(MOST_UNIT)
         .slice(0, bytes)

@@ -100,11 +100,12 @@ final class ReadAheadFile implements DiskFile {
     return file.read(target, position);
   }
 
-  /** Called by the thread that reads ahead. */
+  /** Reads {@code length} bytes at the file offset into the buffer. Runs on the prefetch thread. */
   void fill(ByteBuffer bytes, long offset, int length) throws IOException {
     bytes.clear();
     while (bytes.position() < length) {
-      int done = bytes.position() & -unit; // a read normally ends unaligned only at end of file
+      // Direct I/O needs aligned offsets, so continue a short read from the last block boundary.
+      int done = bytes.position() & -unit;
       bytes.position(done);
       if (channel.read(bytes, offset + done) <= 0 || bytes.position() - done < unit) {
         break;

@@ -116,7 +116,10 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** Ignores a failure, because {@link #next} retries and reports it on reaching that file. */
+  /**
+   * Tries to open the next file for prefetching. A failure is ignored here, because {@link #next}
+   * retries and reports it on reaching that file.
+   */
   private boolean tryOpenNext() {
     try {
       openNext();
@@ -128,7 +131,8 @@ final class ReadAheadScanner implements Closeable {
 
   private void openNext() throws IOException {
     ReadAheadFile file = ReadAheadFile.open(this, files.get(openedFiles), allowDirectIo);
-    openedFiles++; // only on success, so that no file is skipped
+    // Count the file only after it has opened, so that a failed open does not skip it.
+    openedFiles++;
     opened.add(file);
     prefetchFile = file;
     prefetchOffset = 0;

@@ -102,7 +102,10 @@ public final class EntryBatch {
     return Frame.term(slice.bytes, slice.offset(index));
   }
 
-  /** Returns the replicated time of an entry in this batch, in nanoseconds. */
+  /**
+   * Returns the leader-assigned timestamp (replicated time) of an entry in this batch, in
+   * nanoseconds.
+   */
   public long timeAt(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return Frame.time(slice.bytes, slice.offset(index));
@@ -136,7 +139,7 @@ public final class EntryBatch {
 
   private ArrayEntryBatch sliceOf(long index) {
     for (ArrayEntryBatch slice : slices) {
-      // subtract, because the end index could overflow
+      // Compare by subtracting, because firstIndex + count could overflow.
       if (index >= slice.firstIndex && index - slice.firstIndex < slice.count()) {
         return slice;
       }
@@ -391,14 +394,15 @@ public final class EntryBatch {
     public EntryBatch build() {
       if (frames != offsets.length - 1 || at != bytes.length) {
         throw new IllegalStateException(
-            frames
-                + " frames of "
+            "the batch has "
+                + frames
+                + " entries in "
                 + at
-                + " bytes were added, "
+                + " bytes, but its builder was sized for "
                 + (offsets.length - 1)
-                + " of "
+                + " entries in "
                 + bytes.length
-                + " were announced");
+                + " bytes");
       }
       ArrayEntryBatch slice =
           new ArrayEntryBatch(bytes, offsets, 0, frames, first.index(), memberships);

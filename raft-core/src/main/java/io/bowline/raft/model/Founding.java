@@ -35,7 +35,12 @@ public record Founding(State state, @Nullable Membership record) {
   /** Requires a record for {@code WRITTEN} and {@code COMPLETE}, and none for {@code FRESH}. */
   public Founding {
     if (state != State.JOINING && (state == State.FRESH) != (record == null)) {
-      throw new IllegalArgumentException(state + " with record " + record);
+      throw new IllegalArgumentException(
+          "bootstrap state "
+              + state
+              + (record == null
+                  ? " requires a bootstrap record"
+                  : " must not have a bootstrap record, but got " + record));
     }
   }
 
@@ -66,8 +71,9 @@ public record Founding(State state, @Nullable Membership record) {
   }
 
   /**
-   * Returns whether the two replicas are bound to different bootstrap records and so must never be
-   * in one group (identity 7).
+   * Returns whether the two replicas are bound to different bootstrap records (initial
+   * memberships). If so, they come from separately created groups and must never be in one group
+   * (identity 7).
    */
   public boolean excludes(Founding other) {
     return mayHaveLog() && other.mayHaveLog() && !Objects.equals(record, other.record);

@@ -107,7 +107,10 @@ public final class Frame {
     return (long) LONG.get(b, at + INDEX);
   }
 
-  /** Replicated time in ns (protocol 13). */
+  /**
+   * Returns the entry's replicated time: the timestamp, in nanoseconds, that the leader assigned to
+   * it (protocol 13).
+   */
   public static long time(byte[] b, int at) {
     return (long) LONG.get(b, at + TIME);
   }

@@ -69,8 +69,8 @@ public record Membership(
   }
 
   /**
-   * Whether two members with the same ID are distinct incarnations that never vote in the same set
-   * (identity 18).
+   * Whether two members may share a node ID because one is replacing the other: they must have
+   * different incarnations (data directories) and never be in the same voter set (identity 18).
    */
   private static boolean isReplacementPair(Member one, Member other) {
     return one.incarnation() != null

@@ -12,8 +12,9 @@ public sealed interface Message {
   long MAX_NUMBER = (1L << 62) - 1;
 
   /**
-   * The largest valid replication stream number. Reaching it would take a thousand new streams per
-   * second for twelve days.
+   * The largest valid replication stream number. A leader numbers its streams to a follower so that
+   * messages of an earlier stream can be ignored. Reaching the limit would take a thousand new
+   * streams per second for twelve days.
    */
   int MAX_REPLICATION = 1 << 30;
 
@@ -21,8 +22,8 @@ public sealed interface Message {
   int MAX_CHUNK_BYTES = 1 << 20;
 
   /**
-   * The maximum number of term runs in a rejection. Each conflicting run implies a failed leader,
-   * so more are rarely needed.
+   * The maximum number of term runs (ranges of entries with one term) in an AppendEntries
+   * rejection. Each conflicting run implies a failed leader, so more are rarely needed.
    */
   int MAX_RUNS = 64;
 
@@ -187,8 +188,8 @@ public sealed interface Message {
   record TimeoutNow(NodeId from, long term) implements Message {}
 
   /**
-   * Releases a voter from its lease grant. The leader uses no lease for the rest of its term
-   * (protocol 32).
+   * Releases a voter from its lease grant, the promise not to vote during the leader's lease. The
+   * leader uses no lease for the rest of its term (protocol 32).
    */
   record Release(NodeId from, long term) implements Message {}
 
@@ -216,6 +217,6 @@ public sealed interface Message {
   record Rest(NodeId from, long term, int replication, long round, long commit)
       implements Message {}
 
-  /** Acknowledges {@link Rest}: the sender has quiesced. */
+  /** Acknowledges {@link Rest}: the sender has quiesced and no longer expects heartbeats. */
   record RestReply(NodeId from, long term, long round) implements Message {}
 }

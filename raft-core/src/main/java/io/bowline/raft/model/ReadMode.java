@@ -42,7 +42,8 @@ public sealed interface ReadMode {
      */
     public AtLeast {
       if (founding == null
-          || !EntryValidator.isInRange(index)) { // avoid allocating for each valid query
+          // Check first, so that a valid query does not allocate a Problems collector.
+          || !EntryValidator.isInRange(index)) {
         Problems problems = new Problems("ReadMode.atLeast");
         problems.given("founding", founding, "take it from the outcome that has the index");
         problems.within("index", index, 0, Message.MAX_NUMBER);

@@ -51,7 +51,7 @@ final class BalanceCoordinator {
     reportedAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
     groups.values().removeIf(known -> now - known.atNanos() > LIVENESS_TIMEOUT_NANOS);
     movedAt.values().removeIf(at -> now - at > GROUP_COOLDOWN_NANOS);
-    // a changing count means that groups are opening or electing
+    // The count changes while groups are opening or electing leaders, so balancing must wait.
     isSteady = groups.size() == groupsBefore;
     groupsBefore = groups.size();
     if (!isCoordinator(self)) {

@@ -38,7 +38,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   private final HostMessageSender sender;
   private final long bootId;
 
-  /** The hosts that share at least one quiesced group with this host. */
+  /** The hosts that share at least one quiesced (idle, without heartbeats) group with this host. */
   private final Map<NodeId, PeerHost> peers = new TreeMap<>();
 
   /** Creates the instance for a host that has just started. */
@@ -67,7 +67,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     }
   }
 
-  /** One quiesced group's registration for one remote member. */
+  /** Tracks the liveness of one remote member on behalf of one quiesced group. */
   private static final class MemberWatch {
     final PeerHost peer;
     final long fingerprint;

@@ -28,7 +28,10 @@ import java.util.regex.Pattern;
 public final class DestroyJournal {
   private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{32}-(.+)\\.pending");
 
-  /** An entry is in doubt until the log's record of the destruction is known to be durable. */
+  /**
+   * A journal file. It is {@code inDoubt} until the replica is known to be durably erased from the
+   * shared log.
+   */
   private record Entry(Path file, boolean inDoubt) {}
 
   private final Disk disk;

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostLeaderships implements LeaderBalanceAgent.Groups {
   /**
-   * The last sample of a group. It stays valid while the node remains in the same quiescence
-   * period.
+   * The cached leadership report of a group. It can be reused until the group wakes from
+   * quiescence, because an idle group does not change.
    */
   private record Sample(
       Replica node, long quiescencePeriod, long commitIndex, long atNanos, LeaderReport report) {}

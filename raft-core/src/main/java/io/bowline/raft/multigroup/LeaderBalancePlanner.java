@@ -38,7 +38,10 @@ public final class LeaderBalancePlanner {
 
   /** A possible transfer, with the differences between its source and target hosts. */
   private record Option(LeaderReport report, NodeId to, int countGap, long loadGap) {
-    /** Half of the reduction in the sum of squared loads. */
+    /**
+     * Scores how much this transfer evens out load: half of the reduction in the sum of the hosts'
+     * squared loads.
+     */
     double gain() {
       return (double) report.load() * (loadGap - report.load());
     }
@@ -97,8 +100,8 @@ public final class LeaderBalancePlanner {
   }
 
   /**
-   * Chooses a transfer for load. The gap must be at least a quarter of the higher load, and the
-   * transfer must close at least a tenth of it.
+   * Chooses a transfer that evens out load. The load gap between its two hosts must be at least a
+   * quarter of the higher load, and the transfer must close at least a tenth of that gap.
    */
   private static Optional<Option> byLoad(List<Option> options, Map<NodeId, HostLoad> shares) {
     Map<Direction, Integer> lightest = new LinkedHashMap<>();

@@ -26,7 +26,11 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteGroupRequests {
   private static final long RETRY_NANOS = 500_000_000L;
 
-  /** The upper half of every request ID. Older releases start their IDs at 64 random bits. */
+  /**
+   * The upper half of every request ID. It tells the receiver that the sender supports the
+   * challenge exchange. Older releases start their IDs at 64 random bits, so they are very unlikely
+   * to match it.
+   */
   private static final long GUARDED_TAG = 0x4752_4431L;
 
   /** An unanswered request. The enclosing instance guards the mutable fields. */
@@ -37,10 +41,16 @@ public final class RemoteGroupRequests {
     final long timeoutNanos;
     final CompletableFuture<String> problem = new CompletableFuture<>();
 
-    /** From the latest challenge; null before the first. */
+    /**
+     * The nonce in the receiver's latest challenge, which retries repeat to prove that they are
+     * recent. Null before the first challenge.
+     */
     HostMessage.@Nullable Nonce nonce;
 
-    /** From the first challenge. A request never moves on to another incarnation. */
+    /**
+     * The replica that the receiver named in its first challenge. It is never updated, so a retry
+     * cannot affect a replica that was created later.
+     */
     @Nullable Incarnation incarnation;
 
     Pending(NodeId host, HostMessage.Request request, long startedNanos, long timeoutNanos) {
@@ -63,7 +73,10 @@ public final class RemoteGroupRequests {
     this.sequence = environment.random("errands").nextInt();
   }
 
-  /** Whether a plain request only accompanies a guarded one, for the sake of older releases. */
+  /**
+   * Whether this request is the duplicate that a sender adds for older releases, which cannot
+   * decode {@link HostMessage.Guarded}.
+   */
   public static boolean isCompatibilityCopy(HostMessage.Request request) {
     return request.requestId() >>> Integer.SIZE == GUARDED_TAG;
   }

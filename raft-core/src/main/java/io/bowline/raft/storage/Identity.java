@@ -74,7 +74,10 @@ public record Identity(
         null);
   }
 
-  /** Returns a copy with a new incarnation, a reset boot counter and no fence (identity 16, 19). */
+  /**
+   * Returns the identity of a new replica that takes over this directory. It has a new incarnation
+   * and a reset boot counter, and is not fenced (identity 16, 19).
+   */
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
         new ArrayList<>(
@@ -95,7 +98,7 @@ public record Identity(
     return list;
   }
 
-  /** Returns the current boot ID. */
+  /** Returns the current boot ID: the counter and nonce that identify this start of the replica. */
   public StartPair current() {
     return starts.current();
   }
@@ -111,14 +114,17 @@ public record Identity(
   }
 
   /**
-   * Returns whether the replica is fenced, for example because a peer found it to be a restored
-   * copy.
+   * Returns whether the replica is fenced (barred from running), for example because a peer found
+   * it to be a restored copy.
    */
   public boolean fenced() {
     return fence != null;
   }
 
-  /** Returns a copy with the next boot ID. */
+  /**
+   * Returns the identity for the replica's next start, with an incremented boot counter and the
+   * given nonce.
+   */
   public Identity nextStart(long nonce) {
     return with(founding, starts.next(nonce), fence);
   }
@@ -147,14 +153,20 @@ public record Identity(
     return with(next, starts, fence);
   }
 
-  /** Returns a fenced copy. The reason is truncated to 1,000 characters. */
+  /**
+   * Returns a copy that is fenced, so that no node can start with it. The reason is truncated to
+   * 1,000 characters.
+   */
   public Identity fencedBecause(String why) {
     String reason = why.isBlank() ? "no reason was given" : why;
     return with(
         founding, starts, reason.substring(0, Math.min(reason.length(), MAX_FENCE_REASON_LENGTH)));
   }
 
-  /** Returns a copy without a fence, for an offline operation that has finished. */
+  /**
+   * Returns a copy that is no longer fenced, so that a node can start once an offline operation has
+   * finished.
+   */
   public Identity unfenced() {
     return with(founding, starts, null);
   }
@@ -195,7 +207,7 @@ public record Identity(
     }
   }
 
-  /** Throws if the replica is fenced (identity 12). */
+  /** Throws if the replica is fenced, that is, barred from running (identity 12). */
   public void requireNotFenced(String where) throws StorageException {
     if (fenced()) {
       throw new StorageException(where + " is fenced: " + fence + ". " + StorageException.COPIES);
@@ -234,7 +246,8 @@ public record Identity(
     }
 
     /**
-     * Returns whether a recovery kept the entries up to {@code index} from the given bootstrap ID.
+     * Returns whether a forced recovery carried over the entries up to {@code index} from the
+     * earlier group with the given bootstrap ID.
      */
     public boolean inherits(FoundingId founding, long index) {
       return recoveries.stream()

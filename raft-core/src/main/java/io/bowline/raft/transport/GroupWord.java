@@ -57,15 +57,16 @@ public sealed interface GroupWord {
   }
 
   /**
-   * Confirms that the initiator's stored boot history contains the boot ID in the {@link Answer}.
+   * The third handshake message. It confirms that the initiator recognizes the boot ID in the
+   * {@link Answer} as one of its own starts, and so is not a stale copy.
    *
    * @param remembered the responder's latest boot ID known to the initiator, or null
    */
   record Confirm(GroupId group, long number, @Nullable StartPair remembered) implements GroupWord {}
 
   /**
-   * Confirms that the responder's stored boot history contains the boot ID in the {@link Confirm},
-   * and that it now accepts Raft messages.
+   * The last handshake message. It confirms that the responder recognizes the boot ID in the {@link
+   * Confirm} as one of its own starts, and now accepts Raft messages.
    */
   record Confirmed(GroupId group, long number) implements GroupWord {}
 
@@ -77,8 +78,9 @@ public sealed interface GroupWord {
       implements GroupWord {}
 
   /**
-   * Tells the initiator that a committed membership requires higher levels than it announced. Sent
-   * instead of {@link Confirmed} or at any later time.
+   * Tells the initiator that its software is too old: a committed membership requires a higher
+   * feature or application level than it announced. Sent instead of {@link Confirmed} or at any
+   * later time.
    */
   record TooOld(GroupId group, long number, int featureLevel, int applicationLevel)
       implements GroupWord {}

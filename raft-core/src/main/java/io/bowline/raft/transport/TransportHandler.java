@@ -46,8 +46,8 @@ public interface TransportHandler {
   default void gone(GroupId group, NodeId peer, long connection) {}
 
   /**
-   * Receives a Raft message on an admitted link. {@code from} is the replica that the link was
-   * admitted for.
+   * Receives a Raft message on a link that has completed its handshake. {@code from} is the replica
+   * that the handshake identified.
    */
   void received(GroupId group, Peer from, Message message);
 

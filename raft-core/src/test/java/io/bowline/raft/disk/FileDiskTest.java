@@ -175,7 +175,8 @@ class FileDiskTest {
           .hasMessageContaining("is held by node n7, group g7, pid " + holder.pid());
 
       holder.destroyForcibly().waitFor(20, TimeUnit.SECONDS);
-      disk.lock(file, "node n1").close(); // released when its process died
+      // Locking now succeeds, because the lock was released when its holder died.
+      disk.lock(file, "node n1").close();
     } finally {
       holder.destroyForcibly();
     }

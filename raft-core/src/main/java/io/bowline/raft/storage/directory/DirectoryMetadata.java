@@ -49,7 +49,10 @@ final class DirectoryMetadata {
     replace(identity.movedTo(next));
   }
 
-  /** Stops further log writes and prevents reopening with this incarnation (identity 12). */
+  /**
+   * Durably marks this replica as unusable: log writes stop, and the directory cannot be reopened
+   * with this incarnation (identity 12).
+   */
   synchronized void fence(String why) throws StorageException {
     replace(identity.fencedBecause(why));
     poison.by(new StorageException(directory + " is fenced: " + identity.fence()));
@@ -68,7 +71,7 @@ final class DirectoryMetadata {
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = peers.get(of);
     if (known != null && known.counter() >= pair.counter()) {
-      return null; // requests may arrive out of order
+      return null; // Calls may arrive out of order, so never replace a boot ID with an older one.
     }
     Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
     Incarnation forgotten = PeersFile.put(next, of, pair, isMember);

@@ -31,7 +31,10 @@ public final class DirectoryRefusedException extends IOException {
     STATE_AHEAD,
     /** Another surviving replica has a more up-to-date log. */
     BETTER_SURVIVOR,
-    /** A directory given as another survivor has a different bootstrap ID, or none. */
+    /**
+     * A directory that the operator listed as another surviving replica is not from this group: it
+     * has a different bootstrap ID, or none.
+     */
     NO_SURVIVOR
   }
 

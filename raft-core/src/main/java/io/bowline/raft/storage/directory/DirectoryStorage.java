@@ -208,7 +208,9 @@ final class DirectoryStorage implements RaftStorage {
         termVoteFile;
         Closeable logFiles = log::close) { // close even if saving the hints fails
       if (!poison.isSet()) {
-        termVoteFile.saveBlocking(termVoteFile.ballot(), hints()); // durability F5
+        // Record how far the log is durable, so that the next start detects lost data (durability
+        // F5).
+        termVoteFile.saveBlocking(termVoteFile.ballot(), hints());
       }
     } catch (IOException e) {
       // No acknowledged data depends on a clean close; the next start runs crash recovery.

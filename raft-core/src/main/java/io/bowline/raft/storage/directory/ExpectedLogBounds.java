@@ -16,8 +16,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest term and vote slot and the snapshots, which together determine what the log must
- * contain. Startup and offline inspection both verify the log against them.
+ * The stored term, vote and recovery hints ({@code slot}) and the snapshots, which together
+ * determine what the log must contain. Startup and offline inspection both verify the log against
+ * them.
  */
 record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
   /**

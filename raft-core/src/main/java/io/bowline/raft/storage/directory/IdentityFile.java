@@ -38,7 +38,8 @@ final class IdentityFile {
   static final String BOOTSTRAP_NAME = "identity.bootstrap";
   static final int MAX_BYTES = 1 << 20;
 
-  static final long MAGIC = 0x3154444947574f42L; // "BOWGIDT1"
+  // The magic number is ASCII "BOWGIDT1", read as little-endian.
+  static final long MAGIC = 0x3154444947574f42L;
   private static final int VERSION = 3;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */

@@ -29,7 +29,8 @@ final class PeersFile {
 
   static final int MAX_PEERS = RaftStorage.MOST_REMEMBERED;
 
-  private static final long MAGIC = 0x3152454550574f42L; // "BOWPEER1"
+  // The magic number is ASCII "BOWPEER1", read as little-endian.
+  private static final long MAGIC = 0x3152454550574f42L;
   private static final int VERSION = 1;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */

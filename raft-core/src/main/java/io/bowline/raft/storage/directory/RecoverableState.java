@@ -57,7 +57,8 @@ record RecoverableState(
       if (StorageException.isRetryable(e)
           || StorageException.isForbidden(e)
           || NewerFormatException.caused(e)) {
-        throw e; // does not mean that the file is corrupt
+        // These errors do not mean that the snapshot is corrupt, so it must not be discarded.
+        throw e;
       }
       return false;
     }
@@ -68,17 +69,18 @@ record RecoverableState(
     return snapshot == null ? EntryId.ZERO : snapshot.last();
   }
 
-  /** Returns the last entry that can be recovered without a gap. */
+  /**
+   * Returns the last entry that can be recovered without a gap. If the log does not continue the
+   * snapshot, this is the snapshot's last entry (durability D-i).
+   */
   EntryId last() {
     EntryId base = base();
     boolean extendsSnapshot =
         log.intactUpTo() > base.index() && termAt(base.index()) == base.term();
-    return extendsSnapshot
-        ? new EntryId(log.intactUpTo(), termAt(log.intactUpTo()))
-        : base; // durability D-i
+    return extendsSnapshot ? new EntryId(log.intactUpTo(), termAt(log.intactUpTo())) : base;
   }
 
-  /** Returns 0 if the log has no such entry. */
+  /** Returns the term of the entry at {@code index}, or 0 if the log has no such entry. */
   private long termAt(long index) {
     LogShape shape = log.shape();
     for (TermRun run : shape.runs()) {

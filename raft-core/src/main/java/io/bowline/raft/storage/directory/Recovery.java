@@ -123,7 +123,10 @@ public final class Recovery {
     return all.get(all.size() - 1).entry();
   }
 
-  /** Every step is idempotent, because an interrupted run may have done part of it. */
+  /**
+   * Writes the recovery's changes to the directory. Every step is idempotent, because an
+   * interrupted run may have done part of it.
+   */
   private static Result execute(
       OfflineDirectory directory,
       RecoverableState recoverable,
@@ -134,8 +137,8 @@ public final class Recovery {
     Ballot ballot = new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
     directory.begin(next, "recover", ballot, Math.min(recoverable.commit(), entry.index() - 1));
     Path snapshots = directory.path.resolve(SnapshotFiles.DIRECTORY);
-    for (EntryId corrupt :
-        recoverable.corruptSnapshots()) { // may cover entries that are being discarded
+    // Delete corrupt snapshots, because they may cover entries that are being discarded.
+    for (EntryId corrupt : recoverable.corruptSnapshots()) {
       directory.disk.delete(snapshots.resolve(SnapshotNames.name(corrupt)));
     }
     directory.snapshots().settle();
@@ -175,7 +178,8 @@ public final class Recovery {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
       SnapshotMeta snapshot = recoverable.snapshot();
       long time = snapshot == null ? 0 : snapshot.replicatedTime();
-      if (!log.contains(recoverable.base())) { // durability D-i
+      // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+      if (!log.contains(recoverable.base())) {
         log.resetAfter(recoverable.base(), time);
       }
       Membership record = Objects.requireNonNull(next.founding().record());
@@ -187,7 +191,9 @@ public final class Recovery {
               .add(EntryType.MEMBERSHIP, alone)
               .build();
       await(done -> log.append(List.of(own), 0, done));
-      await(log::idle); // so that corruption is not mistaken for a torn tail (durability D-c)
+      // Record the new entry as durable, so that later corruption is not mistaken for an
+      // interrupted write (durability D-c).
+      await(log::idle);
     }
   }
 

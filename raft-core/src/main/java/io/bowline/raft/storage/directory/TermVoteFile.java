@@ -33,7 +33,7 @@ final class TermVoteFile implements AutoCloseable {
     this.newest = newest;
   }
 
-  /** The contents of both slots, as read from disk. */
+  /** The two term and vote records (slots) that saves alternate between, as read from disk. */
   record Slots(TermVoteSlot even, TermVoteSlot odd) {
     TermVoteSlot newest() {
       return even.sequence() > odd.sequence() ? even : odd;

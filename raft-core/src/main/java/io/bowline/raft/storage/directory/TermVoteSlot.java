@@ -35,7 +35,8 @@ record TermVoteSlot(
   private static final int MIN_VERSION = 2;
 
   private static final int RECORD_BYTES = 512;
-  private static final long MAGIC = 0x31544c4257574f42L; // "BOWWBLT1"
+  // The magic number is ASCII "BOWWBLT1", read as little-endian.
+  private static final long MAGIC = 0x31544c4257574f42L;
   private static final int CLUSTER = 96;
   private static final int VOTE = CLUSTER + Fields.NAME_BYTES;
   private static final int VOTE_INCARNATION = VOTE + Fields.NAME_BYTES;

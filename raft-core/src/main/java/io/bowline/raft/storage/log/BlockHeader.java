@@ -46,7 +46,8 @@ record BlockHeader(
    */
   static final int MAX_BLOCK_BYTES = 8 << 20;
 
-  private static final int MAGIC = 0x4b4c4242; // "BBLK"
+  // The magic number is ASCII "BBLK", read as little-endian.
+  private static final int MAGIC = 0x4b4c4242;
   private static final int CRC = HEADER_BYTES - 4;
 
   /** The effect of a block on the log. */

@@ -25,8 +25,8 @@ final class BlockWriter {
   private final FrameHeaderChecksum frameChecksum = new FrameHeaderChecksum();
 
   /**
-   * Holds file content from offset {@link #stagedAt}. Between writes it keeps the last partial
-   * write unit.
+   * The write buffer, which holds file content from offset {@link #stagedAt}. Writes must be
+   * aligned, so the unaligned tail of one write stays here and is repeated by the next.
    */
   private ByteBuffer staging = DiskFile.memory(FIRST_STAGING);
 
@@ -132,7 +132,10 @@ final class BlockWriter {
     return blocks == 0;
   }
 
-  /** Returns whether no sync block is needed: the segment is empty or already ends with one. */
+  /**
+   * Returns whether the segment is empty or ends with a sync block, an empty block that records all
+   * earlier blocks as durable. If so, no further sync block is needed.
+   */
   boolean tailIsProven() {
     return blocks == 0 || lastKind == BlockHeader.Kind.SYNC;
   }
@@ -338,8 +341,8 @@ final class BlockWriter {
   }
 
   /**
-   * Writes the buffer, zero-padded to the write unit. Keeps the partial unit for the next write to
-   * repeat.
+   * Writes the buffer, zero-padded to the file's write alignment. Keeps the unaligned tail, because
+   * the next write must start at an aligned offset and repeat it.
    */
   private void finish() throws IOException {
     int length = staging.position();
@@ -350,7 +353,7 @@ final class BlockWriter {
     keep(length & -unit, length);
   }
 
-  /** Frees buffer space by writing all complete write units. */
+  /** Frees buffer space by writing everything up to the last aligned offset. */
   private void flush() throws IOException {
     int length = staging.position();
     int alignedLength = length & -unit;

@@ -97,7 +97,10 @@ final class EntryReader {
     return bytes;
   }
 
-  /** Moves the frames of a part at {@code from} down to {@code to}; returns where they end. */
+  /**
+   * Removes block headers and padding from one file range in the array, by moving its entries from
+   * position {@code from} down to {@code to}. Returns where they end.
+   */
   private static int packFrames(
       SparseLogIndex.FileRange part, byte[] bytes, int from, int to, CRC32C crc)
       throws StorageException {
@@ -107,8 +110,8 @@ final class EntryReader {
     int at = from;
     int frames = part.left();
     int target = to;
-    boolean mayBeOverwritten =
-        part.left() > 0; // starts mid-block, so the block's last index is unknown
+    // A range that starts mid-block has no header to show whether it includes overwritten entries.
+    boolean mayBeOverwritten = part.left() > 0;
     while (at < end) {
       if (frames == 0) {
         BlockHeader block = BlockHeader.decode(in, at, at + shift, crc);

@@ -49,7 +49,8 @@ final class FileReadWindow {
     byte[] before = bytes;
     int from = positionOf(offset);
     if (needed > view.capacity()) {
-      bytes = new byte[needed]; // bounded by the file size
+      // The allocation is bounded, because the requested range lies within the file.
+      bytes = new byte[needed];
       view = wrap(bytes);
     }
     System.arraycopy(before, kept == 0 ? 0 : from, bytes, 0, kept);

@@ -22,7 +22,10 @@ record IntactBlock(
     int headersCrc,
     long blocks,
     long entries) {
-  /** The minimum distance between anchors, in bytes. */
+  /**
+   * The minimum distance in bytes between anchors, the entry positions sampled for {@link
+   * SparseLogIndex}.
+   */
   static final int ANCHOR_STEP = SparseLogIndex.ANCHOR_BYTES / 4;
 
   /** A frame's entry index and its byte offset from the end of the block header. */

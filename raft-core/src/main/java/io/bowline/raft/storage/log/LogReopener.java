@@ -61,7 +61,9 @@ final class LogReopener {
     if (sealed != null) {
       seal(sealed, found.tailEnd(), replay);
       number++;
-    } // Otherwise nothing in the last file is known to be durable, so it is replaced entirely.
+      // If the last file was not sealed above, nothing in it is known to be durable, so the new
+      // segment takes its number and replaces it.
+    }
     SegmentHeader header = header(number, found.highestNumber() + 1, replay.termIndex().last());
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
     List<Segment> before =
@@ -98,9 +100,9 @@ final class LogReopener {
   }
 
   /**
-   * Writes the footer after the last intact block, because unproven blocks must stay readable until
-   * their copies are durable. An existing footer is rewritten, because it may exist only in the
-   * page cache.
+   * Seals the segment with a footer. The footer goes after the last intact block, because blocks
+   * not known to be durable must stay readable until their copies are. An existing footer is
+   * rewritten, because it may exist only in the page cache.
    */
   private void seal(Segment segment, long end, BlockReplayer replay) throws IOException {
     IntactBlock last = replay.applied();

@@ -234,9 +234,8 @@ final class RecoveryScan {
 
   private LogCorruption corruptSegment(long number, String why, @Nullable SegmentHeader next) {
     Path path = segment(number);
-    long first =
-        // lost blocks may have overwritten entries (durability D-g)
-        lastHeader == null ? 1 : lastHeader.commit() + 1;
+    // The lost blocks may have overwritten any uncommitted entry (durability D-g).
+    long first = lastHeader == null ? 1 : lastHeader.commit() + 1;
     long last = next == null ? LogCorruption.OPEN_END : next.first() - 1;
     return new LogCorruption.CorruptSegment(path, first, last, why);
   }
@@ -264,7 +263,8 @@ final class RecoveryScan {
       return;
     }
     for (LogCorruption damage : scan.corruptions()) {
-      if (damage.firstBlock() <= footer.lastBlock()) { // later blocks are an old torn tail
+      // Ignore damage after the footer's last block: an earlier recovery discarded that data.
+      if (damage.firstBlock() <= footer.lastBlock()) {
         corruptions.add(damage);
       }
     }
@@ -364,7 +364,10 @@ final class RecoveryScan {
     return tailNumber;
   }
 
-  /** Returns the last segment if it contains a proven block and must be sealed, or null. */
+  /**
+   * Returns the last segment if it contains a block known to be durable and so must be sealed with
+   * a footer; otherwise null.
+   */
   @Nullable Segment tailToSeal() {
     return replay.lastAppliedIsIn(tail) ? tail : null;
   }

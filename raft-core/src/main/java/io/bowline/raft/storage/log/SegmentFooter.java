@@ -30,7 +30,8 @@ record SegmentFooter(
     int headersCrc) {
   static final int BYTES = 512;
 
-  private static final int MAGIC = 0x4c414553; // "SEAL"
+  // The magic number is ASCII "SEAL", read as little-endian.
+  private static final int MAGIC = 0x4c414553;
   private static final int CRC = 124;
 
   void encode(ByteBuffer out) {

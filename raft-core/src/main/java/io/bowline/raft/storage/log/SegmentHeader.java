@@ -41,7 +41,8 @@ record SegmentHeader(
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */
   private static final int MIN_VERSION = 1;
 
-  private static final long MAGIC = 0x31474f4c4c574f42L; // "BOWLLOG1"
+  // The magic number is ASCII "BOWLLOG1", read as little-endian.
+  private static final long MAGIC = 0x31474f4c4c574f42L;
   private static final int[] NUMBER_OFFSETS = {16, 48, 56, 64, 72};
   private static final int NAMES_OFFSET = 80;
   private static final int CRC = BYTES - 4;

@@ -85,7 +85,8 @@ final class SegmentPreallocator {
       allocateTo(end);
       return;
     }
-    lock.lock(); // the background task continues above the reservation
+    // Reserve under the lock, so that the background task writes zeros only after this range.
+    lock.lock();
     try {
       long lacking = alignUp(end) - allocatedEnd;
       if (lacking > 0 && freeBytes < lacking + MIN_FREE_BYTES) {
@@ -129,7 +130,8 @@ final class SegmentPreallocator {
   void allocateTo(long minEnd) throws IOException {
     long end = alignUp(minEnd);
     while (allocatedEnd < end && !closed) {
-      lock.lock(); // per chunk, so another thread waits for one write at most
+      // Lock for each chunk separately, so that another thread waits for at most one write.
+      lock.lock();
       try {
         long from = allocatedEnd;
         if (from < end && !closed) {

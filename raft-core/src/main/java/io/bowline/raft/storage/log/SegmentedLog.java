@@ -113,7 +113,8 @@ public final class SegmentedLog {
     try {
       validator.validate(batches);
     } catch (StorageException e) {
-      done.completed(poison.by(e)); // the preceding entry is unreadable
+      // Validation could not read the preceding entry from disk, which is fatal for the log.
+      done.completed(poison.by(e));
       return;
     }
     writer.advanceCommitHint(commitIndex);
@@ -123,7 +124,8 @@ public final class SegmentedLog {
   }
 
   /**
-   * Writes a sync block, unless the last entries are already recorded as durable (durability D-c).
+   * Writes an empty block that records the last entries as durable, unless one exists. Recovery can
+   * then distinguish their corruption from an interrupted write (durability D-c).
    */
   public void idle(Completion done) {
     if (poison.refuses(done)) {
@@ -155,7 +157,8 @@ public final class SegmentedLog {
             });
         return;
       }
-      allocateSpace(end); // includes the footer, so that sealing cannot run out of space
+      // The space includes the footer, so that sealing the segment cannot fail on a full disk.
+      allocateSpace(end);
     } catch (IOException e) {
       if (!StorageException.isRetryable(e)) {
         done.completed(poison.by(e));

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * entries up to the next anchor. Safe for one writer and concurrent readers.
  */
 final class SparseLogIndex {
-  /** The distance in bytes after which a new anchor is added. */
+  /** The distance in bytes between anchors, the entries whose file positions are indexed. */
   static final int ANCHOR_BYTES = 64 << 10;
 
   private long[] first = new long[16];
@@ -133,7 +133,8 @@ final class SparseLogIndex {
     int from = Arrays.binarySearch(first, 0, size, index);
     from = from < 0 ? -from - 2 : from;
     int to = from;
-    long found = -ANCHOR_BYTES; // the first range may start this far before the entry
+    // Start negative, because up to ANCHOR_BYTES of the first range precede the requested entry.
+    long found = -ANCHOR_BYTES;
     while (to < size && found < bytes) {
       found += end[to] - offset[to];
       to++;

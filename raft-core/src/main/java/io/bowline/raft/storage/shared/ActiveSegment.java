@@ -101,8 +101,8 @@ final class ActiveSegment implements Closeable {
   }
 
   /**
-   * Reserves space for a block and for the later block that proves it durable. A retryable error
-   * leaves the log intact (durability D-e).
+   * Reserves space for a block, and for the following block whose header will record it as durable.
+   * A retryable error leaves the log intact (durability D-e).
    */
   BlockBuilder reserve(int length) throws IOException {
     long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 record BlockHeader(long offset, long number, long durableBlock, int length, int checksum) {
   static final int PAGE = 4096;
   static final int HEADER_BYTES = 48;
-  private static final int MAGIC = 0x31424842; // "BHB1"
+  // The magic number is ASCII "BHB1", read as little-endian.
+  private static final int MAGIC = 0x31424842;
   private static final int CRC = HEADER_BYTES - 4;
 
   /**

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads extents, keeping the most recently used segment open. Not thread-safe. */
+/**
+ * Reads a group's entries from their locations (extents) in the shared log, keeping the most
+ * recently used segment open. Not thread-safe.
+ */
 final class ExtentReader implements Closeable {
   private final SegmentFiles segments;
   private @Nullable DiskFile file;

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * no longer mistake it for a torn tail. Thread-safe.
  */
 final class GroupCommitWriter {
-  /** Limits how much data of other groups shares a write's block. A single write may be larger. */
+  /**
+   * The size up to which queued writes are combined into one block. It limits how long one group
+   * waits for the data of others. A single write may be larger.
+   */
   private static final int MAX_BLOCK_BYTES = 4 << 20;
 
   /** Receives events that affect all groups. Must not block. */
@@ -65,7 +68,8 @@ final class GroupCommitWriter {
     this.executor = executor;
     this.listener = listener;
     this.durableBlock = segment.lastBlock();
-    this.provenBlock = durableBlock; // the manifest records it as durable
+    // The manifest already records the last block as durable, so no later block needs to.
+    this.provenBlock = durableBlock;
   }
 
   boolean isProven(long block) {
@@ -94,7 +98,8 @@ final class GroupCommitWriter {
     if (flushScheduled.compareAndSet(false, true)) {
       try {
         executor.execute(flush);
-      } catch (RuntimeException | Error refused) { // the next write schedules it again
+      } catch (RuntimeException | Error refused) {
+        // Clear the flag, so that the next write schedules the flush again.
         flushScheduled.set(false);
         throw refused;
       }

@@ -90,7 +90,10 @@ final class GroupLogReplayer {
     return new GroupLogIndex(owner, shape, extents, liveBytes);
   }
 
-  /** Merges appended and moved extents. An entry that appears in both is identical in both. */
+  /**
+   * Merges the locations of appended entries with those of the segment cleaner's copies. An entry
+   * that appears in both is identical in both.
+   */
   private EntryExtentList merged(long first) {
     EntryExtentList extents = new EntryExtentList();
     Deque<EntryExtent> copies = new ArrayDeque<>(moved.values());

@@ -22,8 +22,9 @@ final class LiveRecordIndex {
   private final Map<Incarnation, StartPair> peerBootIds = new LinkedHashMap<>();
 
   /**
-   * Returns the high half of an incarnation. Replicas in a host directory share this half and their
-   * boot IDs. It is also unique enough for a single-group directory.
+   * Returns the key of the data directory that holds a replica: the high 64 bits of its
+   * incarnation. All replicas in a multi-group directory share these bits and one boot ID. They are
+   * also unique enough to identify a single-group directory.
    */
   static Incarnation directoryOf(Incarnation group) {
     return new Incarnation(group.high(), 0);

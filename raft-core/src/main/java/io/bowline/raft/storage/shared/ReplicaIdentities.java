@@ -45,7 +45,9 @@ final class ReplicaIdentities {
     for (Identity identity : stored()) {
       (identity.fenced() ? fenced : usable).add(identity.incarnation().high());
     }
-    usable.removeAll(fenced); // Earlier releases fenced one replica at a time.
+    // A prefix is unusable if any of its replicas is fenced. It can have unfenced replicas too,
+    // because earlier releases fenced one replica at a time.
+    usable.removeAll(fenced);
     return usable.isEmpty() ? drawPrefix() : usable.first();
   }
 
@@ -64,7 +66,10 @@ final class ReplicaIdentities {
     return identities;
   }
 
-  /** Returns a new incarnation. Its low half is never 0, which denotes the directory itself. */
+  /**
+   * Returns the incarnation (128-bit ID) for a new replica. Its low 64 bits are never 0, because
+   * that value denotes the directory itself.
+   */
   Incarnation newIncarnation() {
     return new Incarnation(prefix, random.nextLong() | 1);
   }
@@ -75,7 +80,10 @@ final class ReplicaIdentities {
         && HexFormat.fromHexDigitsToLong(name, 0, 8) == manifest.id() >>> Integer.SIZE;
   }
 
-  /** Durably fences all replicas with the given prefix. They share one block, so it is atomic. */
+  /**
+   * Durably marks as unusable all replicas whose incarnation starts with {@code copiedPrefix}.
+   * Their records are written in one block, so the change is atomic.
+   */
   void fence(long copiedPrefix, String reason, GroupCommitWriter writer) throws StorageException {
     if (prefix == copiedPrefix) {
       prefix = drawPrefix();
@@ -93,7 +101,8 @@ final class ReplicaIdentities {
         block ->
             fenced.forEach(
                 (owner, content) -> {
-                  // A record for a replica that was destroyed meanwhile would revive it.
+                  // Skip a replica that was destroyed meanwhile, because a new identity record
+                  // would revive it.
                   if (metadata.get(owner, RecordKind.IDENTITY) != null) {
                     metadata.put(block, owner, RecordKind.IDENTITY, content);
                   }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param copiedBlock blocks up to this number were copied here by recovery
  */
 record SegmentHeader(long directory, long number, long epoch, long firstBlock, long copiedBlock) {
-  private static final long MAGIC = 0x3147455348574f42L; // "BOWHSEG1"
+  // The magic number is ASCII "BOWHSEG1", read as little-endian.
+  private static final long MAGIC = 0x3147455348574f42L;
   private static final int CRC = 48;
 
   ByteBuffer encode() {

@@ -33,7 +33,8 @@ record SharedLogManifest(
     long durableBlock) {
   static final String NAME = "identity";
   private static final String TEMP_NAME = "identity.tmp";
-  private static final long MAGIC = 0x3154534f48574f42L; // "BOWHOST1"
+  // The magic number is ASCII "BOWHOST1", read as little-endian.
+  private static final long MAGIC = 0x3154534f48574f42L;
   private static final int VERSION = 1;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */

@@ -193,8 +193,8 @@ final class SharedLogRecovery {
   }
 
   /**
-   * Starts a new segment with copies of the unproven blocks, which may exist only in the page cache
-   * (durability D-h).
+   * Starts a new segment with copies of the blocks not known to be durable, because they may exist
+   * only in the page cache (durability D-h).
    */
   ActiveSegment reopen(long segmentBytes, RandomGenerator random) throws IOException {
     SegmentHeader header =

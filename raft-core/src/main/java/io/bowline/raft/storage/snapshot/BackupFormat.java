@@ -21,7 +21,8 @@ import java.util.zip.CRC32C;
  * exclude its padding.
  */
 public final class BackupFormat {
-  private static final long MAGIC = 0x314b434142574f42L; // "BOWBACK1"
+  // The magic number is ASCII "BOWBACK1", read as little-endian.
+  private static final long MAGIC = 0x314b434142574f42L;
   private static final int VERSION = 1;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */

@@ -54,7 +54,8 @@ record SnapshotChunkHeader(
   static final int MAX_CHUNK_BYTES = 256 << 10;
 
   static final int MAX_PAYLOAD_BYTES = MAX_CHUNK_BYTES - HEADER_BYTES;
-  private static final long MAGIC = 0x3150414e53574f42L; // "BOWSNAP1"
+  // The magic number is ASCII "BOWSNAP1", read as little-endian.
+  private static final long MAGIC = 0x3150414e53574f42L;
   private static final int VERSION = 1;
 
   /** Oldest version that a node opens. Never raise it: released data must stay readable. */

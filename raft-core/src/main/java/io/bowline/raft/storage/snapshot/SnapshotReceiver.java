@@ -45,7 +45,7 @@ final class SnapshotReceiver {
         SnapshotChunkHeader read = SnapshotChunkHeader.decode(chunk, found, offset, new CRC32C());
         return read.id().equals(id) ? read.end() : 0;
       } catch (IOException e) {
-        return 0; // the leader resends it
+        return 0; // An invalid chunk is not fatal, because the leader sends it again.
       }
     }
   }

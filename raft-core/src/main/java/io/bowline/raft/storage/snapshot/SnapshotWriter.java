@@ -135,7 +135,8 @@ public final class SnapshotWriter implements Closeable {
       chunk.put((byte) 0);
     }
     if (position % SPACE_CHECK_INTERVAL_BYTES + padded > SPACE_CHECK_INTERVAL_BYTES) {
-      files.requireFreeSpace(padded); // this snapshot may be larger than the previous one
+      // Recheck periodically, because this snapshot may be larger than the previous one.
+      files.requireFreeSpace(padded);
     }
     file.write(chunk.slice(0, padded), position);
     position += padded;

@@ -204,7 +204,10 @@ class FailingDiskTest {
     assertThat(recovered(resume(disk.afterPowerCut(false), SMALL))).hasSize(25);
   }
 
-  /** Otherwise a node that is waiting for disk space would never learn that it must halt. */
+  /**
+   * The failure must be reported as fatal, or a node that is waiting for disk space would never
+   * learn that it must halt.
+   */
   @Test
   void failedFsyncWhileRetryingAllocationIsFatal() throws Exception {
     CrashDisk disk = new CrashDisk();

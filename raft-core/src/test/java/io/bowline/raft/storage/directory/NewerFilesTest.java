@@ -114,7 +114,10 @@ class NewerFilesTest {
     }
   }
 
-  /** Appends a raise at index 7 and another entry. Returns the disk as a crash would leave it. */
+  /**
+   * Appends a membership entry that raises the feature level, at index 7, and one more entry.
+   * Returns the disk as a crash would leave it.
+   */
   private CrashDisk appendFeatureLevelRaise(long commitIndex) throws IOException {
     try (RaftStorage storage = StorageFixture.resume(disk, StorageFixture.SMALL)) {
       Membership old = storage.identity().list();

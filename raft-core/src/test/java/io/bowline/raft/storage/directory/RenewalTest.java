@@ -28,8 +28,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that renewal assigns a new incarnation and keeps the log, which stays bound to its
- * bootstrap ID.
+ * Tests renewal, which turns a stopped directory into a new replica that keeps its log and may
+ * rejoin only the group that wrote that log.
  */
 class RenewalTest {
   private static final List<String> LOG = List.of("1@1:100", "2@1:100", "3@2:100");

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 class DamagedLogTest {
   private static final String RUNBOOK = "Ways out: docs/operations/damaged-log.md";
 
-  /** Five blocks in an open segment: 1..4, 5, overwritten 3..4, 5..7, 8. */
+  /**
+   * Writes five blocks to an unsealed segment, with entries 1 to 4, entry 5, an overwrite of 3 to
+   * 4, entries 5 to 7, and entry 8.
+   */
   private static CrashDisk fiveBlocks() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);

@@ -110,7 +110,7 @@ class FileDescriptorLimitTest {
       append(storage, Entries.batch(i, 1, 1, SEGMENT_FILLING_BYTES));
     }
     assertThat(contents(storage)).hasSize(40);
-    // a direct and a cached channel per file
+    // Each file uses two descriptors: one for direct I/O and one for the page cache.
     int twice = 2 * (MAX_WRITER_FILES + SegmentFileCache.MAX_OPEN_FILES);
     assertThat(openIn(self, directory)).isLessThanOrEqualTo(twice);
     storage.close();
@@ -127,7 +127,7 @@ class FileDescriptorLimitTest {
     try {
       return Files.readSymbolicLink(fd).toString();
     } catch (IOException e) {
-      return ""; // closed concurrently
+      return ""; // The descriptor was closed after it was listed.
     }
   }
 

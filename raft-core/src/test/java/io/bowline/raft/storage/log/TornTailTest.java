@@ -193,7 +193,7 @@ class TornTailTest {
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
-    disk.cutBefore(disk.operations() + 1); // after the write, before its fsync
+    disk.cutBefore(disk.operations() + 1); // Cut the power after the next write, before its fsync.
     try {
       append(storage, Entries.batch(2, 1, 1, 30));
     } catch (CrashDisk.PowerCut e) {

@@ -201,8 +201,8 @@ class UntrustedNumbersTest {
   }
 
   /**
-   * Slot bytes 64 and 80 are the repair fields: vote position and last intact index (durability
-   * P1).
+   * Bytes 64 and 80 of the term and vote record are reserved for log repair, so only a newer
+   * release sets them (durability P1).
    */
   @ParameterizedTest
   @ValueSource(ints = {64, 80})

@@ -99,7 +99,8 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   @Test
   void truncatedLastBlockIsDropped() throws IOException {
     int length = BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES + Frame.HEADER_BYTES + 3_000;
-    for (int cut = 0; cut < length; cut += cut < 120 ? 1 : 97) { // each byte of the three headers
+    // Cut at every byte of the block, record and entry headers, then at every 97th byte.
+    for (int cut = 0; cut < length; cut += cut < 120 ? 1 : 97) {
       int kept = cut;
       assertStarts(
           corruptedCopy(

@@ -223,7 +223,8 @@ class SnapshotFilesTest {
     for (EntryId last : kept) {
       Snapshots.assertIntact(files, last, 20, 30);
     }
-    CrashDisk again = disk.afterPowerCut(false); // opening made the snapshots durable
+    // Opening fsynced the snapshots, so they must survive another power cut.
+    CrashDisk again = disk.afterPowerCut(false);
     assertThat(Snapshots.on(again).kept()).isEqualTo(kept);
     Snapshots.publish(files, 9, 20, 30);
     assertThat(Snapshots.on(disk.afterPowerCut(false)).kept().get(0).index()).isEqualTo(9);

@@ -71,7 +71,8 @@ class SnapshotReceiverTest {
     assertThat(files.kept()).isEmpty();
     assertThat(sendFrom(files, files.store(chunk(0), FREE), 100)).isEqualTo(sent.bytes());
     assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
-    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta()); // idempotent
+    // Completing the same transfer again returns the same result.
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
 
     Snapshots.assertIntact(files, LAST, 50_000, STATE);
     assertThat(disk.files()).containsExactly(Snapshots.file(7));
@@ -171,7 +172,10 @@ class SnapshotReceiverTest {
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(6), Snapshots.file(8));
   }
 
-  /** A second fsync could succeed without writing anything (durability D-e). */
+  /**
+   * The transfer must restart, because retrying the fsync could succeed without writing anything
+   * (durability D-e).
+   */
   @Test
   void failedFsyncRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
@@ -187,7 +191,10 @@ class SnapshotReceiverTest {
     Snapshots.assertIntact(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
   }
 
-  /** Readable data may exist only in the page cache (durability D-h). */
+  /**
+   * After a failed fsync, readable chunks may exist only in the page cache, so they must be written
+   * again (durability D-h).
+   */
   @Test
   void restartRewritesChunksAfterFailedFsync() throws IOException {
     SnapshotFiles files = files(disk);
