@@ -19,11 +19,15 @@ public sealed interface BootstrapEffect {
   record Write(Founding next) implements BootstrapEffect {}
 
   /**
-   * Sends a handshake hello on the link, with the given number and {@link BootstrapProtocol#state}.
+   * Opens a handshake by sending a hello message on the link (a stream to one peer). The hello
+   * carries the given sequence number and {@link BootstrapProtocol#state}.
    */
   record SendHello(GroupLink link, long number) implements BootstrapEffect {}
 
-  /** Rejects the group on the link. The reason names both nodes and the remedy. */
+  /**
+   * Refuses to carry this group's messages on the stream to a peer. The reason names both nodes and
+   * the remedy.
+   */
   record Refuse(GroupLink link, String reason) implements BootstrapEffect {}
 
   /**
@@ -40,6 +44,6 @@ public sealed interface BootstrapEffect {
   /** Calls {@link BootstrapProtocol#onTimer} at the deadline. Replaces any earlier timer. */
   record WakeAt(long deadlineNanos) implements BootstrapEffect {}
 
-  /** Reports that the final bootstrap record is durable, so the Raft core may start. */
+  /** Reports that the agreed first membership is durable, so the Raft core may start. */
   record Completed(Membership record) implements BootstrapEffect {}
 }

@@ -94,15 +94,16 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Allocates a hello number. The runtime also uses it for its own hellos, such as on entry
-   * streams.
+   * Allocates the sequence number that matches a handshake hello to its reply. The runtime also
+   * calls this for the hellos that it sends itself, such as on streams for log entries.
    */
   public long nextHelloNumber() {
     return ++lastHelloNumber;
   }
 
   /**
-   * Returns whether Raft messages may flow: both replicas must be complete, with the same record.
+   * Returns whether Raft messages may flow: both replicas must have completed bootstrap with the
+   * same first membership.
    */
   public boolean allowsMessagesWith(DirectoryState theirs) {
     return isComplete()
@@ -195,7 +196,8 @@ public class BootstrapProtocol {
   public List<BootstrapEffect> onWriteDurable() {
     Founding durable = pendingWrite;
     if (durable == null) {
-      throw new IllegalStateException("no bootstrap write is pending");
+      throw new IllegalStateException(
+          "onWriteDurable() was called, but no write of the bootstrap state is pending");
     }
     pendingWrite = null;
     state =
@@ -210,7 +212,8 @@ public class BootstrapProtocol {
     List<BootstrapEffect> effects = new ArrayList<>();
     if (durable.isComplete() && durable.record() != null) {
       effects.add(new BootstrapEffect.Completed(durable.record()));
-    } else if (exclusionReason != null) { // excluded while the write was pending
+      // Report an exclusion that was held back while the write was pending.
+    } else if (exclusionReason != null) {
       effects.add(new BootstrapEffect.Excluded(exclusionReason));
     }
     sendHelloToAll(effects);
@@ -311,7 +314,8 @@ public class BootstrapProtocol {
     }
     for (PeerBootstrapState peer : peers.values()) {
       DirectoryState answer = peer.reply;
-      // kept only if its record includes this replica
+      // A completed peer's record is safe to adopt: its reply was stored only if that record
+      // includes this replica.
       if (answer != null && answer.founding().isComplete()) {
         return answer.founding();
       }
@@ -354,14 +358,17 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Returns the record to persist, or null if there is none yet. Only the first member creates
-   * records, so that no two compete; the others adopt its record (identity 2, 3).
+   * Returns the first membership to persist, or null if there is none yet. Only the member listed
+   * first proposes one, so that no two proposals compete; the others adopt it (identity 2, 3).
    */
   @Nullable Membership proposedRecord(NodeId first) {
     return first.equals(self) ? createRecord() : adoptRecord(first);
   }
 
-  /** Builds a record from the members' replies, or returns null if one is missing (identity 2). */
+  /**
+   * Builds the group's first membership from the members' handshake replies, or returns null if a
+   * reply is missing (identity 2).
+   */
   final @Nullable Membership createRecord() {
     List<Member> members = new ArrayList<>();
     int level = state.featureLevel();

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Compares bootstrap records. */
+/**
+ * Compares bootstrap records. A bootstrap record is the first membership of a group, on which its
+ * initial members agree.
+ */
 final class BootstrapRecords {
   private BootstrapRecords() {}
 
@@ -16,7 +19,7 @@ final class BootstrapRecords {
     return one != null && one.equals(other);
   }
 
-  /** Returns whether the record has an incarnation for every member. */
+  /** Returns whether the record has an incarnation (data directory ID) for every member. */
   static boolean hasAllIncarnations(Membership record) {
     return record.members().stream().allMatch(m -> m.incarnation() != null);
   }

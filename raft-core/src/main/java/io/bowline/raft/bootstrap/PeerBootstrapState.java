@@ -9,7 +9,7 @@ final class PeerBootstrapState {
   /** The latest outbound control stream to the peer, or null if it has closed. */
   @Nullable GroupLink link;
 
-  /** The number of the latest hello sent to the peer. */
+  /** The sequence number of the latest handshake hello sent to the peer. */
   long helloNumber;
 
   /** The reply to the latest hello. No other message can advance the bootstrap (identity 5). */

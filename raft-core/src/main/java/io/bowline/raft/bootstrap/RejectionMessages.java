@@ -26,7 +26,10 @@ final class RejectionMessages {
         + RUNBOOK_HINT;
   }
 
-  /** Describes an incomplete replica that is missing from a peer's final record (identity 7). */
+  /**
+   * Explains that a peer completed bootstrap with a membership that omits this replica (identity
+   * 7).
+   */
   static String excluded(NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
     return self
         + " with incarnation "

@@ -32,8 +32,8 @@ final class Candidate implements Role {
   private long retryInterval;
 
   /**
-   * In a fast failover, the candidate may yield once to a rival by briefly ignoring pre-vote
-   * replies.
+   * Whether this candidate may still let a rival go first, by briefly ignoring pre-vote replies. It
+   * does so at most once, and only in an early election after the leader's process has exited.
    */
   private boolean mayYield;
 
@@ -123,7 +123,9 @@ final class Candidate implements Role {
     votedAt = state.now();
     state.persistTermAndVote();
     requestMissingVotes();
-    deadline = NEVER; // the requests and the timer both wait until the vote is durable
+    // No deadline yet: the vote requests and the election timer wait until this node's own vote is
+    // durable.
+    deadline = NEVER;
     retryAt = NEVER;
   }
 

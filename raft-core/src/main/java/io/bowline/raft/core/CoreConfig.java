@@ -35,7 +35,10 @@ public record CoreConfig(
     long restAfterNanos) {
   private static final long LONG_HEARTBEAT_NANOS = 1_000_000_000;
 
-  /** Returns whether this node makes and accepts offers to quiesce (protocol 36). */
+  /**
+   * Returns whether this node may quiesce, that is, stop heartbeats and election timers while the
+   * group is idle (protocol 36).
+   */
   public boolean mayQuiesce() {
     return restAfterNanos > 0;
   }

@@ -80,9 +80,9 @@ final class CoreState {
       commitIndex = Math.max(commitIndex, snapshot.last().index());
     }
     members.committed(commitIndex);
-    // The entries between the snapshot and the log may have changed the membership. Check this
-    // last,
-    // because committing the snapshot's own membership would clear the flag.
+    // If there is a gap between the snapshot and the log, the membership is unknown, because a
+    // missing entry may have changed it. Mark it as lost last, because committing the snapshot's
+    // own membership would clear that mark.
     if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
       members.markCommittedMembershipLost();
     }
@@ -103,7 +103,7 @@ final class CoreState {
     return self.id();
   }
 
-  /** Returns this replica's node ID and incarnation. */
+  /** Returns this replica's node ID and incarnation (the ID of its data directory). */
   Peer selfPeer() {
     return self;
   }
@@ -218,7 +218,10 @@ final class CoreState {
     return hasLostState;
   }
 
-  /** Returns the latest known replicated time, from which a new leader continues (protocol 13). */
+  /**
+   * Returns the latest known entry timestamp. A new leader continues from it, so that time never
+   * decreases along the log (protocol 13).
+   */
   long replicatedTime() {
     return Math.max(log.lastTime(), snapshotTime);
   }
@@ -385,7 +388,7 @@ final class CoreState {
   }
 
   void readsReady(long ticket, long index) {
-    // the entry may have been compacted
+    // If the entry has been compacted, check the term of the last compacted entry instead.
     long known = Math.max(index, log.terms().before().index());
     long readTerm = log.termAt(known);
     Invariant.READS_AFTER_OWN_COMMIT.require(readTerm == term(), readTerm, term());

@@ -68,7 +68,7 @@ public record CoreStatus(
   /**
    * A follower's latest report on its own health.
    *
-   * @param heardNanos when it was last known to be alive, on the clock passed to {@link
+   * @param heardNanos when the follower was last known to be alive, on the clock passed to {@link
    *     RaftCore#step}
    * @param full whether its disk is full (durability D-e)
    * @param stateLost whether it has no intact snapshot and needs one from the leader (durability

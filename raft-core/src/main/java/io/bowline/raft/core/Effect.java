@@ -85,7 +85,9 @@ public sealed interface Effect {
    */
   record Commit(long index) implements Effect {}
 
-  /** Allows the ticket's reads to run once {@code index} is applied. */
+  /**
+   * Allows the batch of reads identified by {@code ticket} to run once {@code index} is applied.
+   */
   record ReadsReady(long ticket, long index) implements Effect {}
 
   /** Completes an {@link Input.Watch}: the required voters have applied its index. */
@@ -100,7 +102,7 @@ public sealed interface Effect {
   /** Reports the outcome of an {@link Input.Transfer}. */
   record Transferred(long ticket, TransferOutcome outcome) implements Effect {}
 
-  /** Rejects the ticket's request, which definitely had no effect. */
+  /** Rejects the request identified by {@code ticket}, which definitely had no effect. */
   record Refuse(long ticket, Refusal refusal) implements Effect {}
 
   /** Reports the outcome of an {@link Input.ChangeMembers}. */

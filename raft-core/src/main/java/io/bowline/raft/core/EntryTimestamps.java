@@ -4,9 +4,9 @@ import io.bowline.raft.model.EntryBatch;
 import java.util.Arrays;
 
 /**
- * Run-length encoded replicated times of the entries that may still be truncated. After a
- * truncation, they let the core check that new entries are not earlier than the last retained one.
- * The times of older entries may be discarded.
+ * Stores the leader-assigned timestamps ("replicated time") of the entries that may still be
+ * truncated, run-length encoded. After a truncation, they let the core check that new entries are
+ * not earlier than the last retained one. The times of older entries may be discarded.
  */
 final class EntryTimestamps {
   /** The first index of each run. A run ends just before the next one starts. */

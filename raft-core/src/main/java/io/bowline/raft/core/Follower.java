@@ -239,8 +239,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Handles a heartbeat. Its commit index is used only if it belongs to the replication stream on
-   * which the log was verified (protocol 6).
+   * Handles a heartbeat. Its commit index is used only if the local log was matched against the
+   * leader's on the same replication stream; each reconnection starts a new stream (protocol 6).
    */
   void onHeartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.termState().verifiedStreamId()) {
@@ -265,8 +265,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Commits up to the leader's commit index, but only within the verified prefix (Figure 2, rule
-   * 5).
+   * Commits up to the leader's commit index, but only as far as the local log is known to match the
+   * leader's (Figure 2, rule 5).
    */
   private void commitUpTo(long leaderCommit) {
     long index = Math.min(leaderCommit, state.termState().verifiedIndex());
@@ -400,8 +400,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Returns when to campaign. A lease grant postpones the deadline. Jitter is added in that case,
-   * because the voters' grants expire together.
+   * Returns when to campaign. A node must not campaign while a lease that it granted to the leader
+   * is running. Jitter is added in that case, because the voters' grants expire together.
    */
   private long deadline() {
     long grantExpiresAt = state.leaseGrant.expiresAt();

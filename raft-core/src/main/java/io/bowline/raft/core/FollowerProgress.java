@@ -53,7 +53,10 @@ final class FollowerProgress {
   private SendWindow window = new SendWindow();
   private long windowMovedAt;
 
-  /** Grows each time the window stalls, and resets when the follower accepts an append. */
+  /**
+   * The retransmission backoff. It grows each time in-flight batches time out, and resets when the
+   * follower accepts an append.
+   */
   private final RetransmitBackoff backoff = new RetransmitBackoff();
 
   /** First index of the outstanding {@link Effect.SendEntries}, or 0 if there is none. */
@@ -102,7 +105,8 @@ final class FollowerProgress {
   }
 
   /**
-   * Starts a new replication stream. Its first reply sets the match index, even to a lower value
+   * Restarts replication under a new stream ID, after an election or reconnection. The first reply
+   * sets the match index, even to a lower value, because the follower may have lost data
    * (durability P2).
    */
   void startStream(int number, long leaderNextIndex, long now) {
@@ -247,7 +251,8 @@ final class FollowerProgress {
   }
 
   /**
-   * Restarts and doubles the retransmission timeout while an empty append tests a stalled window.
+   * Restarts and doubles the retransmission timeout after sending an empty append, which tests
+   * whether the unacknowledged batches were lost.
    */
   void onStallProbeSent(long now) {
     backoff.onTimeout();

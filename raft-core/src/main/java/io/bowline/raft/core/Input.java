@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Input {
   /**
-   * A peer's message arrived. {@code sender} is the incarnation from the connection's handshake.
+   * A peer's message arrived. {@code sender} is the ID of the peer's data directory, as reported in
+   * the connection's handshake.
    */
   record Receive(Message message, Incarnation sender) implements Input {}
 
@@ -102,8 +103,9 @@ public sealed interface Input {
   record SendFailed(Peer to, int replication) implements Input {}
 
   /**
-   * The entry connection to a peer has opened, which starts a new replication stream. With a long
-   * heartbeat interval, the heartbeat connection is reported too.
+   * The connection that carries log entries to a peer has opened, so replication to that peer
+   * restarts. If heartbeats are rare, the opening of the separate heartbeat connection is reported
+   * too.
    */
   record Connected(Peer peer) implements Input {}
 
@@ -133,8 +135,8 @@ public sealed interface Input {
       implements Input {}
 
   /**
-   * A coalesced heartbeat showed that the member was alive and quiescent at that time (protocol
-   * 37).
+   * A host-level heartbeat, shared by all idle groups, showed that the member was alive and still
+   * quiescent at that time (protocol 37).
    */
   record CoalescedHeartbeat(NodeId member, long atNanos) implements Input {}
 

@@ -134,7 +134,9 @@ final class Leader implements Role {
     if (!state.transfer.isInProgress() && changes.advance(replicatedTime())) {
       replicator.sendToAll();
       if (!state.members.selfIsVoter()) {
-        lease.release(); // sent now, so that voters can elect a successor after the commit
+        // This leader is leaving the voters. Release its lease now, so that they can elect a
+        // successor as soon as the change commits.
+        lease.release();
       }
     }
   }
@@ -164,7 +166,8 @@ final class Leader implements Role {
     }
     if (message instanceof Message.AppendReply reply) {
       replicator.onAppendReply(peer, reply);
-      advanceCommit(); // first, so that the next batch carries the new commit index
+      // Commit before sending, so that the next batch carries the new commit index.
+      advanceCommit();
       replicator.sendTo(peer);
       transfers.advance();
       return stepDownIfNotVoter();
@@ -387,7 +390,8 @@ final class Leader implements Role {
     } else if (quiescence.tryOffer(
         round, changes.isIdle() && reads.isEmpty() && watches.isEmpty())) {
       nextHeartbeatAt =
-          state.now() + state.config.electionTimeoutNanos() / 2; // the offer's timeout
+          // resume heartbeats then, unless all followers agree to quiesce
+          state.now() + state.config.electionTimeoutNanos() / 2;
     } else {
       broadcastHeartbeat();
       replicator.sendToAll();

@@ -79,7 +79,9 @@ final class LeaderLease {
         Math.max(grantedUntil[slot], sentAt + granted - granted / CLOCK_DRIFT_DIVISOR);
     int own = state.members.slot(state.selfPeer());
     if (own < grantedUntil.length) {
-      grantedUntil[own] = Long.MAX_VALUE; // the leader steps down before it votes
+      // The leader's own grant never expires, because it steps down before it votes for another
+      // node.
+      grantedUntil[own] = Long.MAX_VALUE;
     }
     expiresAt = Quorum.quorumValue(state.members.effective(), grantedUntil);
   }
@@ -96,8 +98,8 @@ final class LeaderLease {
   // ---- release
 
   /**
-   * Returns whether any voter may have an active grant. A restarted voter assumes one even if this
-   * leader never requested it.
+   * Returns whether any voter may be withholding its vote because of a lease. A restarted voter
+   * does so as a precaution, even if this leader never requested a lease.
    */
   private boolean grantsMayExist() {
     return wasRequested || bound() > 0;
@@ -129,7 +131,8 @@ final class LeaderLease {
   }
 
   /**
-   * Returns whether the successor and a quorum are free of grants, so that an election can succeed.
+   * Returns whether the successor and a quorum are no longer bound by a lease to withhold their
+   * votes, so that an election can succeed.
    */
   boolean allowsElectionOf(Peer successor) {
     return !grantsMayExist()

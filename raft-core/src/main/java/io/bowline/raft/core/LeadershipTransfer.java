@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeadershipTransfer {
 
-  /** The ticket of a transfer that has no waiting caller. */
+  /** The request ID used for a transfer whose outcome no caller waits for. */
   static final long NO_TICKET = 0;
 
   private final CoreState state;

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeadershipTransferDriver {
 
-  /** The number of election timeouts for which a higher-priority voter must stay healthy. */
+  /**
+   * The number of election timeouts for which a higher-priority voter must stay healthy before
+   * leadership is transferred to it.
+   */
   private static final int PROBATION_TIMEOUTS = 10;
 
   /** A follower is unhealthy after this many heartbeat intervals without a reply. */

@@ -264,8 +264,9 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Returns true if there is no tentative refusal. Such a refusal becomes final only after an
-   * election timeout, because an unresponsive member may be about to reply.
+   * Returns whether the change may proceed as far as unresponsive members are concerned. If one
+   * blocks the change, it is refused only after an election timeout, because the member may be
+   * about to reply.
    */
   private boolean passesTentativeCheck(
       PendingMembershipChange pending, @Nullable Refused tentativeRefusal) {

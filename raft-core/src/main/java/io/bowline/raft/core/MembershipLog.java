@@ -130,7 +130,10 @@ final class MembershipLog {
     return memberships.get(0);
   }
 
-  /** Returns the lease bound, in nanoseconds, of the newest membership at or below the index. */
+  /**
+   * Returns the longest leader lease, in nanoseconds, that the newest membership at or below the
+   * index allows.
+   */
   long leaseBoundAt(long index) {
     int at = memberships.size() - 1;
     while (at >= 0 && memberships.get(at).id().index() > index) {
@@ -218,7 +221,10 @@ final class MembershipLog {
     return slot;
   }
 
-  /** Returns whether the effective membership includes this exact incarnation (identity 13). */
+  /**
+   * Returns whether the effective membership lists this node ID with the same data directory ID
+   * (identity 13).
+   */
   boolean isMember(Peer peer) {
     return effective().names(peer);
   }

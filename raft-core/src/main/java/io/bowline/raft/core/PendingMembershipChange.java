@@ -34,7 +34,10 @@ final class PendingMembershipChange {
 
   private final List<ProspectiveMember> prospectiveMembers = new ArrayList<>();
 
-  /** The latest heartbeat round at the time the last caller arrived. */
+  /**
+   * The latest heartbeat round when the last caller arrived. Only a later round proves to that
+   * caller that this node is still the leader.
+   */
   private long round;
 
   private boolean hasAppended;
@@ -144,7 +147,10 @@ final class PendingMembershipChange {
     return state.members.effective().origin();
   }
 
-  /** Returns the origin to store in the entry that the leader is about to append. */
+  /**
+   * Returns the tag that marks the next membership entry as a step of this change, so that a
+   * retried request can recognise it.
+   */
   Origin nextStep(boolean isLast) {
     hasAppended = true;
     progress = List.of();

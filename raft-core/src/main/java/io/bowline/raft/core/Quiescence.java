@@ -24,7 +24,10 @@ final class Quiescence {
   /** Followers that have not yet accepted the offer to quiesce. */
   private final Set<Peer> awaitingReply = new LinkedHashSet<>();
 
-  /** The heartbeat round that identifies the current offer, or 0 if there is none. */
+  /**
+   * The heartbeat round that identifies the leader's current offer to quiesce, or 0 if there is
+   * none.
+   */
   private long round;
 
   /**
@@ -34,8 +37,8 @@ final class Quiescence {
   private long lastOfferRound;
 
   /**
-   * The earliest time for an offer. Client requests and failed offers postpone it; elections do
-   * not.
+   * The earliest time at which the leader may offer to quiesce. Client requests and failed offers
+   * postpone it; elections do not.
    */
   private long notBefore = Long.MIN_VALUE;
 
@@ -177,8 +180,8 @@ final class Quiescence {
   }
 
   /**
-   * Counts a coalesced heartbeat as contact for check-quorum. It confirms no read and grants no
-   * lease.
+   * Counts a host-level heartbeat, which all idle groups share, as contact for check-quorum. It
+   * confirms no read and grants no lease.
    */
   void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {

@@ -136,7 +136,8 @@ public final class RaftCore {
     } else if (input instanceof Input.StateLost in) {
       state.setStateLost(in.lost());
       if (in.lost() && !(role instanceof Follower)) {
-        become(new Follower(state, null)); // a node without state cannot lead
+        // a node that has lost its state machine's data cannot lead
+        become(new Follower(state, null));
       }
     } else if (input instanceof Input.Connected in) {
       state.connections.connected(in.peer());
@@ -227,7 +228,8 @@ public final class RaftCore {
       onPreVote(request, sender);
       return;
     }
-    // its term has not started yet
+    // A granted pre-vote carries a term that has not started yet, so it must bypass the term
+    // checks below.
     if (message instanceof Message.PreVoteReply reply && reply.granted()) {
       become(role.receive(reply, sender));
       return;

@@ -53,7 +53,7 @@ final class ReadIndexRequests {
   /** Handles a reply from the current term's leader. */
   void onReply(Message.ReadIndexReply reply) {
     if (reply.question() > lastRequestId) {
-      return; // the request was sent before a restart
+      return; // ignore a reply to a request from before this node restarted
     }
     while (!waiting.isEmpty() && waiting.element().minRequestId() <= reply.question()) {
       state.emit(new Effect.ReadsReady(remove().ticket(), reply.index()));

@@ -27,7 +27,10 @@ final class ReadQueue {
   private final ArrayDeque<Waiting> awaitingQuorum = new ArrayDeque<>();
   private final ArrayDeque<Input.Read> awaitingRound = new ArrayDeque<>();
 
-  /** Follower requests by ticket. These tickets are negative, to avoid those of the runtime. */
+  /**
+   * Followers' ReadIndex requests by ticket (request ID). These tickets are negative, so that they
+   * cannot collide with those of local reads.
+   */
   private final Map<Long, FollowerRequest> followerRequests = new LinkedHashMap<>();
 
   private long lastFollowerTicket;

@@ -44,7 +44,8 @@ final class Replicator {
   }
 
   /**
-   * Rebuilds the slots for a new effective membership, keeping the progress of remaining members.
+   * Rebuilds the array of followers for a new effective membership, keeping the progress of
+   * remaining members.
    */
   void membersChanged() {
     List<Member> members = state.members.effective().members();

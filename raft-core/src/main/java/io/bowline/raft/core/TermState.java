@@ -18,7 +18,9 @@ final class TermState {
 
   private long verifiedIndex;
 
-  /** When the last hint of the leader's exit was accepted. */
+  /**
+   * When this node last acted on a hint from the transport that the leader's process had exited.
+   */
   private long hintedAt = Long.MIN_VALUE;
 
   private long hintedConnection;

@@ -52,7 +52,8 @@ final class CoreDriver {
   }
 
   /**
-   * Publishes progress after a loop iteration, and returns the highest index that may be applied.
+   * Publishes the commit and durable indexes after a loop iteration, and returns the highest index
+   * that may be applied.
    */
   long finishIteration(long now) {
     peerMetrics.sampleIfDue(now, core::status);
@@ -69,7 +70,7 @@ final class CoreDriver {
     reportPeerContacts(now);
     if (input instanceof Input.Durable durable) {
       runner.onWriteDurable(
-          durable.write()); // before the step, whose messages may depend on this write
+          durable.write()); // record it first: the step may send messages that wait for this write
     }
     Refusal refusal = run(input, payload, now);
     for (Input answer = runner.pollImmediateResult();
@@ -80,7 +81,10 @@ final class CoreDriver {
     return refusal;
   }
 
-  /** Passes the times of the latest coalesced heartbeats to a quiescent core (protocol 37). */
+  /**
+   * Tells a quiescent core, which exchanges no heartbeats of its own, when the host last heard from
+   * each peer (protocol 37).
+   */
   private void reportPeerContacts(long now) {
     if (runner.quiescence.isQuiescent()) {
       runner.quiescence.peerContacts().forEach(heard -> run(heard, InputPayload.NOTHING, now));

@@ -159,7 +159,8 @@ final class EffectRunner {
     }
     if (!(payload instanceof InputPayload.Proposed proposed)
         || proposed.proposals().size() != append.count()) {
-      throw new IllegalStateException("nothing to append for " + append);
+      throw new IllegalStateException(
+          "the input's payload does not contain the entries required by " + append);
     }
     EntryBatch batch =
         EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());
@@ -195,7 +196,8 @@ final class EffectRunner {
       return outbox.send(read.request(), read.entries());
     }
     if (result instanceof TransferResult.ReadFailed failed && outbox.isCurrent(failed.request())) {
-      // The follower could never catch up while this node remained the leader.
+      // Halt so that another node takes over: the follower could never catch up from this leader's
+      // unreadable log.
       node.halt(
           "entries from index "
               + failed.request().firstIndex()

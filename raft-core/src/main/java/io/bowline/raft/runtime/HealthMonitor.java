@@ -48,7 +48,8 @@ final class HealthMonitor {
     this.health = new HealthState(electionTimeoutNanos);
     this.apply = apply;
     this.writer = writer;
-    // the resulting iteration checks health
+    // The timer needs no action: firing it runs a loop iteration, and every iteration checks
+    // health.
     this.timer = new DeadlineTimer(environment, raftStage, () -> {});
     this.observer = observer;
     this.peers = peers;
@@ -89,7 +90,7 @@ final class HealthMonitor {
     timer.fireBy(health.nextCheckNanos(nowNanos));
     long nextWarning = leaderless.check(health.lacksLeader(), nowNanos);
     if (nextWarning != DeadlineTimer.NEVER
-        && !peers.isVoter()) { // the election timer wakes a voter anyway
+        && !peers.isVoter()) { // a voter needs no extra timer: its election timer wakes the loop
       timer.fireBy(nextWarning);
     }
   }

@@ -46,7 +46,7 @@ final class LogProgressPublisher {
    * @return the highest index that may be applied
    */
   long publish(boolean isLeader) {
-    // Neither the applied index nor the commit index in a block header may exceed the local
+    // Neither the applied index nor the commit index recorded in the log file may exceed the local
     // durable index (durability O5).
     long applicable = Math.min(committed, durable);
     if (applicable != publishedApplicable) {

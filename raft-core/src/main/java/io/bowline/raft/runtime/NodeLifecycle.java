@@ -199,7 +199,10 @@ public final class NodeLifecycle {
     return current == State.CLOSE_REQUESTED || current == State.TRANSFERRING;
   }
 
-  /** Raft stage. Arms the close deadline and returns whether a transfer must now be started. */
+  /**
+   * Arms the close deadline and returns whether a leadership transfer must now be started. Runs on
+   * the Raft stage.
+   */
   boolean beginGracefulClose(long deadlineNanos) {
     closeTimer.fireBy(deadlineNanos);
     boolean first = state.compareAndSet(State.CLOSE_REQUESTED, State.TRANSFERRING);
@@ -209,7 +212,10 @@ public final class NodeLifecycle {
     return first;
   }
 
-  /** Raft stage, after each iteration. Stops a closing node once waiting no longer helps. */
+  /**
+   * Stops a closing node once its leadership transfer and pending requests no longer need it. Runs
+   * on the Raft stage after each iteration.
+   */
   void checkGracefulClose(long now) {
     if (state.get() != State.TRANSFERRING || proposals.isDeferring()) {
       return;
@@ -219,8 +225,8 @@ public final class NodeLifecycle {
     } else if (proposals.hasPending()) {
       closeTimer.fireBy(now + electionTimeoutNanos / 4);
     } else if (clients.hasSubscribers()) {
-      // A redirected client goes straight to the new leader. A client that only sees its connection
-      // drop has to back off and search.
+      // Stay up briefly to redirect clients to the new leader. A client that only sees its
+      // connection drop has to back off and search.
       closeTimer.fireBy(now + electionTimeoutNanos / 10);
     } else {
       closeNow();
@@ -254,7 +260,7 @@ public final class NodeLifecycle {
     return stop == null ? null : stop.haltReason();
   }
 
-  /** Raft stage, when the node stops. */
+  /** Cancels the timers when the node stops. Runs on the Raft stage. */
   void cancelTimers() {
     closeTimer.cancel();
     disconnectTimer.cancel();

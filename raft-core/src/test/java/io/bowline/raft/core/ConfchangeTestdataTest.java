@@ -91,7 +91,8 @@ class ConfchangeTestdataTest {
       NodeId name = peer(id).id();
       Member member = Objects.requireNonNull(now).member(name);
       if (member == null) {
-        incarnations.merge(id, 1, Integer::sum); // a removed incarnation cannot return
+        // A removed replica can never rejoin, so the node gets a new data directory ID.
+        incarnations.merge(id, 1, Integer::sum);
       }
       boolean votes = member != null && member.role() == Role.VOTER;
       switch (what) {

@@ -30,7 +30,8 @@ class DecreasingTimestampTest {
   }
 
   private void assertRejected(List<Effect> effects) {
-    world.advance(100_000_000); // resets are limited to one per heartbeat interval
+    // Wait, because the core resets a peer's streams at most once per heartbeat interval.
+    world.advance(100_000_000);
     assertThat(effects).hasSize(1).first().isInstanceOf(Effect.Reset.class);
   }
 

@@ -53,7 +53,7 @@ class ExhaustiveDispatchTest {
         for (String initialState : INITIAL_STATES) {
           boolean isSecondLeader =
               isLeaderMessage && term == 2 && !initialState.contains("candidate");
-          if (!isSecondLeader) { // covered by the scenario files
+          if (!isSecondLeader) { // the scenario files cover two leaders in one term
             ScenarioWorld world = ScenarioSetup.world(initialState);
             assertThatCode(() -> world.step(world.input(line)))
                 .as(line + " at " + initialState)

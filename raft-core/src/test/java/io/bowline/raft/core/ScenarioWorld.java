@@ -43,7 +43,7 @@ final class ScenarioWorld {
     writeBase = durableWrite;
   }
 
-  /** The incarnation of nX is X, in hex. */
+  /** Returns a node's default data directory ID, which for node nX is the hexadecimal number X. */
   static Incarnation incarnationOf(NodeId id) {
     return new Incarnation(0, Long.parseLong(id.value().substring(1), 16));
   }

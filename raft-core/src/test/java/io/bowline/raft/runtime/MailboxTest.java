@@ -98,7 +98,10 @@ class MailboxTest {
     protected void unknown(String reason) {}
   }
 
-  /** Otherwise a batch of this size could never be submitted. */
+  /**
+   * A batch larger than the mailbox limit could never be submitted unless an empty mailbox accepted
+   * it.
+   */
   @Test
   void emptyMailboxAcceptsOversizedBatch() {
     RuntimeConfig config = AdmissionControlTest.config(2);

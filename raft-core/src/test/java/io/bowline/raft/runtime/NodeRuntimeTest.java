@@ -264,7 +264,7 @@ class NodeRuntimeTest {
 
   @Test
   void healthReflectsStateMachineStallAndRecovery() {
-    environment.advance(30 * MILLI); // between two heartbeats
+    environment.advance(30 * MILLI); // move to a time between two heartbeats
     environment.paused.add(Stage.APPLY);
     node.propose(1);
     node.events.clear();
@@ -303,7 +303,10 @@ class NodeRuntimeTest {
     assertThat(waiting.environment.timers()).isZero();
   }
 
-  /** The node starts accepting requests just before the Raft stage receives the core. */
+  /**
+   * A read can arrive before the core runs, because the node starts accepting requests slightly
+   * earlier.
+   */
   @Test
   void readBeforeCoreStartsIsRefusedAndReleased() throws StorageException {
     ManualNode fresh = new ManualNode(new ManualEnvironment());

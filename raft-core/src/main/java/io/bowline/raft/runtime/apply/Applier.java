@@ -35,7 +35,10 @@ public interface Applier {
      */
     long timeNanos();
 
-    /** The group's application level as of the cursor's position. */
+    /**
+     * The application level (the version of the user's commands that the group has enabled) as of
+     * the cursor's position.
+     */
     int applicationLevel();
 
     /** This command's bytes, read-only. */
@@ -47,7 +50,10 @@ public interface Applier {
     /** Sets the reply to this command. Must be called exactly once per command. */
     void reply(Object reply);
 
-    /** The records that a {@link Durable} state machine must store atomically with this batch. */
+    /**
+     * The library's bookkeeping (applied position, membership and sessions) that a {@link Durable}
+     * state machine must store atomically with this batch.
+     */
     List<StateRecord> records();
   }
 

@@ -166,7 +166,7 @@ final class ApplyCursor implements Applier.Commands {
       Refusal refusal =
           new Refusal.Overloaded("maxRepliesPerSession", sessions.maxReplies(), ahead);
       deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
-    } else { // expired or forgotten; an earlier attempt may still have been applied
+    } else { // session expired or reply discarded; an earlier attempt may have been applied
       deferredCompletions.add(
           () -> outcomes.refused(proposal, new Refusal.SessionExpired(sessionHeader.session())));
     }

@@ -49,7 +49,10 @@ public final class ApplyPipeline extends Actor {
   private final Executor callbacks;
   private final Runnable onApplied;
 
-  /** Receives whether only a leader's snapshot can restore the state (durability P6). */
+  /**
+   * Called with true when the state machine cannot be rebuilt without a leader's snapshot, and with
+   * false once it has been (durability P6).
+   */
   private final Consumer<Boolean> onStateLost;
 
   private final HaltHandler node;
@@ -60,7 +63,7 @@ public final class ApplyPipeline extends Actor {
   private volatile long lastApplied;
   private volatile boolean stopped;
 
-  /** Confined to the apply stage. */
+  /** Collects request outcomes for delivery. Confined to the apply stage. */
   private final CompletionBatch outcomes;
 
   public ApplyPipeline(
@@ -279,8 +282,9 @@ public final class ApplyPipeline extends Actor {
   }
 
   /**
-   * Cuts the batch before the first entry that requires an unsupported level. If the batch starts
-   * with such an entry, halts the node and returns null.
+   * Cuts the batch before the first entry that raises the feature or application level beyond what
+   * this node's software supports. If the batch starts with such an entry, halts the node and
+   * returns null.
    */
   private @Nullable EntryBatch supportedPrefix(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {

@@ -137,8 +137,8 @@ final class DurableStateRecords {
 
   private void requireBootstrapId(FoundingId id, EntryId last) throws StorageException {
     FoundingId own = storage.identity().founding().id();
-    // After a recovery, state from the previous bootstrap ID stays valid up to the last index that
-    // the recovery kept (identity 19).
+    // Disaster recovery gives the group a new bootstrap ID. State stored under the previous ID
+    // stays valid up to the last index that the recovery kept (identity 19).
     if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
       throw new StorageException(
           "the state machine holds state with bootstrap ID "

@@ -164,7 +164,8 @@ public final class ReplicatedState {
   void initialize(Membership bootstrap) {
     SnapshotMeta persistedPrefix = persistedPrefix();
     if (persistedPrefix == null) {
-      sessions.settings(bootstrap.settings()); // a joining node learns them only now
+      // A joining node did not know the group's session limits before bootstrap completed.
+      sessions.settings(bootstrap.settings());
     }
     long index = persistedPrefix == null ? 0 : persistedPrefix.last().index();
     if (restorer != null

@@ -132,7 +132,8 @@ final class SnapshotRestorer {
       return null;
     }
     try (reader) {
-      levels.requireSupported(reader.meta().membership()); // before the state is modified
+      // Reject a snapshot that needs newer software before the state is modified.
+      levels.requireSupported(reader.meta().membership());
       SessionTable sessions =
           SessionTable.restore(
               reader.meta().membership().membership().settings(), reader.sessions());

@@ -41,7 +41,7 @@ public final class SnapshotThrottle implements SnapshotPace {
     return pause < MIN_PAUSE_NANOS ? 0 : pause;
   }
 
-  /** Returns a pace that never pauses but still aborts when the node stops. */
+  /** Returns a throttle that never pauses but still aborts I/O when the node stops. */
   public SnapshotPace unthrottled() {
     return bytes -> requireRunning();
   }

@@ -47,19 +47,28 @@ final class HandshakeProtocol {
     /** Performs a bootstrap action that is not a handshake message. */
     void perform(BootstrapEffect act);
 
-    /** A current or potential member answers for this ID; null if it no longer does. */
+    /**
+     * Reports the current or potential member that is reachable under this node ID, or null if it
+     * no longer is.
+     */
     void onIdentified(NodeId id, @Nullable DirectoryState remote);
 
     /** A peer reports that the membership entry at this index removed this replica. */
     void onRemoved(long index);
 
-    /** A peer reports that the group needs levels that this node did not advertise. */
+    /**
+     * A peer reports that the group needs a higher feature or application level than this node's
+     * software supports.
+     */
     void onTooOld(NodeId witness, GroupWord.TooOld message);
 
     /** A link that this node dialled is ready for Raft messages. */
     void onConnected(Peer peer, boolean forEntries);
 
-    /** A peer remembers a boot ID that is missing from this replica's history (identity 12). */
+    /**
+     * A peer remembers a startup of this replica that the local data directory has no record of, so
+     * the directory was restored from a copy (identity 12).
+     */
     void onRestoredCopy(Peer witness, String reason);
 
     /** A handshake failed. The same reason may recur with every retry. */
@@ -82,10 +91,16 @@ final class HandshakeProtocol {
     /** The peer's description of itself. */
     @Nullable DirectoryState remote;
 
-    /** The boot ID that this node claimed to remember for the peer. */
+    /**
+     * The peer's last known boot ID (which identifies one startup), as this node sent it in the
+     * handshake.
+     */
     @Nullable StartPair sentBootId;
 
-    /** Whether this link is the source of the replica last reported for the peer's ID. */
+    /**
+     * Whether the latest {@link Listener#onIdentified} report for the peer's node ID came from this
+     * link.
+     */
     boolean identified;
 
     LinkState(GroupLink link) {
@@ -140,8 +155,9 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Starts the handshakes on entry links, which wait for bootstrap. A node that joined an existing
-   * group also repeats its answers, because the earlier ones described it as still joining.
+   * Starts the handshakes on the links that carry log entries, which were waiting for bootstrap. A
+   * node that joined an existing group also repeats its answers, because the earlier ones described
+   * it as still joining.
    */
   void onBootstrapped() {
     for (LinkState state : List.copyOf(links.values())) {
@@ -256,7 +272,7 @@ final class HandshakeProtocol {
         listener.onRemoved(removed.index());
       }
     } else if (message.number() != state.number) {
-      return; // belongs to an earlier hello
+      return; // ignore a late message from an earlier handshake attempt
     } else if (message instanceof GroupWord.TooOld old) {
       if (state.remote != null && bootstrap.allowsMessagesWith(state.remote)) {
         listener.onTooOld(link.peer(), old);
@@ -273,7 +289,8 @@ final class HandshakeProtocol {
   // ---- as the acceptor
 
   /**
-   * Always answers, even before a rejection, because the answer lets a restored copy detect itself.
+   * Answers a hello, even if the peer is then rejected, because the answer lets a peer detect that
+   * its data directory was restored from a copy.
    */
   private void onHello(LinkState state, GroupWord.Hello hello) {
     DirectoryState remote = hello.self();
@@ -323,7 +340,8 @@ final class HandshakeProtocol {
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(state, "received Confirm before both sides completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
-      sendAnswer(state, remote); // another link has recorded a newer boot ID
+      // Answer again, because another link has since recorded a newer startup of the peer.
+      sendAnswer(state, remote);
     } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
       admit(state, remote, new GroupWord.Confirmed(group, state.number));
     }
@@ -352,8 +370,9 @@ final class HandshakeProtocol {
       return;
     }
     if (!bootstrap.allowsMessagesWith(remote)) {
-      // The first hello cannot say that the peer is a member, because the peer is not yet
-      // identified (identity 16).
+      // Repeat the hello if the answer is outdated, or if the peer has yet to be told that it is a
+      // member. The first hello cannot say so, because the peer is not yet identified (identity
+      // 16).
       if (hasSinceBootstrapped(remote) || (isKnownMember(remote) && !state.sentIsMember)) {
         sendHello(state, bootstrap.nextHelloNumber());
       }
@@ -367,7 +386,10 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Reports which replica answers for an ID. Only the link that reported last may retract. */
+  /**
+   * Reports that the replica on this link is reachable under its node ID, or no longer is. Only the
+   * link that made the latest report may withdraw it.
+   */
   private void setIdentified(LinkState state, boolean identified) {
     NodeId id = state.link.peer();
     if (identified || state.identified) {
@@ -396,7 +418,8 @@ final class HandshakeProtocol {
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(state, "received Confirmed before both sides completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
-      sendHello(state, bootstrap.nextHelloNumber()); // another link has recorded a newer boot ID
+      // Start over, because another link has since recorded a newer startup of the peer.
+      sendHello(state, bootstrap.nextHelloNumber());
     } else {
       admit(state, remote, null);
     }
@@ -404,7 +427,10 @@ final class HandshakeProtocol {
 
   // ---- checks on both sides
 
-  /** Admits the link once the peer's current boot ID is durable (identity 11). */
+  /**
+   * Allows Raft messages on the link once the peer's boot ID, which identifies its current startup,
+   * is stored durably (identity 11).
+   */
   private void admit(LinkState state, DirectoryState remote, @Nullable GroupWord last) {
     long number = state.number;
     bootIds.remember(
@@ -425,7 +451,10 @@ final class HandshakeProtocol {
         });
   }
 
-  /** Checks that this replica's history contains the boot ID that the peer remembers. */
+  /**
+   * Checks that this replica has a record of the startup (boot ID) that the peer remembers. If not,
+   * its data directory was restored from a copy.
+   */
   private boolean verifyOwnBootId(
       LinkState state, DirectoryState remote, @Nullable StartPair remembered) {
     if (remembered == null || storage.identity().holds(remembered)) {
@@ -438,7 +467,10 @@ final class HandshakeProtocol {
     return false;
   }
 
-  /** Describes a peer whose boot ID cannot follow the remembered one (identity 12); else null. */
+  /**
+   * Returns an error message if the peer's boot ID (restart counter and nonce) shows that it was
+   * restored from a copy, otherwise null (identity 12).
+   */
   private @Nullable String describeIfRestored(LinkState state, DirectoryState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())
         ? PeerDiagnostics.describeRestoredPeer(

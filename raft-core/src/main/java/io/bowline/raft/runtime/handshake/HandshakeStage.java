@@ -116,7 +116,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
             group, storage, bootstrap, bootIds, peers::isMember, new ResultHandler());
   }
 
-  /** The core input that says which replica answers for an ID, or that none does. */
+  /**
+   * Builds the input that tells the core which replica is reachable under a node ID, or that none
+   * is.
+   */
   public static Input replicaInput(NodeId id, @Nullable DirectoryState replica) {
     return new Input.ReplicaIdentified(
         id,
@@ -351,7 +354,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
     @Override
     public void onRestoredCopy(Peer witness, String reason) {
-      // Fencing is permanent, so only a current member's claim is trusted (identity 12).
+      // Fencing makes the data directory permanently unusable, so only a current member is trusted
+      // to claim that it is a restored copy (identity 12).
       if (peers.isMember(witness.incarnation())) {
         background.execute(() -> fenceAndHalt(reason));
       } else {

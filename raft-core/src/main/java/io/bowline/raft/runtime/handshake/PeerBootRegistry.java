@@ -51,9 +51,10 @@ final class PeerBootRegistry {
     this.durable = new LinkedHashMap<>(storage.remembered());
   }
 
-  /** The latest boot ID seen from the replica, or null. */
+  /** The latest boot ID (restart counter and nonce) seen from the replica, or null. */
   @Nullable StartPair latest(Incarnation replica) {
-    // The groups of a host directory overwrite one shared record, so each must check against it.
+    // Groups that share a log also share one stored boot ID per peer. Prefer it, because another
+    // group may have updated it.
     StartPair shared = storage.sharedBootId(replica);
     return shared != null ? shared : durable.get(replica);
   }

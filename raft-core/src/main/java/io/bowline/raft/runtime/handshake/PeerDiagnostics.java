@@ -65,7 +65,10 @@ public final class PeerDiagnostics {
     return !incarnation.equals(answering.put(id, incarnation));
   }
 
-  /** Describes a replica that answers for a member's ID but is not that member; otherwise null. */
+  /**
+   * Returns a warning if the node connected under a member's ID has a different data directory than
+   * the membership lists, otherwise null.
+   */
   synchronized @Nullable String describeMismatch(NodeId id, Membership membership) {
     Incarnation actual = answering.get(id);
     Member member = membership.member(id);
@@ -103,7 +106,10 @@ public final class PeerDiagnostics {
         + (failure == null ? "" : " (" + failure + ")");
   }
 
-  /** Describes a peer whose boot ID cannot follow the one last seen from it. */
+  /**
+   * Builds the error for a peer that was restored from a copy: its boot ID (restart counter and
+   * nonce) cannot follow the one last seen from it.
+   */
   static String describeRestoredPeer(NodeId peer, DirectoryState remote, @Nullable StartPair seen) {
     return "node "
         + peer
@@ -116,7 +122,10 @@ public final class PeerDiagnostics {
         + RESTORED_COPY;
   }
 
-  /** Describes a boot ID that a peer remembers but this replica's history lacks. */
+  /**
+   * Builds the error for a local data directory that was restored from a copy: it has no record of
+   * a startup that a peer remembers.
+   */
   static String describeRestoredSelf(
       NodeId peer, DirectoryState remote, StartPair remembered, StartPair now) {
     return peer

@@ -191,7 +191,8 @@ public final class TailCache {
   private EntryBatch get(int i) {
     EntryBatch batch = ring[(head + i) & (ring.length - 1)];
     if (batch == null) {
-      throw new AssertionError("no batch " + i + " of " + size);
+      throw new AssertionError(
+          "cached batch " + i + " is missing, although the cache holds " + size + " batches");
     }
     return batch;
   }

@@ -113,7 +113,9 @@ public final class HealthState {
   public void recordApplyProgress(long applied, long applicable, boolean hasWork, long nowNanos) {
     lastApplied = applied;
     apply.update(hasWork, applied, nowNanos);
-    if (!catchUpIndexKnown && knowsLeader && applicable > 0) { // first commit index since startup
+    // The first commit index learned since startup must be applied before the node counts as
+    // serving.
+    if (!catchUpIndexKnown && knowsLeader && applicable > 0) {
       catchUpIndexKnown = true;
       catchUpIndex = applicable;
     }

@@ -187,7 +187,8 @@ public final class NodeMetrics {
 
   public void setSessions(int open, long hash) {
     set("bowline.sessions.open", open);
-    set("bowline.sessions.hash", hash >>> 12); // a double holds 52 bits exactly
+    // Keep only 52 bits of the hash, because metrics systems store gauges as doubles.
+    set("bowline.sessions.hash", hash >>> 12);
   }
 
   public void setSnapshotBytes(long bytes) {

@@ -106,7 +106,7 @@ public final class NodeObserver {
     return storage.usableBytes();
   }
 
-  /** The incarnation of this replica. */
+  /** This replica's incarnation (the ID of its data directory). */
   public Incarnation incarnation() {
     return storage.identity().incarnation();
   }
@@ -124,7 +124,7 @@ public final class NodeObserver {
     quiescencePeriod = period;
   }
 
-  /** Called by the apply stage. */
+  /** Records the number of open client sessions. Called by the apply stage. */
   public void setSessionCount(int count) {
     sessionCount = count;
   }
@@ -137,12 +137,15 @@ public final class NodeObserver {
 
   // ---- startup and shutdown
 
-  /** Called by the handshake stage. */
+  /** Reports that the group's bootstrap has completed. Called by the handshake stage. */
   public void onBootstrapped(Membership initial) {
     log.info("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
   }
 
-  /** Called by the thread that creates the core, before the Raft stage steps it. */
+  /**
+   * Reports the core's initial state. Called by the thread that creates the core, before the Raft
+   * stage steps it.
+   */
   public void onCoreStarted(CoreStatus core) {
     RecoveryReport recovery = storage.report();
     long compacted = storage.log().before().index();

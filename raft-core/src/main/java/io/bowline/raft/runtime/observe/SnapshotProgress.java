@@ -40,7 +40,10 @@ public final class SnapshotProgress {
       this.total = total;
     }
 
-    /** Wraps a pace so that the bytes passing through it count as this operation's progress. */
+    /**
+     * Wraps an I/O throttle so that the bytes passing through it count as this operation's
+     * progress.
+     */
     public SnapshotPace tracking(SnapshotPace next) {
       return bytes -> {
         long sum = done + bytes;
@@ -72,7 +75,7 @@ public final class SnapshotProgress {
       long now = done;
       String what = "snapshot: " + kind.name().toLowerCase(Locale.ROOT);
       if (now == lastLoggedBytes && peer != null) {
-        end(); // listed again if the transfer resumes
+        end(); // Remove the stalled operation from the status. It is listed again if it resumes.
       } else if (now == lastLoggedBytes) {
         log.warn(null, what + " has made no progress for 10 s", "index", index, "done", now);
       } else {

@@ -7,15 +7,20 @@ public interface TimedEvent {
 
   /** The event types. Each defines the arguments of {@link TimedEvent#end}. */
   enum Kind {
-    /** The position is the term; the amount is 1 if this node won, otherwise 0. */
+    /**
+     * An election. {@link TimedEvent#end} takes the term, and 1 if this node won or 0 otherwise.
+     */
     ELECTION,
     /**
-     * The position is the last index, or 0 for a term and vote; the amount is the bytes written.
+     * A durable write. {@link TimedEvent#end} takes the last index (0 for a term and vote) and the
+     * bytes written.
      */
     FSYNC,
-    /** The position is the last index; the amount is the number of entries. */
+    /**
+     * A state machine batch. {@link TimedEvent#end} takes the last index and the number of entries.
+     */
     APPLY,
-    /** The position is the last index; the amount is the size in bytes. */
+    /** A snapshot write. {@link TimedEvent#end} takes the last index and the size in bytes. */
     SNAPSHOT
   }
 

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
  */
 public final class AdminRequests {
-  /** The ticket for a core input whose outcome nobody waits for. */
+  /** The request ID for a core input whose outcome nobody waits for. */
   public static final long NO_TICKET = 0;
 
   /**

@@ -49,7 +49,8 @@ final class ApplyCostModel {
     if (spread < MIN_RELATIVE_VARIANCE * entries * entries) {
       nanosPerBatch = 0;
       nanosPerEntry = nanos / entries;
-      long minimum = count == 1 ? 2 : 1; // try two entries, to expose a fixed cost
+      // After a one-entry batch, allow two: only different sizes reveal the fixed cost per batch.
+      long minimum = count == 1 ? 2 : 1;
       batchLimit = Math.max(minimum, entriesWithin((double) targetBatchNanos, count));
     } else {
       double slope = (batches * products - entries * nanos) / spread;

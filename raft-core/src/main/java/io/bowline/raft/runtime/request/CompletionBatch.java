@@ -77,7 +77,10 @@ public final class CompletionBatch {
     }
   }
 
-  /** Refuses a read that is no longer queued anywhere, and marks it as settled. */
+  /**
+   * Refuses a read that is no longer queued anywhere, and records that the node has no more work
+   * for it.
+   */
   void refuseAndSettle(Query query, Refusal refusal) {
     refused(query, refusal);
     settle(query);
@@ -136,7 +139,7 @@ public final class CompletionBatch {
       callbacks.add(new Callback(request, outcome, admission));
       return;
     }
-    outcome.run(); // only puts a reply into the buffer
+    outcome.run(); // safe to run inline: it only buffers a reply
     onReplyBuffered(request, replies);
   }
 

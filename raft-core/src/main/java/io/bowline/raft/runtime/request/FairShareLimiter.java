@@ -209,7 +209,8 @@ final class FairShareLimiter {
           "maxUncommittedBytes", config.maxUncommittedBytes(), load.bytes() - requestedBytes);
     }
     int maxQueued =
-        Math.min(usage.requests(), load.inMailbox()); // upper bound on its queued requests
+        // the mailbox is not tracked per caller, so use an upper bound
+        Math.min(usage.requests(), load.inMailbox());
     if (load.inMailbox() > count
         && exceedsShare(maxQueued, load.inMailbox(), config.maxMailboxItems())) {
       return fairShareRefusal(

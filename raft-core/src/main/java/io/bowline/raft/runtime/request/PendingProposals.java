@@ -24,9 +24,10 @@ public final class PendingProposals {
     final EntryId first;
     final int count;
     List<? extends Proposal> proposals;
-    int settled; // length of the settled prefix
+    int settled; // The number of leading proposals for which the node has no more work.
     long minDeadlineNanos;
-    long discardedBytes; // size of the unsettled proposals, set when the list is discarded
+    // The bytes still reserved for the remaining proposals, recorded when their list is discarded.
+    long discardedBytes;
 
     /**
      * Set once the apply stage reads the list without the lock. The list must then not be
@@ -75,7 +76,8 @@ public final class PendingProposals {
     private void discardProposals() {
       for (Proposal proposal : proposals.subList(settled, count)) {
         discardedBytes += proposal.heldBytes();
-        proposal.releaseCharge(); // it will not be settled individually
+        // Release the caller's fair-share usage now, because the proposal object is being dropped.
+        proposal.releaseCharge();
       }
       proposals = List.of();
     }
@@ -194,8 +196,8 @@ public final class PendingProposals {
         if (inBatch && committed.termAt(index) == batch.first.term()) {
           byPosition[(int) (index - committed.firstIndex())] = proposal;
         } else if (termSuperseded) {
-          // This includes indexes before this batch. A later leader may have committed entries of
-          // an older term there (Raft paper, section 5.4.2), which left this proposal undecided
+          // Also refuse proposals at indexes before this batch. A later leader may have committed
+          // entries of an older term there (Raft paper, section 5.4.2), which left them undecided
           // until now.
           outcomes.refused(proposal, new Refusal.Overwritten());
         }

@@ -34,8 +34,8 @@ public abstract sealed class PendingRequest permits Proposal, Query {
   public final @Nullable ReplyBuffer replyBuffer;
 
   /**
-   * The fair-share charge, or null if the node was lightly loaded. Set before the request is
-   * queued.
+   * The callers whose fair share of capacity this request counts against, or null if the node was
+   * lightly loaded. Set before the request is queued.
    */
   FairShareLimiter.@Nullable Charge charge;
 
@@ -51,8 +51,8 @@ public abstract sealed class PendingRequest permits Proposal, Query {
   public abstract long heldBytes();
 
   /**
-   * Sets all three flags in one step. Returns false if any was already set; the caller must then
-   * set them separately.
+   * Marks the request as completed, notified and settled in one step. Returns false if any of these
+   * flags was already set; the caller must then set them separately.
    */
   final boolean tryCompleteAndSettle() {
     return releaseChargeIf(STATE.compareAndSet(this, 0, COMPLETED | NOTIFIED | SETTLED));
@@ -69,13 +69,19 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     return (state & COMPLETED) != 0;
   }
 
-  /** Marks the request as notified, and returns whether its capacity must now be released. */
+  /**
+   * Records that the caller has received the outcome, and returns whether the request's admission
+   * capacity must now be released.
+   */
   final boolean markNotified() {
     return releaseChargeIf(
         ((int) STATE.getAndBitwiseOr(this, NOTIFIED) & (NOTIFIED | SETTLED)) == SETTLED);
   }
 
-  /** Marks the request as settled, and returns whether its capacity must now be released. */
+  /**
+   * Records that the node has no more work for the request, and returns whether its admission
+   * capacity must now be released.
+   */
   final boolean markSettled() {
     return releaseChargeIf(
         (state & SETTLED) == 0

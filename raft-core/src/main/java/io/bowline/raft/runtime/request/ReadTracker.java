@@ -46,17 +46,24 @@ public final class ReadTracker {
   /** Reads and watches that wait for the core, by ticket. */
   private final Map<Long, List<Query>> unconfirmed = new LinkedHashMap<>();
 
-  /** Reads that the apply stage holds and will settle. Kept here to enforce their deadlines. */
+  /**
+   * Confirmed reads that the apply stage will answer and release. Kept here to enforce their
+   * deadlines.
+   */
   private final List<List<Query>> confirmed = new ArrayList<>();
 
-  /** When each outstanding ReadIndex request for member reads was submitted, by ticket. */
+  /** When each outstanding ReadIndex request was submitted, by request ID. */
   private final Map<Long, Long> requestedAt = new LinkedHashMap<>();
 
-  /** Member reads whose index is above {@link #applicableIndex}. */
+  /**
+   * Reads that any member may serve, waiting for their index to be committed and durable locally.
+   */
   private final PriorityQueue<IndexedRead> awaitingCommit =
       new PriorityQueue<>(Comparator.comparingLong(IndexedRead::index));
 
-  /** Member reads that go to the apply stage at the end of this iteration. */
+  /**
+   * Reads that any member may serve and that go to the apply stage at the end of this iteration.
+   */
   private List<Query> ready = new ArrayList<>();
 
   /** The highest index that a read in {@link #ready} needs. */
@@ -170,7 +177,8 @@ public final class ReadTracker {
     FoundingId here = Objects.requireNonNull(bootstrapId);
     if (least.founding().equals(here)) {
       await(query, least.index());
-      // In an idle group the commit index would otherwise arrive only with the next heartbeat.
+      // Ask the leader for its commit index, which in an idle group would otherwise arrive only
+      // with the next heartbeat.
       refreshWanted |= least.index() > applicableIndex;
     } else {
       outcomes.refuseAndSettle(query, new Refusal.OtherFounding(least.founding(), here));
@@ -182,7 +190,8 @@ public final class ReadTracker {
       return false;
     }
     await(query, freshIndex);
-    // Refresh at half the allowed age, so that a steady stream of such reads never has to wait.
+    // Refresh the read index at half the allowed staleness, so that a steady stream of
+    // bounded-staleness reads never has to wait.
     refreshWanted |= requestedAt.isEmpty() && !isFresh(ageNanos / 2, now);
     return true;
   }
@@ -230,7 +239,10 @@ public final class ReadTracker {
     return queries == null ? List.of() : queries;
   }
 
-  /** Passes on the member reads up to {@code index}, which is committed and durable locally. */
+  /**
+   * Passes waiting reads to the apply stage if they need at most {@code index}, which is committed
+   * and durable locally.
+   */
   public void releaseUpTo(long index) {
     applicableIndex = index;
     while (!awaitingCommit.isEmpty() && awaitingCommit.element().index() <= index) {
@@ -270,7 +282,8 @@ public final class ReadTracker {
     for (List<Query> queries : confirmed) {
       next = Math.min(next, expire(queries, now, notApplied, applied));
     }
-    confirmed.removeIf(ReadTracker::allCompleted); // the apply stage settles them
+    // Only stop tracking these reads; the apply stage releases their capacity.
+    confirmed.removeIf(ReadTracker::allCompleted);
     return Math.min(next, expireMemberReads(now, applied));
   }
 
@@ -300,7 +313,8 @@ public final class ReadTracker {
       }
     }
     awaitingCommit.removeIf(read -> read.query().deadlineNanos - now <= 0);
-    for (Query query : ready) { // these expire later, from the confirmed list
+    // Only note these deadlines; the reads are expired after they move to the confirmed list.
+    for (Query query : ready) {
       next = Math.min(next, query.deadlineNanos);
     }
     return next;

@@ -41,7 +41,7 @@ final class ReplySizeTracker {
     }
   }
 
-  /** Must be called after such a change, and after a session is added. */
+  /** Must be called after a session's size or use order changes, and after a session is added. */
   void afterChange(SessionState session, long allowed) {
     total += session.bytes;
     if (order != null) {

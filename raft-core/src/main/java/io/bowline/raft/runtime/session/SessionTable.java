@@ -394,7 +394,7 @@ public final class SessionTable {
     hash -= session.hash() + session.discardBelow(Long.MAX_VALUE);
   }
 
-  @SuppressWarnings("ReferenceEquality") // a real reply may be empty too
+  @SuppressWarnings("ReferenceEquality") // equals() would confuse the marker with an empty reply
   public static boolean isUnencodable(@Nullable Payload reply) {
     return reply == UNENCODABLE;
   }

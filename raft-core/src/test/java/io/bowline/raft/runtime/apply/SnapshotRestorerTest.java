@@ -90,7 +90,7 @@ public class SnapshotRestorerTest {
     assertThat(snapshots.kept()).isEmpty();
   }
 
-  /** A running node can receive such a snapshot from a leader. */
+  /** A running node can receive a snapshot from its leader that needs newer software. */
   @Test
   void snapshotWithUnsupportedLevelIsRejectedButKept() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);

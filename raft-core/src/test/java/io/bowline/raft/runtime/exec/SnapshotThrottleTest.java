@@ -29,7 +29,8 @@ class SnapshotThrottleTest {
 
   @Test
   void shortPausesAddUp() {
-    assertThat(throttle.pauseNanos(4 << 10)).isZero(); // 3.9 ms
+    // These bytes need a pause of 3.9 ms, which is below the 5 ms minimum and is carried forward.
+    assertThat(throttle.pauseNanos(4 << 10)).isZero();
     assertThat(throttle.pauseNanos(4 << 10)).isBetween(7 * MILLI, 8 * MILLI);
   }
 

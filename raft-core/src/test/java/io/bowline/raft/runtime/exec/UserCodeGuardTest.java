@@ -41,7 +41,7 @@ class UserCodeGuardTest {
     }
   }
 
-  /** Otherwise well-behaved user code would cause warnings. */
+  /** User code that leaves the interrupt flag clear must cause no warning. */
   @Test
   void warnsOnlyIfInterruptWasLeftSet() {
     ByteArrayOutputStream stderr = new ByteArrayOutputStream();

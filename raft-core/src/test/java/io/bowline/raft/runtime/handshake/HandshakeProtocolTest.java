@@ -305,7 +305,9 @@ class HandshakeProtocolTest {
     protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH)));
     assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
-    Link newer = dialled(Founding.complete(record)); // the entry that added it may be overwritten
+    // A bootstrapped non-member counts too, because the entry that once added it may have been
+    // overwritten.
+    Link newer = dialled(Founding.complete(record));
 
     protocol.onClosed(older);
     assertThat(identified).containsExactly(N2);

@@ -100,7 +100,8 @@ class HealthStateTest {
 
   @Test
   void stallTimeoutRestartsAfterIdlePeriod() {
-    health.recordApplyProgress(7, 7, true, now); // a read
+    // Simulate a read: the state machine has work, but the applied index stays the same.
+    health.recordApplyProgress(7, 7, true, now);
     health.recordApplyProgress(7, 7, false, now);
     advance(5 * TIMEOUT);
 

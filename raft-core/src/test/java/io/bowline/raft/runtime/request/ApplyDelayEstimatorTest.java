@@ -33,7 +33,7 @@ class ApplyDelayEstimatorTest {
   void estimateSumsEntriesReadsAndRunningBatch() {
     recordApply(20, 200);
     recordQueries(40, 200);
-    recordQueries(0, 100); // all queries had already expired
+    recordQueries(0, 100); // a run that answered no query must not affect the estimate
     assertThat(estimator.checkBacklog(60, 40, now)).isNull();
     assertThat(estimator.checkBacklog(60, 41, now)).isEqualTo(backlogRefusal(805));
 
