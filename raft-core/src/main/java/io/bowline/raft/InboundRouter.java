@@ -90,7 +90,7 @@ final class InboundRouter implements TransportHandler {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Older transports call this name.
+  @SuppressWarnings("deprecation") // Older transports still call this deprecated method.
   public void told(NodeId from, Payload message) {
     onHostMessage(from, message);
   }

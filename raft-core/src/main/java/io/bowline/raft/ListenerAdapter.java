@@ -23,7 +23,7 @@ final class ListenerAdapter implements NodeEventListener {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private boolean running;
 
-  // The following fields are owned by the Raft stage.
+  // The following fields are accessed only from the node's Raft event loop.
   private boolean isLeader;
   private long ledTerm;
   private boolean serving;

@@ -9,7 +9,10 @@ import java.util.Objects;
 final class LocalOutcomes {
   private LocalOutcomes() {}
 
-  /** Returns a success. The bootstrap ID is known, because nothing commits before bootstrap. */
+  /**
+   * Returns a {@code Committed} outcome. It includes the group's bootstrap ID, which is always
+   * known here because nothing commits before bootstrap completes.
+   */
   static <T> Outcome<T> committed(NodeRuntime runtime, long index, T reply) {
     return new Outcome.Committed<>(Objects.requireNonNull(runtime.bootstrapId()), index, reply);
   }

@@ -50,7 +50,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final StateMachineAdapter<C, R> adapter;
   private final String storageName;
 
-  /** Not thread-safe, so it is guarded by its own monitor. */
+  /** Generates the keys of new sessions. It is not thread-safe, so callers synchronize on it. */
   private final RandomGenerator sessionKeys;
 
   RaftNode(
@@ -395,8 +395,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Starts the shutdown. The future completes on an internal stage, so user code must not be
-   * chained to it.
+   * Starts the shutdown. The future completes on one of the node's own threads, so user code, which
+   * might block that thread, must not be chained to it.
    */
   CompletableFuture<@Nullable Void> beginClose(Duration timeout) {
     StackSpaceProbe.require();

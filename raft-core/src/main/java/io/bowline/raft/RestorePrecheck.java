@@ -8,7 +8,8 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
 /** Checks, before a node starts, that its state machine can be restored from the stored data. */
 final class RestorePrecheck {
-  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class); // the public class
+  // Logs under the name of the public class that users know.
+  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
   private RestorePrecheck() {}
 

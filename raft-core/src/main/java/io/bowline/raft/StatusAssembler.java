@@ -18,7 +18,8 @@ import java.util.Optional;
 record StatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
 
   NodeStatus status() {
-    // Read the halt reason first, so that it is never paired with an applied index from before it.
+    // Read the halt reason before the applied index, so that the status of a halted node never
+    // shows an applied index from before the halt.
     String haltReason = runtime.haltedBecause();
     return new NodeStatus(
         core.self(),

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the stored identity, or {@code null} if the storage is empty
  */
 record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
-  // the public class
+  // Logs under the name of the public class that users know.
   private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
   static StoragePrecheck inspect(

@@ -186,7 +186,8 @@ class ApplicationLevelTest {
     long raise;
     try (RaftNode<String, Long> node = group(new RecordingMachine(), 2).resume()) {
       commit(node, "b");
-      // No later write records that the raise was committed.
+      // This is the last write, so the log never records that it committed. The old version
+      // therefore opens, and detects the higher level only during replay.
       raise = ((MembershipOutcome.Done) node.admin().raiseApplicationLevel(2).join()).index();
     }
     applied.clear();

@@ -130,7 +130,8 @@ class ChangingMembersTest {
     String lost = members.follower();
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
-    members.open(lost, "empty", ThreeMembers.BOOTSTRAP); // a new incarnation
+    // an empty directory, as after a lost disk
+    members.open(lost, "empty", ThreeMembers.BOOTSTRAP);
     assertThat(members.applied(lost)).isEmpty();
 
     await().until(() -> statusAtLeader(id).trouble().orElse("").contains("another incarnation"));

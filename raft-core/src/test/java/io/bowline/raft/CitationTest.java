@@ -51,13 +51,19 @@ class CitationTest {
   private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a (?:id|name)=\"([^\"]+)\"");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
 
-  /** Only storage rules are recognizable without a page name, because they start with a letter. */
+  /**
+   * Matches a design rule that is cited without its page name. Only storage rules can be found this
+   * way, because their numbers start with a letter.
+   */
   private static final Pattern BARE = Pattern.compile("\\b(?:D-[a-i]|[OFP][0-9])\\b");
 
   private static final Pattern COMMENT =
       Pattern.compile("/\\*\\*?.*?\\*/|(?:[ \\t]*//[^\\n]*\\n)+", Pattern.DOTALL);
 
-  /** Seeded bugs are numbered in the same way, and the rules' own page needs no citation. */
+  /**
+   * Files that may contain a rule number without a page name: the page that defines the rules, this
+   * test, and the seeded bugs, whose IDs look like rule numbers.
+   */
   private static final String HAS_OTHER_NUMBERS =
       ".*(seeded-bugs.*|durability\\.md|CitationTest\\.java)";
 

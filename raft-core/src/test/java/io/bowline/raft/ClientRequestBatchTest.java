@@ -148,7 +148,10 @@ class ClientRequestBatchTest {
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** The calling thread belongs to the transport and also serves other groups. */
+  /**
+   * The error must not propagate, because the calling thread belongs to the transport and also
+   * serves other groups.
+   */
   @Test
   void outOfMemoryInCodecHaltsNodeButSparesTransportThread() throws Exception {
     Client client = new Client();
@@ -186,7 +189,10 @@ class ClientRequestBatchTest {
     }
   }
 
-  /** Both requests are refused on the calling thread, which belongs to the transport. */
+  /**
+   * Both requests are refused immediately, so their replies are sent, and fail, on the transport's
+   * own thread.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"sums", "unknown"})
   void replySinkFailureDoesNotReachTheTransport(String group) {

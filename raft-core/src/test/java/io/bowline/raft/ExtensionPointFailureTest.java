@@ -363,7 +363,7 @@ class ExtensionPointFailureTest {
         assertThat(call.handle((o, e) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
       }
     }
-    if (!row.equals("Sink.close")) { // that fault must stay armed until the node closes
+    if (!row.equals("Sink.close")) { // Sink.close can only fail when the node closes
       failingMethod = null;
     }
     release.countDown();

@@ -43,7 +43,10 @@ final class GoldenDataWriter {
   static final GroupSettings SETTINGS =
       new GroupSettings(TimeUnit.DAYS.toNanos(300), 77, 55, 1 << 20, 0, 1, 2);
 
-  /** Opened before the snapshot. A session ID is the index of the entry that opened it. */
+  /**
+   * The ID of the session that is opened before the snapshot. A session ID is the index of the
+   * entry that opened it.
+   */
   static final long SNAPSHOT_SESSION = 10;
 
   static final long LOG_SESSION = 40;
@@ -157,7 +160,7 @@ final class GoldenDataWriter {
               .storage(directory.place(JOINED_GROUP))
               .join();
       GoldenHost.read(leader);
-      // The outcome may be unknown to n4, which steps down.
+      // Do not check the outcome: n4 removes itself and may step down before it learns the result.
       leader.admin().forced().replace(NodeId.of("n4"), NodeId.of("n1"), "n1:1").join();
       Polling.await().until(joiner::isLeader);
       commit(joiner, "z");

@@ -138,8 +138,9 @@ class LostDirectoryTest {
   }
 
   /**
-   * After one start, the copy has the same boot counter as the original; after more, it has a
-   * higher one.
+   * Peers detect a restored copy by its boot ID (a restart counter and a random number). After one
+   * start the copy's counter equals the original's, and after more it is higher; both must be
+   * detected.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 10})
@@ -157,7 +158,7 @@ class LostDirectoryTest {
     await().until(() -> members.node(copied).leader() != null);
     members.close(away);
     committed(members.leader().propose("precious"));
-    members.closeAll(); // peers must remember the boot ID across their own restarts
+    members.closeAll(); // peers must detect the copy even after they restart
 
     members.network().isolate(NodeId.of(copied));
     for (int start = 1; start < starts; start++) {

@@ -73,7 +73,8 @@ final class OneNode implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(5))
         .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
-    // This completes after the proposal's callback, so the proposal no longer counts as pending.
+    // Wait for a status call, which completes after the earlier proposal's callback. The test then
+    // starts with no pending proposals.
     node.status().orTimeout(20, SECONDS).join();
   }
 

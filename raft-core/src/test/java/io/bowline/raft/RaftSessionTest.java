@@ -51,7 +51,8 @@ class RaftSessionTest {
       release.countDown();
       long applied = committed(first);
       Outcome<Long> again = outcome(session.propose(sequence, "pay"));
-      // The first attempt may still count against the limit.
+      // Retry, because the first attempt may still count against the limit of one pending
+      // proposal.
       while (!(again instanceof Outcome.Committed)) {
         again = outcome(session.propose(sequence, "pay"));
       }

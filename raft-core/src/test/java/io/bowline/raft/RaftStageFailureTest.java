@@ -83,9 +83,8 @@ class RaftStageFailureTest {
                           .proposalTimeout(Duration.ofSeconds(1))
                           .build())
                   .bootstrap(SINGLE_MEMBER));
-      Awaitility.await() // let the last deadline timer expire, so a new one is needed
-          .pollDelay(Duration.ofMillis(1_200))
-          .until(node::isLeader);
+      // Let the current timer expire: the injected fault is in scheduling the next.
+      Awaitility.await().pollDelay(Duration.ofMillis(1_200)).until(node::isLeader);
       held = true;
       CompletableFuture<Outcome<Long>> appended = node.propose("x");
       CompletableFuture<Outcome<Long>> taken = node.read("x");

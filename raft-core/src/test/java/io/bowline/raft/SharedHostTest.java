@@ -170,7 +170,7 @@ class SharedHostTest {
     for (int i = 0; i < STUCK; i++) {
       hanging.add(node.propose("x").thenAccept(outcome -> hang()));
     }
-    hooked.countDown(); // only now, or a completed future would run hang() on this thread
+    hooked.countDown(); // not earlier, or the future could complete and run hang() on this thread
 
     assertUnaffected(other, List.of(node.propose("in the same group")));
     assertThat(hanging).noneMatch(CompletableFuture::isDone);

@@ -169,7 +169,10 @@ class SnapshotTest {
         .isEqualTo(sum * 31 + "begins".hashCode());
   }
 
-  /** With the code 0, its snapshots would be read as uncompressed. */
+  /**
+   * Code 0 means "uncompressed", so a custom compression that used it would write snapshots that
+   * are later misread.
+   */
   @Test
   void customCompressionCannotUseReservedCode() {
     assertThatThrownBy(() -> SnapshotConfig.defaults().withCompression(new Inverted(0)))

@@ -141,7 +141,7 @@ class TransportFailureTest {
   private static Set<String> methods(Class<?> type) {
     Set<String> names = new TreeSet<>();
     for (Method method : type.getMethods()) {
-      // A node reaches a deprecated method only through its replacement.
+      // Skip deprecated methods, because a node calls them only through their replacements.
       if (!Modifier.isStatic(method.getModifiers())
           && !method.isAnnotationPresent(Deprecated.class)) {
         names.add(type.getSimpleName() + "." + method.getName());
@@ -206,7 +206,7 @@ class TransportFailureTest {
               }
               injectFault(type.getSimpleName() + "." + method.getName());
               if (method.getName().equals("supportsHostMessages")) {
-                return true; // it then drops them all, which is allowed
+                return true; // safe to claim: a transport is allowed to drop every host message
               }
               Object[] given = arguments;
               if (given != null) {

@@ -83,9 +83,10 @@ final class ClientLoop {
 
   void post(Event event) {
     mailbox.add(event);
+    // Events posted from callbacks are batched: that thread signals once, after its last callback.
     if (!completions.defersSubmissions()) {
       signal();
-    } // Otherwise the callback thread signals once, after its last callback.
+    }
   }
 
   private void signal() {

@@ -13,7 +13,10 @@ final class ClientSession {
   private final int window;
   private final CallRingBuffer unanswered = new CallRingBuffer();
 
-  /** {@code window}: how far the highest sequence may be ahead of the lowest unanswered one. */
+  /**
+   * Creates a session. {@code window} limits how far the highest sequence number may be ahead of
+   * the lowest unanswered one.
+   */
   ClientSession(long id, SessionKey key, int window) {
     this.id = id;
     this.key = key;

@@ -45,7 +45,10 @@ final class CompletionDispatcher {
   private final Set<Thread> blockedThreads = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread deliverer;
 
-  /** The only task that may poll the queue. A takeover replaces it under this object's lock. */
+  /**
+   * The only task that may poll the queue. If its callback blocks, it is replaced under this
+   * object's lock.
+   */
   private volatile DeliveryTask owner = new DeliveryTask();
 
   /** Number of completed futures. It stops increasing when a callback blocks. */
@@ -166,14 +169,15 @@ final class CompletionDispatcher {
     @Override
     public void run() {
       if (!begun.compareAndSet(false, true)) {
-        return; // the executor rejected this task but also ran it
+        return; // already started: an executor may reject a task and still run it
       }
       int seen = signals.get();
       while (seen != 0) {
         deliverer = Thread.currentThread();
         for (PendingCall call = next(); call != null; call = next()) {
           complete(call);
-          // a lost update is harmless: only a change matters
+          // The increment need not be atomic, because the check for blocked callbacks only tests
+          // whether the count changed.
           completed.setOpaque(completed.getOpaque() + 1);
         }
         boolean stillOwner = finishBatch();
@@ -199,8 +203,8 @@ final class CompletionDispatcher {
     }
 
     /**
-     * Returns the number of unprocessed signals. Needs no lock, because a takeover happens only
-     * during delivery.
+     * Subtracts the handled wake-up signals and returns how many remain. Needs no lock, because
+     * another task can replace this one only while this one is running callbacks.
      */
     private int consumeSignals(int seen) {
       return signals.addAndGet(-seen);

@@ -23,8 +23,8 @@ final class ConnectionRouter {
   private static final int REDIRECTS_BEFORE_BACKOFF = 2;
 
   /**
-   * How many attempt timeouts the leader search skips failed non-members; long enough for an
-   * election.
+   * How long, in multiples of the attempt timeout, a search for the leader skips failed addresses
+   * that belong to no member. Long enough for an election to finish.
    */
   private static final int MEMBER_SEARCH_TIMEOUTS = 3;
 
@@ -265,7 +265,8 @@ final class ConnectionRouter {
       }
       return false;
     }
-    // After a first loss the node itself may be healthy, so follow hints to it after one backoff.
+    // If the connection broke only once, the node may still be healthy, so keep following
+    // redirects to it. If it broke twice in a row, ignore those redirects for a while.
     boolean again = link.address.equals(lastLostAddress);
     lastLostAddress = link.address;
     suspectAndRotate(link, again ? limits.maxBackOffNanos() : 0);
@@ -332,7 +333,10 @@ final class ConnectionRouter {
     }
   }
 
-  /** Releases lingering connections that have no unanswered requests or have timed out. */
+  /**
+   * Closes earlier connections that were kept open for late replies, once they have no unanswered
+   * requests or have timed out.
+   */
   void dropLingering() {
     if (preferred != null && preferred.untilNextNanos(now) <= 0) {
       preferred.closeProbe();

@@ -34,7 +34,10 @@ final class LeaderCache {
   private long membersIndex = -1;
   private String target;
 
-  /** When the search starts to include last-resort addresses; null while a leader is responding. */
+  /**
+   * The time from which the leader search also tries addresses of failed or removed non-members;
+   * null while a leader is responding.
+   */
   private @Nullable Long tryAllAtNanos;
 
   /**

@@ -38,7 +38,10 @@ final class NodeConnection implements ClientTransport.Listener {
   /** The handshake in flight, if any. No other request is sent until it is answered. */
   @Nullable PendingCall handshake;
 
-  /** Whether the node has confirmed the bootstrap ID that this client has pinned. */
+  /**
+   * Whether the node has confirmed that its group has the bootstrap ID (the unique identity of a
+   * group) that this client expects.
+   */
   boolean handshakeComplete;
 
   boolean open;

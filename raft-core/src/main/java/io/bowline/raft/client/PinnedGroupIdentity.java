@@ -9,9 +9,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pins a client permanently to the bootstrap ID of the first node that answers (identity 20). Also
- * tracks the nodes that reported a different or missing group since the last successful request.
- * Owned by the client loop.
+ * Keeps a client from using a different group that has the same name. The client permanently
+ * remembers ("pins") the bootstrap ID, the group's unique identity, from the first node that
+ * answers (identity 20).
+ *
+ * <p>Also tracks the nodes that reported a different or missing group since the last successful
+ * request. Owned by the client loop.
  */
 final class PinnedGroupIdentity {
   private final Set<String> rejectedBy = new HashSet<>();

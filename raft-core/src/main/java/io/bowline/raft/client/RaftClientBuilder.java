@@ -64,7 +64,7 @@ public final class RaftClientBuilder<C, R> {
    * @param <D> the application's command and query type
    * @return this builder
    */
-  @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
+  @SuppressWarnings("unchecked") // safe: only the codec fields depend on C and R
   public <D> RaftClientBuilder<D, R> commands(Codec<D> codec) {
     commands = codec;
     return (RaftClientBuilder<D, R>) this;
@@ -77,7 +77,7 @@ public final class RaftClientBuilder<C, R> {
    * @param <S> the application's reply type
    * @return this builder
    */
-  @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
+  @SuppressWarnings("unchecked") // safe: only the codec fields depend on C and R
   public <S> RaftClientBuilder<C, S> replies(Codec<S> codec) {
     replies = codec;
     return (RaftClientBuilder<C, S>) this;
@@ -250,7 +250,7 @@ public final class RaftClientBuilder<C, R> {
    * @return an open client
    * @throws ConfigException listing every missing or invalid setting
    */
-  @SuppressWarnings("unchecked") // the codecs alone decide what C and R are
+  @SuppressWarnings("unchecked") // safe: the codec setters determined C and R
   public RaftClient<C, R> open() {
     check();
     ClientEnvironment given = environment;

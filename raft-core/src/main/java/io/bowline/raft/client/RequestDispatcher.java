@@ -219,8 +219,9 @@ final class RequestDispatcher {
   }
 
   /**
-   * Whether another node might serve the refused request. {@code OtherFounding} from a node with
-   * the pinned bootstrap ID is final, because then the query's index belongs to a different group.
+   * Whether another node might serve the refused request. A bootstrap ID mismatch ({@code
+   * OtherFounding}) is final if the node belongs to this client's group, because then the index in
+   * the query came from a different group.
    */
   private boolean shouldTryAnotherNode(Refusal refusal) {
     return refusal instanceof Refusal.NotLeader

@@ -32,7 +32,7 @@ abstract class ClientUnderTest {
         .group(GroupId.of("g"))
         .addresses(List.of("a", "b", "c"))
         .transport(nodes)
-        .standby(false) // the scripts follow one connection at a time
+        .standby(false) // the tests expect only one connection at a time
         .environment(time)
         .timeout(TIMEOUT)
         .attemptTimeout(ATTEMPT)

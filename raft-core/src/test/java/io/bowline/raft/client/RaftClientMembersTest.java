@@ -96,7 +96,10 @@ class RaftClientMembersTest extends ClientUnderTest {
         .startsWith("d", "e");
   }
 
-  /** The member may belong to an old membership and be partitioned from its replacements. */
+  /**
+   * A member that responds but knows no leader may have been replaced and be partitioned from the
+   * new members, so the client must look elsewhere.
+   */
   @Test
   void fallsBackToConfiguredAddressesWhenNoMemberKnowsALeader() {
     ScriptedConnection leader = connected();
@@ -106,7 +109,10 @@ class RaftClientMembersTest extends ClientUnderTest {
         .contains("a", "b", "c");
   }
 
-  /** Clients may reach a member at a different address than the other members do. */
+  /**
+   * An address that is not in the membership may still lead to a member, because clients may reach
+   * it at a different address than its peers do.
+   */
   @Test
   void keepsTryingConfiguredNonMemberWhileItResponds() {
     ScriptedConnection leader = connected();

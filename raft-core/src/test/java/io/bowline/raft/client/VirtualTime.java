@@ -12,7 +12,8 @@ final class VirtualTime implements ClientEnvironment {
   private final PriorityQueue<Task> tasks =
       new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::number));
   private final RandomGenerator random;
-  private long nowNanos = Long.MAX_VALUE - 5_000_000_000L; // the clock's origin is arbitrary
+  // Starts just before overflow, because System.nanoTime() may start anywhere.
+  private long nowNanos = Long.MAX_VALUE - 5_000_000_000L;
   private final long startNanos = nowNanos;
   private long numbers;
 

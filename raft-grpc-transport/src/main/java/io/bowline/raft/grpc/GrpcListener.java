@@ -65,14 +65,15 @@ final class GrpcListener {
     HealthStatusManager health = new HealthStatusManager();
     Server server =
         NettyServerBuilder.forAddress(
-                resolve(listen), InsecureServerCredentials.create()) // NettyAcceptor adds TLS.
+                // Not insecure: NettyAcceptor adds TLS if it is configured.
+                resolve(listen), InsecureServerCredentials.create())
             .bossEventLoopGroup(context.loops.acceptor)
             .workerEventLoopGroup(context.loops.workers)
             .channelFactory(() -> newServerChannel(context))
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
             .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
-            .directExecutor() // Callbacks only enqueue work.
+            .directExecutor() // Safe on the event loop, because the callbacks only enqueue work.
             .maxInboundMessageSize(InputBounds.MAX_INBOUND_BYTES)
             .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)

@@ -184,7 +184,8 @@ public final class GrpcTransport implements Transport {
   public synchronized void closeGroup(GroupId group) {
     TransportContext started = requireStarted();
     if (started.groups.remove(group)) {
-      requireListener().setHealth(group, false); // First, so that no more traffic is routed here.
+      // Report unhealthy first, so that load balancers stop routing here.
+      requireListener().setHealth(group, false);
       started.streams.forEach(stream -> stream.groupClosed(group));
       requireDialers().removeGroup(group);
       requireListener().setHealth(group, null);

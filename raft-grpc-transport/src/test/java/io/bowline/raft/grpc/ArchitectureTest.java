@@ -114,7 +114,10 @@ class ArchitectureTest {
     }
   }
 
-  /** Internal code may use the public value types and callbacks, but never the transports. */
+  /**
+   * Forbids package cycles, except that internal packages may use the public value types and
+   * callback interfaces.
+   */
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
       slices()

@@ -47,7 +47,9 @@ class DeprecatedApiTest {
 
   @TempDir Path directory;
 
-  /** Remote group creation needs a host message in each direction. */
+  /**
+   * Creates a group on a remote host, because that sends a host-to-host message in each direction.
+   */
   @Test
   void hostsExchangeMessagesThroughOldAndNewDecorators() throws Exception {
     try (RaftHost n1 = host("n1", decorator(Transport.class, grpc(), NEW));
@@ -153,7 +155,10 @@ class DeprecatedApiTest {
     return GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
   }
 
-  /** Leader balancing makes the host refuse a transport without host messages. */
+  /**
+   * Opens a host with leader balancing, so that opening fails unless the transport reports support
+   * for host-to-host messages.
+   */
   private static RaftHost host(String id, Transport transport) throws RaftException {
     return RaftHost.builder()
         .cluster(TestHost.CLUSTER)

@@ -188,8 +188,9 @@ class FloodTest {
     for (int i = 0; i < 1_500 && listener.closed.isEmpty(); i++) {
       connection.send(large);
       while (listener.replies.poll() == null && listener.closed.isEmpty()) {
+        // Poll quickly: a slow sender would never reach the frame rate limit.
         LockSupport.parkNanos(20_000);
-      } // Poll quickly, because the token bucket refills over time.
+      }
     }
 
     assertThat(listener.closed).isEmpty();
@@ -278,7 +279,8 @@ class FloodTest {
   }
 
   /**
-   * The messages arrive interleaved. If every connection paused at its share, none would complete.
+   * The messages arrive interleaved and together exceed the memory budget. If the server paused
+   * every connection at an equal share of it, no message would complete.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 40})

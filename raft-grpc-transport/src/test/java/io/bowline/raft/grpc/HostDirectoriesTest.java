@@ -217,7 +217,10 @@ class HostDirectoriesTest {
     write(GOOD);
   }
 
-  /** More groups are blocked on the hung directory than the log stage has threads. */
+  /**
+   * More groups are blocked on the hung directory than there are log writer threads, so the test
+   * fails if each blocked group occupies a thread.
+   */
   @Test
   void hungDirectoryDoesNotBlockOthers() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();
@@ -225,7 +228,8 @@ class HostDirectoriesTest {
     try (CapturedWarnings warnings =
         new CapturedWarnings(Class.forName("io.bowline.raft.runtime.observe.NodeObserver"))) {
       RaftHost first = hosts.get(0);
-      // n1 cannot persist the new term and vote, so it stops answering heartbeats.
+      // Force a new term in each group of the hung directory. n1 cannot persist that term, so it
+      // stops answering heartbeats for those groups.
       BAD.stream()
           .map(this::leader)
           .flatMap(Optional::stream)

@@ -44,7 +44,7 @@ final class RawHttp2Connection implements AutoCloseable {
     try {
       socket.getOutputStream().write(bytes);
     } catch (IOException closed) {
-      // Tests detect this with isClosedWithin.
+      // Ignore a closed connection. Tests check for it with isClosedWithin.
     }
   }
 
@@ -80,7 +80,8 @@ final class RawHttp2Connection implements AutoCloseable {
                 "application/grpc"));
     text.addAll(List.of(extraHeaders));
     for (int i = 0; i < text.size(); i++) {
-      block.writeBytes(new byte[1 - i % 2]); // RFC 7541 §6.2.2
+      // A zero byte before each header name marks a literal, unindexed header (RFC 7541 §6.2.2).
+      block.writeBytes(new byte[1 - i % 2]);
       block.write(text.get(i).length());
       block.writeBytes(text.get(i).getBytes(UTF_8));
     }

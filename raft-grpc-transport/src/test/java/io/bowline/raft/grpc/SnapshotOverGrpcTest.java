@@ -151,7 +151,7 @@ class SnapshotOverGrpcTest {
         .atMost(Duration.ofSeconds(60))
         .until(() -> Objects.requireNonNull(machines.get("n3")).restored.get() > 0);
     assertThat(before).isGreaterThan(STATE_BYTES / 3);
-    write(10); // Not needed for catch-up; it makes the comparison cover later entries.
+    write(10); // Also check that entries after the snapshot reach the node.
     await()
         .atMost(Duration.ofSeconds(60))
         .until(() -> machines.values().stream().map(m -> m.count).distinct().count() == 1);

@@ -42,9 +42,10 @@ final class UploadInputStream extends InputStream {
 
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
+    // InputStream requires 0 for an empty read, but an exhausted chunk would return -1.
     if (length == 0) {
       return 0;
-    } // An exhausted chunk would return -1 for an empty read.
+    }
     return hasMore() ? chunk.read(bytes, offset, length) : -1;
   }
 

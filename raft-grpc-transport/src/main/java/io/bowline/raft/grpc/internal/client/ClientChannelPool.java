@@ -36,7 +36,8 @@ public final class ClientChannelPool {
   private static final int MAX_FAILED_ADDRESSES = 1_024;
 
   /**
-   * Maximum streams per channel that await the node's hello. Stays below the node's flood limit.
+   * Maximum streams per channel whose handshake is incomplete. Lower than the number at which a
+   * node treats the connection as a flood.
    */
   private static final int MAX_PENDING_HANDSHAKES =
       AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO * 2 / 3;
@@ -137,8 +138,8 @@ public final class ClientChannelPool {
   }
 
   /**
-   * Tries to take a handshake slot for a new stream. If none is free, queues the callback for
-   * {@link #releaseHandshakeSlot} to return.
+   * Returns whether a new stream may start its handshake now, because only a limited number may be
+   * in progress. If not, queues the callback for {@link #releaseHandshakeSlot} to return.
    */
   synchronized boolean tryAcquireHandshakeSlot(SharedChannel shared, Runnable callback) {
     if (shared.pendingHandshakes < MAX_PENDING_HANDSHAKES) {
@@ -150,8 +151,8 @@ public final class ClientChannelPool {
   }
 
   /**
-   * Releases a handshake slot. Returns the callback of the waiting stream that now holds it, or
-   * null.
+   * Records that a handshake has ended. Returns the callback of the waiting stream that may start
+   * its own now, or null.
    */
   synchronized @Nullable Runnable releaseHandshakeSlot(SharedChannel shared) {
     Runnable next = shared.waiting.poll();

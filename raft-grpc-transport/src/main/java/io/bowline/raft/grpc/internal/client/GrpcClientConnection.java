@@ -133,7 +133,8 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
       releaseHandshakeSlot();
       return;
     }
-    call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
+    // No flow control is needed: replies only answer our requests.
+    call.request(Integer.MAX_VALUE);
     call.sendMessage(
         new OutgoingProtobuf(
             ClientBatch.newBuilder()
@@ -252,8 +253,9 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     setUnsentBytes(message.available() > SMALL_MESSAGE_BYTES ? message.available() : 0);
     call.sendMessage(message);
     if (!open) {
+      // The stream closed during the send, so release the bytes that were counted above.
       setUnsentBytes(0);
-    } // The stream closed concurrently, so release its bytes.
+    }
   }
 
   /**
@@ -285,8 +287,8 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     boolean isUnreached =
         status.getCode() == Status.Code.UNAVAILABLE
             || status.getCode() == Status.Code.UNAUTHENTICATED;
-    if (isUnreached && !open) { // A new connection will use the latest certificate.
-
+    if (isUnreached && !open) {
+      // Drop the channel, so that a retry uses the latest certificate.
       context.channels().markUnreachable(sharedChannel, reason);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
       context.channels().retire(sharedChannel);

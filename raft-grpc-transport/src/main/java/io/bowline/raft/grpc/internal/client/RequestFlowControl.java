@@ -22,8 +22,9 @@ final class RequestFlowControl {
   private static final int REQUEST_BYTES = 160;
 
   /**
-   * A batch with at least this many refusals keeps counting as unanswered for a while, so that fast
-   * refusals do not let a client exceed its share.
+   * If at least this many requests of a batch are refused, they keep counting against the stream's
+   * limit of unanswered requests for a while. Otherwise a client could flood the node, because
+   * refusals free capacity immediately.
    */
   private static final int REFUSAL_PENALTY_THRESHOLD = 8;
 

@@ -271,7 +271,8 @@ public final class AcceptedConnection {
   }
 
   /**
-   * Closes a connection that exceeds its share of a full pool and makes no progress. Thread-safe.
+   * Closes a connection that makes no progress while it holds more than its fair share of an
+   * exhausted memory budget. Thread-safe.
    */
   private void evictStalled() {
     socket.execute(
@@ -280,7 +281,7 @@ public final class AcceptedConnection {
               "the connection exceeds its share of the byte budget and is neither "
                   + "completing messages nor reading replies";
           if (account().receivedBytes()
-              > admission.budget.bytes()) { // Bowline's own client never sends this much.
+              > admission.budget.bytes()) { // Abuse: Bowline's own client never sends this much.
             ban(reason);
           } else {
             close(reason);

@@ -180,8 +180,8 @@ public final class AddressRateLimiter {
   }
 
   /**
-   * Adds 1 or -1 to the address's client connection count. Returns false if that would exceed its
-   * share.
+   * Adds 1 or -1 to the address's client connection count. Returns false if that would exceed the
+   * per-address limit.
    */
   synchronized boolean tryAddConnections(Origin origin, int delta) {
     boolean fits = origin.connections + delta <= budget.connections() / 4;
@@ -190,8 +190,8 @@ public final class AddressRateLimiter {
   }
 
   /**
-   * Adds 1 or -1 to the address's client stream count. Returns false if that would exceed its
-   * share.
+   * Adds 1 or -1 to the address's client stream count. Returns false if that would exceed the
+   * per-address limit.
    */
   synchronized boolean tryAddStreams(Origin origin, int delta) {
     boolean fits = origin.streams + delta <= budget.streams() / 4 * 3;

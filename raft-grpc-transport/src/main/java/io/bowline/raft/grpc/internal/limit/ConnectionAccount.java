@@ -10,7 +10,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * thread-safe.
  */
 public final class ConnectionAccount {
-  /** A smaller backlog is not counted, so that a typical reply touches no shared counter. */
+  /**
+   * Unsent replies below this total size are not counted, so that a typical reply updates no shared
+   * counter.
+   */
   private static final int MIN_COUNTED_UNSENT_BYTES = 4 << 10;
 
   private final ResourcePool pool;
@@ -21,7 +24,10 @@ public final class ConnectionAccount {
   private final AtomicLong progress = new AtomicLong();
   private volatile boolean paused;
 
-  /** This connection's part of the pool's lent bytes. Released bytes repay it first. */
+  /**
+   * Bytes that this connection read while the pool let it exceed its fair share to complete a
+   * message. Released bytes are deducted from this first.
+   */
   private long borrowed;
 
   ConnectionAccount(
@@ -78,7 +84,10 @@ public final class ConnectionAccount {
     return pool.exceedsUnsentShare(unsent.get());
   }
 
-  /** Records that data was delivered or flushed. Only a change matters, not the exact count. */
+  /**
+   * Records that data was delivered or flushed, so that the connection is not closed as stalled.
+   * Stall detection only checks whether the count changed.
+   */
   public void recordProgress() {
     progress.lazySet(progress.get() + 1);
   }

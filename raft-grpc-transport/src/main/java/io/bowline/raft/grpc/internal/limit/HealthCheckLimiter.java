@@ -56,7 +56,8 @@ public final class HealthCheckLimiter implements ServerInterceptor {
       this.watchCount = watchCount;
       openWatches.addAndGet(watchCount);
       inbound.setCloseHandler(
-          inbound.connection::close); // The health service owns the call, so close the socket.
+          // Close the socket, because only the health service may close the call.
+          inbound.connection::close);
     }
 
     @Override

@@ -255,7 +255,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     try {
       channel.eventLoop().execute(task);
     } catch (RejectedExecutionException closed) {
-      // The transport is closed, and the connection with it.
+      // The task can be dropped, because the transport and this connection are closed.
     }
   }
 

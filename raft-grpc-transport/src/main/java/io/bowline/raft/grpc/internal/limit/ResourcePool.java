@@ -45,16 +45,25 @@ public final class ResourcePool {
   /** Bytes read from sockets and not yet delivered to the host. */
   private final AtomicLong received = new AtomicLong();
 
-  /** The part of {@link #received} that connections read while they were the borrower. */
+  /**
+   * The part of {@link #received} that connections read while they were allowed to exceed their
+   * fair share.
+   */
   private final AtomicLong lent = new AtomicLong();
 
   /** Reply bytes that are waiting to be sent. */
   private final AtomicLong unsent = new AtomicLong();
 
-  /** Written under this object's lock. */
+  /**
+   * The one connection that may read beyond its fair share to complete a message. Written under
+   * this object's lock.
+   */
   private volatile @Nullable ConnectionAccount borrower;
 
-  /** Connections waiting to become the borrower. Guarded by this object's lock. */
+  /**
+   * Connections waiting for permission to read beyond their fair share. Guarded by this object's
+   * lock.
+   */
   private final Set<ConnectionAccount> waiting = new LinkedHashSet<>();
 
   private final AtomicBoolean sweepScheduled = new AtomicBoolean();
@@ -134,7 +143,10 @@ public final class ResourcePool {
     return budget.bytes() / 2;
   }
 
-  /** Returns whether a connection that holds this many received bytes must pause or borrow. */
+  /**
+   * Returns whether a connection that holds this many received bytes is over its fair share, so
+   * that it must pause reading unless {@link #tryBorrow} succeeds.
+   */
   boolean exceedsReceivedShare(long heldBytes) {
     return exceedsShare(receivedBytes(), budget.bytes(), heldBytes);
   }
@@ -145,7 +157,8 @@ public final class ResourcePool {
   }
 
   /**
-   * Shares apply only while the pool is over its limit. In that case this also schedules a sweep.
+   * Returns whether the pool is over its limit and the connection holds more than an equal share. A
+   * pool over its limit also schedules a check for stalled connections.
    */
   private boolean exceedsShare(long totalBytes, long limit, long heldBytes) {
     if (totalBytes <= limit) {
@@ -179,7 +192,10 @@ public final class ResourcePool {
     return borrower == account;
   }
 
-  /** Lets the next waiting connection borrow. Does nothing unless the account is the borrower. */
+  /**
+   * Passes the permission to exceed the fair share to the next waiting connection. Does nothing
+   * unless the account holds that permission.
+   */
   void stopBorrowing(ConnectionAccount account) {
     if (borrower == account) {
       ConnectionAccount next;
@@ -194,7 +210,10 @@ public final class ResourcePool {
     }
   }
 
-  /** Sampling checks the shares, so each sweep schedules the next while the pool is over budget. */
+  /**
+   * Rechecks paused connections and closes at most one stalled connection. While the pool is over
+   * budget, sampling the connections schedules the next sweep as a side effect.
+   */
   private void sweep() {
     sweepScheduled.set(false);
     Map<ConnectionAccount, Sample> samples = new HashMap<>();
@@ -218,7 +237,10 @@ public final class ResourcePool {
     NOT_READING
   }
 
-  /** A connection at one sweep. {@code progress} changes whenever it delivers or flushes data. */
+  /**
+   * A connection's state at one periodic stall check. {@code progress} changes whenever it delivers
+   * or flushes data.
+   */
   record Sample(State state, long progress) {}
 
   /**
@@ -260,7 +282,9 @@ public final class ResourcePool {
     }
 
     /**
-     * An eviction is not progress; otherwise each stalled connection would get five more seconds.
+     * Returns whether the connections that take turns to exceed their share made progress. Closing
+     * one of them does not count, because that would give every other stalled connection five more
+     * seconds.
      */
     private boolean queueAdvanced(Map<C, Sample> samples) {
       for (Map.Entry<C, Stall> entry : stalls.entrySet()) {

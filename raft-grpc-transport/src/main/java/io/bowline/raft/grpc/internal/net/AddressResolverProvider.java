@@ -129,7 +129,7 @@ public final class AddressResolverProvider extends NameResolverProvider {
                       notifyListener(listener, found, failure);
                     }
                   });
-      assert notified != null; // The future is unused because the listener also receives failures.
+      assert notified != null; // The future needs no handling: the listener receives failures too.
     }
 
     private void notifyListener(

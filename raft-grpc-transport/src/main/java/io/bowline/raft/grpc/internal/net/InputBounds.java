@@ -21,7 +21,10 @@ public final class InputBounds {
   /** Maximum number of groups on one peer stream. */
   public static final int MAX_GROUPS = 1 << 16;
 
-  /** Maximum number of term runs in one AppendReply. */
+  /**
+   * Maximum number of term runs (ranges of consecutive entries with the same term) in one
+   * AppendReply.
+   */
   public static final int MAX_TERM_RUNS = 64;
 
   /** Maximum size of a Raft message that carries no entries. */

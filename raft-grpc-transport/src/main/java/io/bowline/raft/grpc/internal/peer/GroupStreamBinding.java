@@ -24,7 +24,7 @@ final class GroupStreamBinding implements GroupLink {
   /** The latest hello for this group on an inbound stream. Guarded by the stream's handler lock. */
   GroupWord.@Nullable Hello hello;
 
-  /** The number that the remote side currently uses for this group. */
+  /** The number by which the remote side's packets currently identify this group on the stream. */
   volatile int remoteNumber;
 
   /** Whether the handler has been given this binding. Guarded by the stream's handler lock. */
@@ -69,7 +69,7 @@ final class GroupStreamBinding implements GroupLink {
     return stream.remote();
   }
 
-  /** Returns the admitted remote replica, or {@code null} if there is none. */
+  /** Returns the remote replica that the handshake accepted, or {@code null} if there is none. */
   @Nullable Peer admitted() {
     return admitted;
   }
@@ -119,7 +119,7 @@ final class GroupStreamBinding implements GroupLink {
     stream.refuse(this, reason);
   }
 
-  /** Stops Raft messages until a replica is admitted again. */
+  /** Stops Raft messages until a new handshake accepts a remote replica. */
   synchronized void revokeAdmission() {
     Peer before = admitted;
     if (before != null) {

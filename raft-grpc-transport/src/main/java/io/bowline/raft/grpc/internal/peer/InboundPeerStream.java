@@ -58,7 +58,8 @@ public final class InboundPeerStream extends PeerStream {
     inbound.setCloseHandler(endpoint::end);
     call.sendHeaders(new Metadata());
     call.setOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
-    call.request(Integer.MAX_VALUE); // The leader's replication window bounds the data in flight.
+    // No flow control is needed: the leader limits the data in flight.
+    call.request(Integer.MAX_VALUE);
     return endpoint.listener();
   }
 
@@ -144,8 +145,9 @@ public final class InboundPeerStream extends PeerStream {
   }
 
   /**
-   * Delivers a host message, and replies with an empty one at most twice a second. If all groups
-   * are quiescent, the peer has no other evidence that the stream works.
+   * Delivers a host-to-host control message, and replies with an empty one at most twice a second.
+   * If all groups are idle and have stopped their heartbeats, the peer has no other evidence that
+   * the stream works.
    */
   @Override
   void onHostMessage(Payload message) {

@@ -79,7 +79,8 @@ public final class OutboundPeerStream extends PeerStream {
       dialer.onEnded(this);
       return;
     }
-    call.request(Integer.MAX_VALUE); // Replies are bounded by the requests sent.
+    // No flow control is needed: replies only answer our requests.
+    call.request(Integer.MAX_VALUE);
     sendHandshake(context.hello(kind));
     context.after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
   }

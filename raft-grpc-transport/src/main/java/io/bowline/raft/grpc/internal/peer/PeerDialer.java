@@ -104,7 +104,7 @@ final class PeerDialer {
       OutboundPeerStream current = attempt;
       int known = current == null ? -1 : now.indexOf(current.address());
       if (known > 0 && openedNanos == null && !now.get(0).equals(addresses.get(0))) {
-        known = -1; // The preferred address changed and this attempt has not connected.
+        known = -1; // Abandon the unfinished attempt in favor of the new preferred address.
       }
       outdated = known < 0 ? current : null;
       addresses = now;

@@ -239,7 +239,10 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     context.handler.said(binding, content);
   }
 
-  /** Revokes the admission, and reports the refusal to the handler if it knows the binding. */
+  /**
+   * Stops the group's Raft messages on this stream after a refused handshake. Notifies the handler
+   * if it has seen this binding before.
+   */
   final void notifyRefused(GroupStreamBinding binding, String reason) {
     binding.revokeAdmission();
     if (binding.knownToHandler) {
@@ -247,14 +250,17 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Ends a binding and removes it from this stream. Returns false if it was already removed. */
+  /** Detaches a group from this stream. Returns false if it was already detached. */
   final boolean unbind(GroupStreamBinding binding) {
     binding.end();
     bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
     return bindings.remove(binding.group(), binding);
   }
 
-  /** Reports a closed binding to the handler if it knows the binding. Requires the handler lock. */
+  /**
+   * Notifies the handler that a group was detached from this stream, unless the handler never saw
+   * the binding. Requires the handler lock.
+   */
   final void notifyClosed(GroupStreamBinding binding) {
     if (binding.knownToHandler) {
       binding.knownToHandler = false;

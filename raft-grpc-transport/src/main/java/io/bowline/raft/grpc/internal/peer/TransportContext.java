@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 /** The state and collaborators that all connections of one host share. Thread-safe. */
 public final class TransportContext {
   /**
-   * Routing key for outgoing messages. It includes the incarnation, so a message never reaches
-   * another replica with the same node ID.
+   * Routing key for outgoing messages. It includes the peer's incarnation (the ID of its data
+   * directory), so a message never reaches another replica with the same node ID.
    */
   record Route(GroupId group, Peer peer, ConnectionKind kind, boolean outbound) {}
 

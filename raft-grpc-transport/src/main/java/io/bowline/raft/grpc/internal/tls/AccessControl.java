@@ -306,7 +306,8 @@ public final class AccessControl {
     if (refusedHere.isPresent()) {
       return String.valueOf(refusedHere.get().getMessage());
     }
-    // The connection may close before the TLS alert arrives.
+    // A rejected certificate can look like an ordinary disconnect, because the connection may
+    // close before the TLS alert arrives.
     boolean mayBeTlsFailure =
         !wasOpen
             && status.getCode() == Status.Code.UNAVAILABLE

@@ -46,7 +46,7 @@ final class CertificateChains {
       List<X509Certificate> chain, List<X509Certificate> trusted) {
     X509Certificate leaf = chain.get(0);
     if (trusted.contains(leaf)) {
-      return Optional.empty(); // A pinned certificate depends on no issuer.
+      return Optional.empty(); // The leaf is trusted directly, so its issuers do not matter.
     }
     return Stream.concat(chain.stream(), trusted.stream())
         .filter(candidate -> !candidate.equals(leaf) && Certificates.hasIdentity(candidate))

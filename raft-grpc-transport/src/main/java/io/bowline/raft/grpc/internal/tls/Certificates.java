@@ -26,7 +26,8 @@ public final class Certificates {
   static final String IDENTITY_FORMAT =
       "bowline://CLUSTER/node/ID, bowline://CLUSTER/client/NAME or bowline://CLUSTER/admin/NAME";
 
-  private static final int URI_NAME = 6; // RFC 5280 §4.2.1.6
+  // The type code of a URI subject alternative name (RFC 5280 §4.2.1.6).
+  private static final int URI_NAME = 6;
   private static final Pattern NAME =
       Pattern.compile("bowline://([\\w.-]{1,63})/(node|client|admin)/([\\w.-]{1,63})");
 

@@ -85,7 +85,10 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     return problem == null ? identityProblem(Certificates.name(chain[0]), asServer) : problem;
   }
 
-  /** Without this rule, a client whose certificate has CA:TRUE could sign itself any identity. */
+  /**
+   * Rejects a chain in which an issuer itself has a Bowline identity. Otherwise a client whose
+   * certificate has CA:TRUE could issue itself any identity.
+   */
   private @Nullable String issuerProblem(X509Certificate[] chain) {
     return CertificateChains.issuerWithIdentity(List.of(chain), trusted)
         .map(

@@ -144,7 +144,7 @@ record TlsCredentials(
       throws GeneralSecurityException, IOException {
     char[] none = {};
     KeyStore store =
-        KeyStore.getInstance("JKS"); // In memory only. PKCS12 would run a slow key derivation.
+        KeyStore.getInstance("JKS"); // JKS avoids PKCS12's slow key derivation; it is never saved.
     store.load(null, null);
     store.setKeyEntry("own", key, none, chain.toArray(new X509Certificate[0]));
     KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");

@@ -162,7 +162,8 @@ final class HandshakeCodec {
   }
 
   /**
-   * Decodes a boot ID. The nonce needs no range check, because it is only compared for equality.
+   * Decodes a boot ID, which consists of a node's restart counter and a random nonce. The nonce
+   * needs no range check, because it is only compared for equality.
    */
   private static StartPair read(io.bowline.raft.grpc.proto.StartPair in) throws IOException {
     return new StartPair(InputBounds.positive("boot counter", in.getCounter()), in.getNonce());

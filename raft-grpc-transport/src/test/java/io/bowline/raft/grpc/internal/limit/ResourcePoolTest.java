@@ -86,7 +86,7 @@ class ResourcePoolTest {
   }
 
   private List<Sender> senders(int count) throws AccessControl.RejectedException {
-    timer.close(); // Disable sweeps, so that no connection is evicted.
+    timer.close(); // Disable the stall checks, so that no connection is closed.
     List<Sender> all = new ArrayList<>();
     while (all.size() < count) {
       all.add(new Sender());

@@ -42,8 +42,8 @@ class PeerExitDetectorTest {
     }
 
     /**
-     * Closes the current connections but accepts new ones, so that no hint comes from a refused
-     * reconnect.
+     * Closes the current connections but accepts new ones, so that a refused reconnect cannot be
+     * the reason for an exit report.
      */
     void cut(boolean byReset) throws IOException {
       for (Socket one : List.copyOf(accepted)) {

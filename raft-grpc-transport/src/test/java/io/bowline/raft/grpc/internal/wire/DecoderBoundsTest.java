@@ -152,7 +152,10 @@ class DecoderBoundsTest {
     assertThatThrownBy(() -> decode(reply)).hasMessage("runs=65 is over the limit of 64");
   }
 
-  /** An empty term run takes two bytes on the wire but forty in memory. */
+  /**
+   * The size must be checked first because parsing amplifies it: an empty {@code TermRun} takes two
+   * bytes on the wire but forty in memory.
+   */
   @Test
   void packetSizeIsCheckedBeforeParsing() {
     AppendReply.Builder runs = AppendReply.newBuilder();

@@ -265,8 +265,10 @@ class WireGoldenTest {
 
   @Test
   void unknownFieldsAreSkipped() throws IOException {
-    byte[] unknownBody = HexFormat.of().parseHex("0a07080110069a0600"); // field 99 of a packet
-    byte[] unknownField = HexFormat.of().parseHex("9206021234"); // field 98 of the batch
+    // a packet with the unknown field 99
+    byte[] unknownBody = HexFormat.of().parseHex("0a07080110069a0600");
+    // a batch with the unknown field 98
+    byte[] unknownField = HexFormat.of().parseHex("9206021234");
 
     assertThat(PeerBatchCodec.decode(unknownBody, N1)).isEmpty();
     assertThat(PeerBatchCodec.decode(unknownField, N1)).isEmpty();
