@@ -10,8 +10,9 @@ import java.util.Arrays;
 import java.util.function.Predicate;
 
 /**
- * Checks that a watch succeeds only after the requested voters have applied its index. Tracks the
- * highest index that each node has applied, across restarts.
+ * Checks that a watch (a call that waits for an index to be applied) succeeds only after the
+ * requested voters have applied that index. Tracks the highest index that each node has applied,
+ * across restarts.
  */
 public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   private final ProtocolChecks protocol;

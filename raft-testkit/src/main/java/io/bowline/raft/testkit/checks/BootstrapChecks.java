@@ -39,10 +39,16 @@ public final class BootstrapChecks {
   private final MemberIncarnations members;
   private final Set<NodeId> invited = new TreeSet<>();
 
-  /** Number of initial members. They occupy the lowest slots; other nodes may join later. */
+  /**
+   * Number of initial members. They run on the lowest-numbered machines; other nodes may join
+   * later.
+   */
   private int initialMemberCount;
 
-  /** Replicas lost after writing a bootstrap record. The others can still complete that record. */
+  /**
+   * Number of replicas whose disk was erased after they wrote a bootstrap record (the list of
+   * initial replicas). The others can still complete bootstrap with that record.
+   */
   private int lostWriters;
 
   /** The replicas that have written each bootstrap record, including lost replicas. */
@@ -74,15 +80,15 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether the member's incarnation still exists on its machine. Always true for a member without
-   * an incarnation.
+   * Whether the member's data directory, identified by its incarnation, still exists on its
+   * machine. Always true for a member whose incarnation is unknown.
    */
   public boolean replicaExists(Member member) {
     Incarnation named = member.incarnation();
     return named == null || named.equals(incarnations[Names.slot(member.id())]);
   }
 
-  /** Records the incarnation that a starting process found on disk. */
+  /** Records the incarnation (data directory ID) that a starting process found on disk. */
   void opened(int slot, Incarnation incarnation) {
     if (!incarnation.equals(incarnations[slot])) {
       incarnations[slot] = incarnation;
@@ -151,16 +157,18 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Also accepts a requested addition, because a joining node may learn of its membership entry
-   * before that entry is sent or written (identity 16).
+   * Whether the joining replica has been added to the group. An operator's request to add it is
+   * enough, because the node may learn of its membership entry before that entry is sent or written
+   * (identity 16).
    */
   private boolean isAdded(Peer joiner) {
     return members.wasEverMember(joiner) || invited.contains(joiner.id());
   }
 
   /**
-   * Checks the barrier before the first vote. A node that has not written the record could still
-   * accept a different one.
+   * Checks that every initial member has written the bootstrap record before this node completes
+   * bootstrap and may vote. A node that has not written the record could still accept a different
+   * one.
    */
   private void requireWrittenByAll(int slot, Founding founding) {
     Membership record = founding.record();

@@ -77,7 +77,8 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /** Converts a recorded call to the client's view of it. */
-  @SuppressWarnings("unchecked") // only replies of this service are kept
+  // The cast is safe because this history holds only replies of type R.
+  @SuppressWarnings("unchecked")
   ClientCall<C, R> toClientCall(RecordedCall<C> call) {
     ClientCall.Ending ending =
         switch (call.state) {
@@ -233,8 +234,8 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /**
-   * Applies the fault-free phase's limits to a call outside this history. Returns {@code null}
-   * outside such a phase.
+   * Starts checking the latency and outcome of a call that this history does not record. Returns
+   * {@code null} unless the run is in a fault-free phase.
    */
   public FaultFreeCallListener.@Nullable TrackedCall trackIfFaultFree(
       FaultFreeCallListener.Kind kind, int slot) {

@@ -68,7 +68,8 @@ public final class ClientHistory {
     return operations;
   }
 
-  @SuppressWarnings("unchecked") // only replies of this service are kept
+  // The cast is safe because the history holds only replies of type R.
+  @SuppressWarnings("unchecked")
   private static <C, R> Operation<Request<C>, R> operation(
       ServiceRunContext<C, R> service, RecordedCall<C> call) {
     @Nullable R reply = (R) call.reply();

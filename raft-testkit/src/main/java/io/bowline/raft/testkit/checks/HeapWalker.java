@@ -48,7 +48,10 @@ public final class HeapWalker {
         }
       };
 
-  /** An object, and the field that holds it, directly or in a value. */
+  /**
+   * An object that is waiting to be visited. {@code owner} is the field to which its size is
+   * attributed, and {@code inValue} is true if it was reached through an immutable value object.
+   */
   private record PendingObject(Object object, String owner, boolean inValue) {}
 
   private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -96,13 +96,15 @@ public record IdleCostLimits(
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
     long wakeUps = maxTimerWakeUps() + (mayLead ? heartbeats() : 0) + maxHandshakeWakeUps(spent);
     String found = above("requests", spent.asked(), (peers + broken) * heartbeats());
-    long late = (long) peers * groups; // requests received just before the observation
+    // Allow replies to requests that arrived just before the measurement began.
+    long late = (long) peers * groups;
     found = found != null ? found : above("answers", spent.answered(), spent.received() + late);
     found = found != null ? found : above("bytes", spent.bytes(), maxBytes(spent));
     found =
         found != null ? found : above("handshake messages", spent.words(), maxHandshakeMessages());
     found = found != null ? found : above("wake-ups", spent.wakeUps(), wakeUps);
-    // Each event runs one stage, which may pass work to one other stage.
+    // Allow two loop iterations per event: one in the stage that handles it, and one in a stage
+    // that it passes work to.
     long received = spent.received() + spent.words();
     long causes = 2 * (received + spent.wakeUps() + spent.readBacks()) + groups * 4L;
     found = found != null ? found : above("loop iterations", spent.turns(), causes);
@@ -115,7 +117,10 @@ public record IdleCostLimits(
     return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
   }
 
-  /** A reconnected peer may have restarted, and its new boot ID must be saved durably. */
+  /**
+   * Returns the number of fsyncs allowed while idle. A peer that reconnects may have restarted, and
+   * the node must then persist the ID of that new start (its boot ID).
+   */
   private long maxBootIdFsyncs(Spent spent) {
     return spent.words() == 0 ? 0 : (long) FSYNCS_PER_FILE * (peers + broken) * groups;
   }

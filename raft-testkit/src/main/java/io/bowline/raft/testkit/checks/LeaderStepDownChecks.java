@@ -12,7 +12,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
  * linearizable read.
  */
 public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
-  /** Allowance for scheduling delay in the leader's stages. */
+  /** Extra time allowed because the leader's tasks may be scheduled late. */
   private static final long SLACK_NANOS = 100_000_000L;
 
   private final Simulation simulation;
@@ -41,7 +41,8 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     this.leadsSince = new long[nodes];
     this.lastCheckedAt = new long[nodes];
     this.stepDownNanos = new long[nodes];
-    for (int slot = 0; slot < nodes; slot++) { // The node's clock may run 5% slow.
+    // Extend each timeout by a tenth, because the node's clock may run 5% slow.
+    for (int slot = 0; slot < nodes; slot++) {
       long timeout = settings[slot].electionTimeoutNanos();
       stepDownNanos[slot] = timeout + timeout / 10 + 30 * settings[slot].stageNanos() + SLACK_NANOS;
     }

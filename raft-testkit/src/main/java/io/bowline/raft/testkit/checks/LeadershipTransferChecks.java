@@ -25,7 +25,10 @@ import java.util.function.Predicate;
  * have restarted in that time.
  */
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
-  /** Ten election timeouts, less an allowance for a fast clock and scheduling delay. */
+  /**
+   * Minimum time between transfers to a higher-priority voter, in election timeouts. The rule is
+   * ten; one is subtracted to allow for a fast clock and scheduling delay.
+   */
   private static final int YIELD_TIMEOUTS = 9;
 
   private static final long SLACK_NANOS = 100_000_000L;

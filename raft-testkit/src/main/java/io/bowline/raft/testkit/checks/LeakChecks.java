@@ -24,16 +24,21 @@ public record LeakChecks(
   private static final int ELEMENTS_PER_PEER = 8;
   private static final long BASE_BYTES = 64 << 10;
 
-  /** Each log has one staging buffer, which grows with the size of a group commit. */
+  /**
+   * Allowed size of a log's write buffer, which grows with the amount of data written per fsync.
+   */
   private static final long STAGING_BYTES = 1 << 20;
 
-  /** A stalled snapshot transfer keeps one chunk for up to a minute. */
+  /** Allowed size of the one chunk that a stalled snapshot transfer may keep for up to a minute. */
   private static final long CHUNK_BYTES = 256 << 10;
 
   private static final Set<String> CHUNKS =
       Set.of("SnapshotReceiver$Transfer.chunk", "SnapshotReader.chunk");
 
-  /** The cached entry batches. Each also retains the message in which it arrived. */
+  /**
+   * The field that caches recent entry batches. Each batch also retains the message in which it
+   * arrived.
+   */
   private static final String FRAMES = "TailCache.ring";
 
   private static final int MESSAGE_BYTES = 128;

@@ -31,7 +31,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds;
   private final @Nullable Grant[] grants;
 
-  /** Per node, the latest term for which it received a Release message. */
+  /** Per node, the latest term in which the leader released it from its lease grant. */
   private final long[] released;
 
   /** The latest time until which a lease grant may be relied on, by leader and voter. */
@@ -144,7 +144,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
           "sent " + reply + ", but no membership on its disk allows such a long lease");
     }
     long until =
-        // The voter's clock may run 5% fast.
+        // Count only 95% of the grant, because the voter's clock may run 5% fast.
         rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20;
     Grant before = activeGrant(slot);
     if (before == null || before.until() < until) {
@@ -157,7 +157,10 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whether a restart would recover a lease bound of at least this duration. */
+  /**
+   * Whether the group settings on the node's disk allow a lease of this duration, so that the node
+   * would still honour it after a restart.
+   */
   private boolean isAllowed(int slot, long nanos) {
     Membership founding = protocol.members().bootstrapRecord();
     if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {

@@ -9,8 +9,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Checks the hints stored with a node's log entries. The commit hint must keep up with the applied
- * index. An idle log must end in a block that proves all its entries durable (durability D-c).
+ * Checks the metadata stored with a node's log entries. The commit index stored with each write
+ * (the commit hint) must keep up with the applied index. An idle log must end in a sync block: an
+ * empty block which shows recovery that all earlier entries were fsynced (durability D-c).
  */
 public final class LogHintChecks {
   private final Simulation simulation;
@@ -58,9 +59,14 @@ public final class LogHintChecks {
     return readBacks;
   }
 
-  /** Checks and records the commit hint of an append. */
+  /**
+   * Checks that the commit index stored with an append does not lag the applied index, and records
+   * it.
+   */
   void checkCommitHint(long commitIndex, long durable) {
-    if (commitIndex < Math.min(applied, durable)) { // a snapshot may be ahead of the log
+    // Cap the applied index at the durable index, because a restored snapshot may be ahead of the
+    // log.
+    if (commitIndex < Math.min(applied, durable)) {
       throw fail(
           "HINTS_KEEP_UP",
           "wrote commit hint " + commitIndex + ", below its applied index " + applied);
@@ -69,7 +75,10 @@ public final class LogHintChecks {
     written = true;
   }
 
-  /** Checks that the idle log ends in a block that proves it durable up to index {@code last}. */
+  /**
+   * Checks that an idle log ends in a sync block, which records that all entries up to index {@code
+   * last} were fsynced.
+   */
   public void requireDurabilityProof(Path directory, long last) {
     if (!written) {
       return;
@@ -77,7 +86,9 @@ public final class LogHintChecks {
     try {
       LastLogBlock newest = LastLogBlock.of(disk, directory);
       boolean proven =
-          newest == null // In a new segment, the previous segment's footer is the proof.
+          // An empty segment needs no sync block, because the previous segment's footer serves the
+          // same purpose.
+          newest == null
               || (newest.isSyncBlock() && newest.last() == last && newest.commit() >= commitHint);
       if (!proven) {
         throw fail(

@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Records the coverage points that can be detected from network messages. */
+/**
+ * Watches network messages for rare events that the simulator must exercise (coverage points), and
+ * counts them.
+ */
 public final class MessageCoverageRecorder implements SimulatedNetwork.Observer {
   private static final int LARGE_BATCH_ENTRIES = 16;
 

@@ -18,7 +18,8 @@ public final class PersistBeforeSendChecks {
   private static final long MILLI = 1_000_000L;
 
   /**
-   * Allowance for delayed hand-offs between stages, each at most about twenty times the mean delay.
+   * Extra time allowed for passing work between a node's executors. Each hand-off takes at most
+   * about twenty times the mean scheduling delay.
    */
   private static final long HAND_OFF_NANOS = 500 * MILLI;
 
@@ -43,7 +44,8 @@ public final class PersistBeforeSendChecks {
    * them.
    */
   public void electionTimeout(int slot, long nanos) {
-    // The clock may run 5% slow, and the leader may notice only at its next heartbeat.
+    // Add a margin, because the clock may run 5% slow and the leader may notice the stall only at
+    // its next heartbeat.
     maxStallNanos[slot] = 2 * nanos + nanos / 5 + HAND_OFF_NANOS;
   }
 

@@ -152,8 +152,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return corruptionBudget.isCorrupted(slot);
   }
 
-  // Restarts.
-
   void recovered(int slot, LogTermModel log, long term) {
     persistence.recovered(slot);
     elections.started(slot);
@@ -165,8 +163,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     roles.started(slot, term);
     observer.log(simulation.now(), slot, log.last(), log.lastTerm(), log.last());
   }
-
-  // Logs.
 
   void entry(EntryBatch.Cursor cursor, long prevTerm) {
     wire.entries().checkEntry(cursor, prevTerm);
@@ -206,8 +202,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     marks.hitIf(log.termAt(first) != log.lastTerm(), LogCoverage.TRUNCATED_OLDER_LEADERS_ENTRIES);
   }
 
-  // Elections.
-
   boolean hasLeader(long term) {
     return elections.hasLeader(term);
   }
@@ -219,7 +213,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private void elected(int slot, long term) {
     if (elections.elected(slot, term)) {
       resourceLimits.resetUncommitted(
-          slot); // entries of earlier terms do not count against the limit
+          // Entries of earlier terms do not count against a new leader's limit on uncommitted
+          // bytes.
+          slot);
       roles.updateRole(slot, "LEADER", term);
     }
   }
@@ -227,8 +223,6 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   long leadersTermAt(long term, long index) {
     return elections.leadersTermAt(term, index);
   }
-
-  // Commits.
 
   @Override
   public void sent(int from, int to, Message message) {
@@ -269,7 +263,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** A node's own commit index has grown. */
+  /** Called when a node's commit index advances. */
   public void committed(int slot, long index) {
     if (index > committed.last()) {
       checkNewCommit(slot, termLedBy(slot, index), index);

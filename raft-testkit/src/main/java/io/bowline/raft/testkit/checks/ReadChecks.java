@@ -125,7 +125,9 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
 
   private void requireRound(int leader, Arrival arrival, Message.ReadIndexReply reply) {
     if (misledUntil[leader] >= arrival.at()) {
-      return; // The request number or a round number may have been corrupted.
+      // Skip the check, because an injected fault may have corrupted the request number or a
+      // heartbeat round number.
+      return;
     }
     if (reply.index() < arrival.committed()
         || !protocol.isQuorumWith(

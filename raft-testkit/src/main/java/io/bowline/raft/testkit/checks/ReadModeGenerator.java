@@ -15,7 +15,8 @@ public final class ReadModeGenerator {
   private final boolean areMixed;
 
   /**
-   * False for a user's service, whose own checks assume up-to-date reads even under clock faults.
+   * Whether read modes that can return stale data may be chosen. False for a user's service, whose
+   * own checks assume up-to-date reads even under clock faults.
    */
   private final boolean mayBeStale;
 
@@ -71,7 +72,10 @@ public final class ReadModeGenerator {
         : new ReadMode.AtMostOld(random.logUniform(5 * MILLI, 3_000 * MILLI));
   }
 
-  /** Usually returns {@code newest}; occasionally a future index or a different bootstrap ID. */
+  /**
+   * Usually returns {@code newest} unchanged. Occasionally asks for an index that does not exist
+   * yet, or for one from a different bootstrap of the group, to test waiting and rejection.
+   */
   private ReadMode perturb(ReadMode.AtLeast newest) {
     FoundingId here = newest.founding();
     return switch (random.nextInt(16)) {

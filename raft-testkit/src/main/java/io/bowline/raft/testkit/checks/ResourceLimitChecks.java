@@ -28,7 +28,7 @@ public final class ResourceLimitChecks {
   private final long[] uncommittedBytes;
   private final long[] drainedAt;
 
-  @SuppressWarnings({"unchecked", "rawtypes"}) // an array of generics
+  @SuppressWarnings({"unchecked", "rawtypes"}) // Java cannot create an array of a generic type.
   ResourceLimitChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
     this.simulation = simulation;
     this.settings = settings;
@@ -43,8 +43,6 @@ public final class ResourceLimitChecks {
   private SimulationFailure fail(String check, int slot, String what) {
     return simulation.failure(check, Names.id(slot) + " " + what);
   }
-
-  // Proposals that are not committed.
 
   /** Checks the limit on uncommitted bytes when a leader appends a batch. */
   void appended(int leader, EntryBatch batch, long committed) {
@@ -91,8 +89,6 @@ public final class ResourceLimitChecks {
     uncommitted[slot].clear();
     uncommittedBytes[slot] = 0;
   }
-
-  // Memory, timers, queues.
 
   /**
    * Checks the tail cache size of a node whose entries are all applied, and therefore durable.

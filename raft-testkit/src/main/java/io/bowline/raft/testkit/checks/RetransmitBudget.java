@@ -19,7 +19,10 @@ import java.util.Arrays;
  * <p>The budget is per stream because healthy traffic would hide one wasteful stream in a total.
  */
 public final class RetransmitBudget implements SimulatedNetwork.Observer {
-  /** Covers the retries before the backoff reaches its maximum, and replies that cross a retry. */
+  /**
+   * Capacity of each token bucket. It covers the retries before the leader's backoff reaches its
+   * maximum, and retries sent while a reply was already in transit.
+   */
   static final int BURST = 6;
 
   /** The maximum backoff, in heartbeat intervals. */
@@ -42,7 +45,7 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final ConfiguredNodeLimits[] settings;
 
-  /** The newest stream, by leader and follower. */
+  /** The token bucket of the newest replication stream, by leader and follower. */
   private final Bucket[][] buckets;
 
   public RetransmitBudget(Simulation simulation, ConfiguredNodeLimits[] settings) {
@@ -64,7 +67,7 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
       bucket = new Bucket(append.term(), append.replication());
       buckets[from][to] = bucket;
     } else if (append.replication() < bucket.replication) {
-      return; // A slow disk read delayed this message until its stream had been replaced.
+      return; // Ignore a message of a superseded replication stream; a slow disk read delayed it.
     }
     double heartbeats =
         (simulation.now() - bucket.lastSentAt)

@@ -71,14 +71,19 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
         && newest[1] > 0
         && append.prev().index() == newest[0]) {
       simulation.marks().hit(ReplicationCoverage.WINDOW_DOUBTED);
-      return; // This probe only asks whether the window arrived; the entries stay in flight.
+      // This empty AppendEntries only asks whether the earlier entries arrived, so they still
+      // count as in flight.
+      return;
     }
     boolean retransmit = newest != null && append.prev().index() < newest[0];
-    boolean probed = newest != null && newest[1] == 0; // a probe is the only message in its window
+    // An empty AppendEntries (a probe) is sent alone, so the message after it starts a new window.
+    boolean probed = newest != null && newest[1] == 0;
     if (newStream
         || retransmit
         || probed
-        || entries.isEmpty()) { // the leader considers the window lost
+        // In these cases the leader has given up on its earlier messages, so they no longer count
+        // as in flight.
+        || entries.isEmpty()) {
       window.clear();
     }
     if (newStream) {

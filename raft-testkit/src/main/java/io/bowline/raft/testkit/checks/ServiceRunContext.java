@@ -35,7 +35,7 @@ public final class ServiceRunContext<C, R> {
   private final CheckedCallHistory<C, R> history;
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
 
-  /** Slots whose durable state holds the effects of an incomplete batch. */
+  /** The nodes whose persistent state machine has applied only part of a batch. */
   private final Set<Integer> inBatch = new TreeSet<>();
 
   private @Nullable ReadChecks reads;

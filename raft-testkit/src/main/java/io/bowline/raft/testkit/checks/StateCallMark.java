@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Counts calls to the persistence methods of a user's service. Campaigns require none of them. */
+/**
+ * Counters of calls to the snapshot and persistence methods of a user's state machine. Unlike other
+ * coverage points, a simulation campaign does not have to reach them.
+ */
 public enum StateCallMark implements Mark {
   /** A node called {@code snapshot()}. */
   SERVICE_SNAPSHOT,

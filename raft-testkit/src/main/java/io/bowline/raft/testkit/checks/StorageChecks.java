@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * recover a state that the {@link DurableStateModel} allows.
  */
 public final class StorageChecks {
-  /** Upper bound on the delay of a hand-off between stages. */
+  /** Upper bound on the time to pass work from one of a node's executors to another. */
   private static final long HAND_OFF_NANOS = 500_000_000L;
 
   /** No run reaches this term, because nodes ignore terms more than 2^32 above their own. */
@@ -110,12 +110,18 @@ public final class StorageChecks {
     return bootCounter;
   }
 
-  /** Returns the replica's incarnation, or {@code null} before the first start. */
+  /**
+   * Returns the replica's incarnation (the ID of its data directory), or {@code null} before the
+   * first start.
+   */
   @Nullable Incarnation incarnation() {
     return identity == null ? null : identity.incarnation();
   }
 
-  /** Returns the current boot ID, or {@code null} before the first start. */
+  /**
+   * Returns the boot ID, which identifies the replica's latest start, or {@code null} before the
+   * first start.
+   */
   @Nullable StartPair bootId() {
     return identity == null ? null : identity.current();
   }
@@ -133,8 +139,6 @@ public final class StorageChecks {
   WriteOrderChecks writes() {
     return writes;
   }
-
-  // Crashes and restarts.
 
   public void crashed(boolean lossy) {
     durable.crashed(lossy);
@@ -203,8 +207,6 @@ public final class StorageChecks {
     return simulation.failure(check, "n" + (slot + 1) + ": " + what);
   }
 
-  // Memory.
-
   /** Records the tail cache size at the given applied index. */
   void recordCacheSize(long index, long bytes) {
     hints.applied(index);
@@ -235,8 +237,6 @@ public final class StorageChecks {
     }
   }
 
-  // Writes.
-
   /** A write to a metadata file other than the log and the term-and-vote file. */
   interface MetadataWrite {
     void write() throws StorageException;
@@ -262,8 +262,8 @@ public final class StorageChecks {
   }
 
   /**
-   * Checks that a replica is fenced as a restored copy only if its disk was really replaced or
-   * corrupted.
+   * Checks that a replica is fenced (barred from the group as an outdated copy) only if its disk
+   * was really replaced or corrupted.
    */
   void fenced() {
     marks.hit(LogCoverage.COPY_FENCED);
@@ -318,7 +318,9 @@ public final class StorageChecks {
   }
 
   void compactAndCheck(RaftStorage storage, long upTo) {
-    durable.log(); // update the model before compaction deletes files
+    // Called for its side effect: the model must be brought up to date before compaction deletes
+    // files.
+    durable.log();
     snapshots.compactAndCheck(storage, upTo);
   }
 
@@ -335,7 +337,8 @@ public final class StorageChecks {
     syncing = true;
     return failure -> {
       syncing = false;
-      appendedAt = simulation.now(); // appends queued during the sync start now
+      // Treat this as the time of an append, because appends that waited for the sync start now.
+      appendedAt = simulation.now();
       marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
       recordingResult(done).completed(failure);
     };

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class VoteTally {
   /** The votes of one term. */
   private static final class TermVotes {
-    /** The incarnation that granted the vote, by voter and candidate. */
+    /**
+     * The data directory ID (incarnation) of the replica that granted the vote, by voter and
+     * candidate.
+     */
     final @Nullable Incarnation[][] sent;
 
     /** Whether the vote counts, by voter and candidate. */
@@ -154,6 +157,7 @@ final class VoteTally {
               + ", which are not a quorum of "
               + effective);
     }
-    terms.headMap(number - 64, false).clear(); // no node still campaigns in such old terms
+    // Forget old terms to bound memory; no node still campaigns in them.
+    terms.headMap(number - 64, false).clear();
   }
 }

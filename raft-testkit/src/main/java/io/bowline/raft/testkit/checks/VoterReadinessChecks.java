@@ -52,7 +52,9 @@ final class VoterReadinessChecks {
     long timeout = settings[leader].electionTimeoutNanos();
     long cutoff = askedAt - timeout - timeout / 10 - SLACK_NANOS;
     if (!protocol.persistence().ranSince(leader, cutoff - timeout)) {
-      return; // After a pause or a stopped clock, old replies may look recent to the leader.
+      // Skip the check, because after a pause or a stopped clock old replies may look recent to
+      // the leader.
+      return;
     }
     List<Member> voters = ReferenceQuorum.incoming(entry.membership());
     Predicate<Member> answered =

@@ -46,7 +46,7 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   @Override
   public void sent(int from, int to, Message message) {
     if (message instanceof Message.PreVote || message instanceof Message.PreVoteReply) {
-      return; // Pre-votes carry a term that the sender has not entered.
+      return; // Skip pre-votes, because they carry a term that the sender has not entered.
     }
     if (message.term() < terms[from]) {
       throw simulation.failure(
@@ -119,8 +119,8 @@ public final class WireChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Forgets the node's term and votes after its disk was replaced, because they bind only the old
-   * incarnation.
+   * Forgets the node's term and votes after its disk was replaced, because the node then counts as
+   * a different replica.
    */
   public void forget(int slot) {
     terms[slot] = 0;

@@ -268,7 +268,8 @@ public final class Cluster {
 
   public void disarmCrash(int slot) {
     nodes.get(slot).diskCrash().disarm();
-    if (!healed) { // Nodes that healing left broken must stay down.
+    // After the final healing, a node that is down was left broken on purpose and must stay down.
+    if (!healed) {
       restart(slot);
     }
   }
@@ -346,14 +347,15 @@ public final class Cluster {
    */
   public boolean isBootstrapping(int slot) {
     return !faultsSuppressed()
-        && neighbour == null // The second group's bootstrap is not tracked.
+        && neighbour == null // Never with a second group, because its bootstrap is not tracked.
         && nodes.get(slot).startCount() > 0
         && protocol.bootstrap().mayLose(slot);
   }
 
   /** Returns whether this disk is intact and a quorum would survive its corruption. */
   public boolean mayCorruptDisk(int slot) {
-    // The corruption budget does not cover the second group's data.
+    // Never corrupt a disk that holds a second group, because nothing tracks whether that group
+    // would keep its quorum.
     return !faultsSuppressed() && neighbour == null && protocol.corruptionBudget().mayCorrupt(slot);
   }
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Tries, during a fault-free phase, to add a replica that has a member's node ID but another
- * incarnation. The leader must not report success, because this replica is not that member
+ * Tries, during a fault-free phase, to add a replica that has a member's node ID but a different
+ * data directory. The leader must not report success, because this replica is not that member
  * (identity 13).
  */
 final class DuplicateMemberIdChecks implements FaultFreeListener {

@@ -108,7 +108,9 @@ final class EmbeddedCaller<C, R> {
                     commands.pad(paddingBytes);
                     submit(false);
                   }
-                  commands.pad(0); // Clear padding left by a command refused before encoding.
+                  // Reset the padding, or a command that was refused before encoding would pass it
+                  // on to the next one.
+                  commands.pad(0);
                   CompletableFuture<SnapshotOutcome> unused = node.snapshot();
                 }));
   }
@@ -164,8 +166,9 @@ final class EmbeddedCaller<C, R> {
                 if (call.isQuery() && outcome instanceof Outcome.Committed) {
                   service.onReadServed(slot, startedAt, call.mode());
                 }
-                if (!submitting) { // An immediate refusal runs on the caller's thread, not the
-                  // node's.
+                // Inject no callback fault into an immediate refusal, because it runs on the
+                // caller's thread, not the node's.
+                if (!submitting) {
                   userCode.called(Seam.CALLBACK);
                 }
               }

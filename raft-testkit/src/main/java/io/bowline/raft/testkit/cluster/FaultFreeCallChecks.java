@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * has a tighter bound.
  */
 final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListener {
-  /** A node may account for up to this multiple of the bytes of outstanding calls. */
+  /**
+   * The bytes that a node counts against its limits may be up to this many times the size of the
+   * outstanding calls.
+   */
   private static final int HELD_BYTES_FACTOR = 4;
 
   /** Minimum number of calls of one kind and caller for the median to be checked. */
@@ -247,7 +250,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     }
   }
 
-  // Failures that are allowed even without faults.
+  // Returns whether the call may fail in this way even though no fault is active.
 
   private boolean isAllowedFailure(TimedCall call, Outcome<?> outcome) {
     if ((hasNoSession(call) && call.kind != Kind.READ)
@@ -255,14 +258,17 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
       return true;
     }
     if (call.caller == Caller.CLIENT && ranOutOfTime(outcome)) {
-      // Other callers may have filled a limit before each attempt.
+      // A client that backed off may time out, because other callers may have overloaded the node
+      // before each of its attempts.
       return call.backedOff()
           || retriesTooEarly(call)
           || (call.clientRecovering && simulation.now() <= recoveryDeadline(call.slot));
     }
     boolean node = call.caller != Caller.CLIENT;
     if (node && !cluster.faultFreePhases().participates(call.slot)) {
-      return true; // The node may have halted or lost leadership.
+      // A node excluded from the phase may fail any call, because it may have halted or lost
+      // leadership.
+      return true;
     }
     if (!(outcome instanceof Outcome.NotCommitted<?> not)) {
       return false;
@@ -303,8 +309,8 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   }
 
   /**
-   * Bounds the calls that the history omits: session openings, retries, and the call whose callback
-   * is running.
+   * Returns an upper bound on the outstanding calls that the call history omits: session openings,
+   * retries, and the call whose callback is running.
    */
   private int uncounted() {
     int uncounted = settings.clients().size() + 1;
@@ -319,20 +325,23 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     if (over.limit().equals("maxSessions")) {
       return sessionLimitReachable();
     }
-    if (over.limit().equals("maxRepliesPerSession")) { // Later calls can overtake a refused one.
+    // Compare with the client's in-flight limit, not the current count, because later calls can
+    // overtake a refused one.
+    if (over.limit().equals("maxRepliesPerSession")) {
       return callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > over.allowed();
     }
-    if (over.limit().equals("maxReplyBytes")) { // Each session keeps its last reply for retries.
+    // Count one extra reply per session, because each session keeps its last reply for retries.
+    if (over.limit().equals("maxReplyBytes")) {
       boolean passes = callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > 1;
       long maxReplies = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
       return maxReplies * cluster.referenceLog().longestReply() > over.allowed();
     }
-    // The node holds a call's bytes until its callback returns, but the history releases them
-    // earlier.
+    // Overestimate the bytes, because the node holds them until the call's callback returns, which
+    // is after the simulator stops counting them.
     long held = HELD_BYTES_FACTOR * (bytes + (long) calls * Frame.HEADER_BYTES);
     long taken = over.limit().endsWith("Bytes") ? held : calls;
     if (over.limit().startsWith("fair share of ")) {
-      // Fair sharing starts at 80% of the limit.
+      // A node enforces per-caller quotas only above 80% of the limit, and only if calls compete.
       return calls > 1 && 5 * taken > 4 * over.allowed();
     }
     return taken > over.allowed();

@@ -100,7 +100,9 @@ final class FaultFreeCaller<C, R> {
     if (largeBytes > 0 && random.nextInt(4) == 0) {
       service.commands().pad(largeBytes);
       submit(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreeCaller::nothing);
-      service.commands().pad(0); // Clear padding left by a command refused before encoding.
+      // Reset the padding, or a command that was refused before encoding would pass it on to the
+      // next one.
+      service.commands().pad(0);
     }
     if (session == null) {
       openSession();
@@ -135,7 +137,8 @@ final class FaultFreeCaller<C, R> {
     }
     RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
     if (kind == Kind.READ && !call.isQuery()) {
-      operation = node::propose; // The application has no queries.
+      // The service has no queries, so a command was generated instead of the read.
+      operation = node::propose;
     } else {
       call.classify(kind, caller);
     }

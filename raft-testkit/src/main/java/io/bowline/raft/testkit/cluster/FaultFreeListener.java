@@ -3,7 +3,8 @@ package io.bowline.raft.testkit.cluster;
 /** Notified when a fault-free phase begins and ends. */
 public interface FaultFreeListener {
   /**
-   * Called once all participating nodes have settled. No fault is injected until the phase ends.
+   * Called once all healthy members follow one leader and have caught up. No fault is injected
+   * until the phase ends.
    */
   void onPhaseStart(long now);
 

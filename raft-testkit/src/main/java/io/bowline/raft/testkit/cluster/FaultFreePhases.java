@@ -35,7 +35,10 @@ public final class FaultFreePhases {
   private final FaultFreeCallChecks calls;
   private final FaultFreeStabilityChecks stabilityChecks;
 
-  /** Slots that were not participating when the phase became active. */
+  /**
+   * The nodes that the current phase does not check, because they were not healthy members when it
+   * began.
+   */
   private final Set<Integer> excludedSlots = new TreeSet<>();
 
   private @Nullable NetworkSettings network;
@@ -259,7 +262,7 @@ public final class FaultFreePhases {
    */
   private boolean hasCommitted(int leader) {
     LogTermModel log = cluster.protocol().node(leader).durable().log();
-    // The leader's disk may lag.
+    // Cap the index, because the leader's own disk may lag the commit index.
     long committed = Math.min(cluster.protocol().commitIndex(), log.last());
     return log.contains(committed, log.lastTerm());
   }

@@ -64,7 +64,8 @@ public final class IdleResourceChecks {
     new MembershipViewChecks(cluster).check(healedSlots);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
-      if (life != null && !life.isDead()) { // A crashed client still references its calls.
+      // Skip crashed clients, whose unfinished calls would look like a leak.
+      if (life != null && !life.isDead()) {
         LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0, true);
         requireNoLeak(client.slot(), client.client(), allowed);
       }
@@ -92,7 +93,9 @@ public final class IdleResourceChecks {
       }
       String excess = excess(healedSlots, before);
       if (cluster.operators().transfers().transferMessageCount() > transferMessages) {
-        return false; // The leader tried to transfer to a preferred voter that is broken.
+        // Inconclusive: the leader was not idle, because it tried to transfer leadership to a
+        // broken voter with higher priority.
+        return false;
       } else if (excess == null) {
         return true;
       } else if (simulation.marks().newestTerm > term && !hasElected) {
@@ -174,17 +177,19 @@ public final class IdleResourceChecks {
 
   private void requireNoLeak(SimulatedNode node, boolean allAnswer) {
     StorageChecks log = node.checks();
-    // The second group is not observed.
+    // Assume the maximum batch size for the second group, because its writes are not observed.
     long neighbourBatchBytes = groups > 1 ? node.settings().maxBatchBytes() : 0;
     long largest =
         Math.max(neighbourBatchBytes, Math.max(simulation.counts().largest(), log.largestBatch()));
-    long terms = log.log().count(); // Each overwrite starts a new log range.
+    // Allow one more log range per term, because a new leader's overwrite starts a new range.
+    long terms = log.log().count();
     long files = node.disk().counts().seals + node.disk().bytes() / (64 << 10) + terms;
     LeakChecks allowed =
         new LeakChecks(
             cluster.size() - 1,
             groups,
-            2 * cluster.clients().size(), // Connections to the leader and to the read node.
+            // Each client may connect to the leader and to the node that it reads from.
+            2 * cluster.clients().size(),
             files,
             terms,
             Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest,

@@ -41,11 +41,11 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       this.life = life;
       this.to = to;
       this.termBefore = machine.checks().durable().ballot().term();
-      this.timeoutNowCountBefore = checkOutcome();
+      this.timeoutNowCountBefore = timeoutNowCount();
     }
 
-    /** Returns how often the node has told the target to take over. */
-    private int checkOutcome() {
+    /** Returns how many TimeoutNow messages the node has sent to the transfer's target. */
+    private int timeoutNowCount() {
       return to != null && cluster.has(to)
           ? checks.timeoutNowCount(machine.slot(), cluster.slot(to))
           : 0;
@@ -144,8 +144,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   }
 
   /**
-   * Compares incarnations too, because a machine may run a learner with the node ID of a lost
-   * voter.
+   * Whether the voter runs on one of the given machines. Compares data directory IDs too, because a
+   * machine may run a learner with the node ID of a lost voter.
    */
   private boolean isOneOf(List<Integer> slots, Member voter) {
     return slots.contains(cluster.slot(voter.id()))
@@ -260,9 +260,9 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
         marks.hitIf(
             simulation.now() > transfer.requestedAt + GRACE_NANOS,
             LeadershipTransferCoverage.TRANSFER_GIVEN_UP);
-        yield transfer.checkOutcome() == transfer.timeoutNowCountBefore;
+        yield transfer.timeoutNowCount() == transfer.timeoutNowCountBefore;
       }
-      case NOT_LEADER -> transfer.checkOutcome() == transfer.timeoutNowCountBefore;
+      case NOT_LEADER -> transfer.timeoutNowCount() == transfer.timeoutNowCountBefore;
       case RUNNING, OVERTAKEN, NOT_SERVED -> true;
     };
   }

@@ -101,7 +101,10 @@ public final class MembershipChangeGenerator {
     return cluster.protocol().corruptionBudget().isLost(member);
   }
 
-  /** A node ID appears twice while one incarnation is replacing another. */
+  /**
+   * Whether no other member has this node ID. An ID appears twice while a node with a new data
+   * directory is replacing its former replica.
+   */
   private boolean hasUniqueId(Member member) {
     return base.members().stream().filter(other -> other.id().equals(member.id())).count() == 1;
   }

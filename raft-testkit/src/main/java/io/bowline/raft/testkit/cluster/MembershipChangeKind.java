@@ -13,8 +13,8 @@ public enum MembershipChangeKind {
   REMOVE_LEARNER,
   REPLACE,
   /**
-   * Replaces a member that lost its disk with a new incarnation. Wipes a disk first if none is
-   * lost.
+   * Replaces a member that lost its disk with a new replica under the same node ID. Wipes a disk
+   * first if none is lost.
    */
   REPLACE_SAME_ID,
   MOVE,

@@ -151,8 +151,8 @@ public final class MembershipOperators {
   }
 
   /**
-   * Returns whether a machine's current replica is unneeded, even if an earlier incarnation is
-   * still a member.
+   * Returns whether the group does not need a machine's current data directory, even if an earlier
+   * directory of that machine is still a member.
    */
   boolean mayBeWiped(int slot) {
     Peer directory = protocol.bootstrap().replica(slot);

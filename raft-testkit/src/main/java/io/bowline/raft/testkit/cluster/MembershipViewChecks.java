@@ -95,7 +95,8 @@ final class MembershipViewChecks {
       return;
     }
     Map<NodeId, String> addresses = new TreeMap<>();
-    // If two incarnations share a node ID, expect the address of the joining one.
+    // While a member is being replaced under the same node ID, expect the address of the
+    // replacement.
     effective
         .members()
         .forEach(

@@ -16,7 +16,7 @@ public enum NodeCoverage implements Mark {
   LEADER_PAUSED_PAST_ITS_TERM(FaultArea.NODE),
   /** The leader shut down gracefully. */
   LEADER_CLOSED(FaultArea.OPERATOR),
-  /** Adding a different incarnation under a member's node ID was refused. */
+  /** Adding a node with a member's ID but a different data directory was refused. */
   STRANGER_REFUSED(FaultArea.DISK, FaultArea.CALM),
   /** The leader's clock stopped while its process kept running. */
   LEADER_CLOCK_STOOD(FaultArea.NODE),
@@ -62,7 +62,7 @@ public enum NodeCoverage implements Mark {
   SESSION_ENDED(FaultArea.CLIENT),
   /** A node halted because its state machine threw. */
   HALTED_BY_FOREIGN_CODE(FaultArea.FOREIGN),
-  /** All nodes settled in a fault-free phase. */
+  /** In a fault-free phase, all nodes agreed on a leader and caught up. */
   CALM(FaultArea.CALM),
   /** A closed or halted node was verified to have no tasks, timers or open files. */
   CLOSED_AND_STILL(),

@@ -60,7 +60,8 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
       return;
     }
     forwardToChecks(name, value);
-    userCode.called(Seam.METRICS); // May throw, so the checks get the value first.
+    // Inject the metrics fault last, so that the checks get the value even if this throws.
+    userCode.called(Seam.METRICS);
   }
 
   private void forwardToChecks(String name, long value) {
@@ -73,7 +74,8 @@ public final class NodeGauges implements RaftMetrics, RaftMetrics.Sink {
       openSessions = value;
     } else if (name.equals("bowline.log.cache.bytes")) {
       cachedBytes = value;
-    } else if (name.equals("bowline.apply.index")) { // Reported last for each batch.
+      // The node reports this gauge last for each batch, so the other values are current.
+    } else if (name.equals("bowline.apply.index")) {
       protocol.applied(slot, value);
       protocol.sessions(slot, value, sessionsHash);
       protocol.cached(slot, value, cachedBytes);

@@ -48,9 +48,10 @@ public record NodeSettings(
     long snapshotLogBytes) {
   private static final long MILLI = 1_000_000;
   private static final long MIN_BATCH_BYTES =
-      4 << 10; // Even a short catch-up needs several messages.
+      4 << 10; // Small enough that even a short catch-up needs several messages.
   private static final long MIN_SEGMENT_BYTES = 64 << 10;
-  private static final long MIN_LOG_BYTES = 4 << 10; // Small, so that most runs compact.
+  // Small enough that most runs take a snapshot and compact the log.
+  private static final long MIN_LOG_BYTES = 4 << 10;
   private static final long MAX_LOG_BYTES = 256 << 10;
   private static final long LARGE_BYTE_LIMIT = 64 << 20;
   private static final int LARGE_COUNT_LIMIT = 1 << 16;

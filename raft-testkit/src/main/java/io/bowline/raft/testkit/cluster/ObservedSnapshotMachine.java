@@ -53,7 +53,8 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
 
   @Override
   public void restore(InputStream from) throws Exception {
-    userCode.appliesFrom(); // An exception during a restore halts the node.
+    // Treat the restore like apply(): an injected exception is expected to halt the node.
+    userCode.appliesFrom();
     try {
       userCode.called(Seam.RESTORE);
       DataInputStream in = new DataInputStream(from);
@@ -64,7 +65,8 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       marks.hit(SnapshotCoverage.STATE_RESTORED);
       marks.hitIf(lastIndex() > 0, SnapshotCoverage.STATE_REPLACED);
       restored(index);
-      // The reference hash is taken in reply(), and a user's machine may change state after that.
+      // Compare with the reference log only for the built-in service. The reference hash is taken
+      // in reply(), and a user's state machine may change its state after that.
       if (service.application() instanceof Ledger) {
         service.referenceLog().restored(slot, index, replica.stateHash());
       }

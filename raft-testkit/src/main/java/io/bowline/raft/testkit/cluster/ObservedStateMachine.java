@@ -43,7 +43,8 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   static <C, R> ObservedStateMachine<C, R> of(
       Cluster cluster, ServiceRunContext<C, R> service, int slot, ForeignCode userCode) {
     if (cluster.protocol().isCorrupted(slot)) {
-      service.discardState(slot); // A damaged log may end before the state does.
+      // Discard the persistent state, because it may be ahead of a corrupted log.
+      service.discardState(slot);
     }
     Replica<C, R> replica = service.replica(slot);
     if (replica instanceof DurableState state) {
@@ -82,7 +83,10 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
     return answer;
   }
 
-  /** Returns the records that the replica must store for the given changes of the library. */
+  /**
+   * Returns the records that the state machine must persist for these changes to Bowline's own
+   * state. A subclass may add records.
+   */
   List<StateRecord> recordsToStore(List<StateRecord> changes) {
     return changes;
   }

@@ -221,7 +221,9 @@ public final class SimulatedNode {
         crash();
         return;
       }
-      if (cluster.protocol().isCorrupted(slot)) { // A corrupt disk is not repaired automatically.
+      // Refusing to start from a corrupt disk is correct. Nothing repairs the disk, so the node
+      // stays down.
+      if (cluster.protocol().isCorrupted(slot)) {
         simulation.marks().hit(NodeCoverage.DAMAGE_REFUSED);
         retire();
         return;
@@ -248,7 +250,8 @@ public final class SimulatedNode {
           "HALT_SAYS_WHY",
           cluster.id(slot) + " halted with a reason that omits the injected exception: " + reason);
     }
-    if (byDisk || byUserCode) { // Only a restart clears a halt (durability D-e).
+    // Shut the process down, because a halted node recovers only by restarting (durability D-e).
+    if (byDisk || byUserCode) {
       simulation.world(
           simulation.now(), slot, "shut down after halt", () -> shutDownHalted(current));
     } else {
@@ -368,9 +371,9 @@ public final class SimulatedNode {
   }
 
   /**
-   * Records that the disk was restored from an old copy. Peers that saw a later boot ID reject the
-   * node permanently, while others may follow it. Only an operator can resolve that, so healing
-   * retires the node.
+   * Records that the disk was restored from an old copy. Peers that saw a later start of the node
+   * reject it permanently, while others may follow it. Only an operator can resolve that, so the
+   * node is shut down for good when the run's faults end.
    */
   public void markRestoredFromOldCopy() {
     script.isOldCopy = true;

@@ -70,7 +70,7 @@ public final class StartScript {
     install(DiskCopy.empty(), joins);
   }
 
-  /** Sets the machine up with a disk whose incarnation has never been a member. */
+  /** Sets the machine up with a data directory that has never been a member of the group. */
   void install(DiskCopy fresh, boolean joins) {
     SimulatedNode machine = cluster.node(slot);
     if (machine.startCount() > 0) {
@@ -116,7 +116,9 @@ public final class StartScript {
     try {
       return storage.exists();
     } catch (StorageException e) {
-      return true; // Resuming will report the error.
+      // Treat unreadable storage as existing, so that the attempt to resume from it reports the
+      // error.
+      return true;
     }
   }
 

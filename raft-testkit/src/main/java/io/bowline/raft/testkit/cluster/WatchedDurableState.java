@@ -93,7 +93,9 @@ final class WatchedDurableState<C, R> extends ObservedSnapshotMachine<C, R>
       }
     }
     if (opened) {
-      restoring = true; // After startup, a node reads the records only before a restore.
+      // A restore is about to begin, because that is the only time a running node reads the
+      // records again.
+      restoring = true;
     } else if (checkpoint != null || !found.isEmpty()) {
       verifyRecovery(found, checkpoint);
     }

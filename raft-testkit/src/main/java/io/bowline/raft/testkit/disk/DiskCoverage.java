@@ -18,7 +18,7 @@ public enum DiskCoverage implements Mark {
   FILE_LENGTH_LOST(FaultArea.NODE),
   /** The page cache was evicted after a disk error, exposing the old contents. */
   CACHE_EVICTED(FaultArea.DISK),
-  /** A segment was sealed. */
+  /** A log segment was closed by writing its footer. */
   SEGMENT_SEALED(),
   /** A write failed because the disk was full. */
   NO_ROOM(FaultArea.DISK),

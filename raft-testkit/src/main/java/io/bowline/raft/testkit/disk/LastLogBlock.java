@@ -19,11 +19,15 @@ import org.jspecify.annotations.Nullable;
  * @param commit the commit index recorded in the block
  */
 public record LastLogBlock(long number, boolean isSyncBlock, long last, long commit) {
-  private static final int MAGIC = 0x4b4c4242; // "BBLK"
+  // The magic number that starts a log block: ASCII "BBLK", little-endian.
+  private static final int MAGIC = 0x4b4c4242;
   private static final int SYNC = 4;
   private static final int HEADER_BYTES = 128;
 
-  /** Offset of the epoch in the segment header. */
+  /**
+   * Offset in the segment header of the epoch, which distinguishes current blocks from leftovers in
+   * a recycled file.
+   */
   private static final int EPOCH_OFFSET = 24;
 
   /** Reads the last durable block of the newest segment, or returns null if there is none. */

@@ -223,7 +223,8 @@ public final class SimulatedDisk {
   }
 
   private Set<SimulatedFile> files() {
-    Set<SimulatedFile> files = new LinkedHashSet<>(); // Deterministic iteration order.
+    // Use a linked set, because iteration order must be the same in every run of a seed.
+    Set<SimulatedFile> files = new LinkedHashSet<>();
     for (SimulatedDirectory directory : directories.values()) {
       directory.addFilesTo(files);
     }

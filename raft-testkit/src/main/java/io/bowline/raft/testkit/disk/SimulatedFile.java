@@ -211,14 +211,16 @@ public final class SimulatedFile {
     for (int sector = from / SECTOR; sector <= (from + count - 1) / SECTOR; sector++) {
       int bit = 1 << sector;
       if (isUnchanged(page, sector, from, chunk, count)) {
-        // Retry a sector left by a failed fsync.
+        // Rewriting the same bytes makes a sector dirty again if a failed fsync left it unwritten.
         page.dirty |= page.differs & ~page.inFlight & bit;
         continue;
       }
       boolean early = (page.dirty & bit) != 0 && random.nextInt(4) == 0;
       if (early || (page.inFlight & bit) != 0) {
         page.markDurable(
-            bit); // Persist the old contents: by write-back, or for the fsync in progress.
+            // The sector's previous contents reach the disk first, either by background write-back
+            // or because an fsync in progress covers them.
+            bit);
       }
       if ((page.differs & bit) == 0) {
         if (page.disk == null) {

@@ -27,13 +27,16 @@ sealed interface DamageFault extends Fault {
   NodeId node();
 
   /**
-   * Erases a disk. The node restarts as a new incarnation, which does not count towards a quorum.
+   * Erases a disk. The node restarts as a new replica, which is not a member and does not count
+   * towards a quorum.
    */
   record Wipe(NodeId node) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (cluster.isBootstrapping(slot)) { // It has no vote or acknowledgement to lose yet.
+      // Wiping is safe during bootstrap, because the node has no vote or acknowledgement to lose
+      // yet.
+      if (cluster.isBootstrapping(slot)) {
         cluster.powerCut(slot, 1);
         cluster.simulation().marks().hit(FaultMark.WIPED_BEFORE_FOUNDING);
         DiskCopy.empty().installBeforeBootstrap(cluster, slot);
@@ -51,7 +54,7 @@ sealed interface DamageFault extends Fault {
 
   /**
    * Copies a disk, restarts the node twice, and restores the copy when the fault ends. The node
-   * loses all later data, including its boot IDs.
+   * loses all later data, including its record of those restarts.
    */
   record OldCopy(NodeId node) implements DamageFault {
     private static final long STEP_NANOS = 200_000_000;
@@ -210,7 +213,9 @@ sealed interface DamageFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       if (!cluster.protocol().node(slot).durable().tryReserveBallotCorruption()) {
-        return () -> {}; // A write is in progress, so the other copy may be torn.
+        // Inject nothing: during a write the other copy of the term and vote may be torn, so both
+        // could be lost.
+        return () -> {};
       }
       cluster.powerCut(slot, 1);
       corrupt(cluster, cluster.node(slot).disk(), new Prng(order));

@@ -214,7 +214,9 @@ final class FaultGenerator {
           if (!nemesis.isStopped()) {
             if (!cluster
                 .faultFreePhases()
-                .faultsSuppressed()) { // Deferring these faults would cause a burst.
+                // Skip faults that are due in a fault-free phase. If deferred, they would all hit
+                // at once when it ends.
+                .faultsSuppressed()) {
               nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds));
             }
             scheduleNext(meanNanos, fault, minSeconds, maxSeconds);

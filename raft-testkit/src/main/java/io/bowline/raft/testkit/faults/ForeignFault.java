@@ -85,7 +85,7 @@ public sealed interface ForeignFault extends Fault {
         return () -> {};
       }
       Marks marks = cluster.simulation().marks();
-      if (inCallback) { // Other calls must still complete.
+      if (inCallback) { // A blocked callback must not prevent other calls from completing.
         marks.hitIf(nanos > machine.settings().electionTimeoutNanos(), FaultMark.CALLBACK_BLOCKED);
       } else {
         boolean late = nanos > ServedGroup.PROPOSAL_TIMEOUT.toNanos();

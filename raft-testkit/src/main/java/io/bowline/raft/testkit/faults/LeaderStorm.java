@@ -219,7 +219,8 @@ sealed interface LeaderStorm extends Fault {
         this.first = first;
         this.fault = fault;
         this.random = new Prng(fault.order());
-        this.canIsolateTwo = cluster.size() >= 5; // A quorum survives the loss of two nodes.
+        // With five or more nodes, a quorum remains after two are isolated.
+        this.canIsolateTwo = cluster.size() >= 5;
         this.side = new boolean[cluster.size()];
       }
 
@@ -346,7 +347,8 @@ sealed interface LeaderStorm extends Fault {
         long now = simulation.now();
         simulation.world(now, voter, "voted and dies", () -> cluster.crash(voter));
         simulation.world(now + downNanos, voter, "voter is back", () -> cluster.restart(voter));
-        if (losesVotes) { // Neither candidate wins, so both retry.
+        // Dropping the vote replies means that neither candidate wins, so both ask again.
+        if (losesVotes) {
           cluster.network().block(voter, candidate, true);
           simulation.world(
               now + downNanos,

@@ -141,7 +141,8 @@ public sealed interface LeadershipFault extends Fault {
         return () -> {};
       }
       ScenarioFaultInjector injector = new ScenarioFaultInjector(cluster, leader);
-      injector.blockWrites(true); // Writes would leave the candidate's log too short.
+      // Block writes, or the partitioned candidate's log would become too short to win a vote.
+      injector.blockWrites(true);
       injector.schedule(DRAIN_NANOS, () -> injector.setLinkBlocked(candidate, true));
       injector.schedule(
           DRAIN_NANOS + TIMEOUTS * cluster.faultFreePhases().maxElectionTimeoutNanos(),

@@ -169,7 +169,9 @@ public final class Nemesis {
    * Starts a fault-free phase by ending all active faults. Permanent faults resume after the phase.
    */
   private void beginFaultFreePhase(Fault calm, long length) {
-    Runnable over = calm.strike(cluster); // First, so that undo actions inject nothing.
+    // Start the fault-free phase before undoing the active faults, so that their undo actions
+    // cannot inject new ones.
+    Runnable over = calm.strike(cluster);
     List<ActiveFault> ended = List.copyOf(activeFaults);
     ended.forEach(ActiveFault::end);
     for (ActiveFault one : ended) {

@@ -50,7 +50,8 @@ sealed interface SnapshotFault extends Fault {
       int leader = cluster.leaderSlot();
       int slot = absence == Absence.DEPOSED && leader >= 0 ? leader : cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      // The no-op trigger only marks this node as the lagging one.
+      // Register an action that does nothing. While it is pending, other scenarios see that this
+      // node is being made to lag.
       Runnable armed = () -> machine.diskCrash().atSnapshotStep(SnapshotStep.RECEIVE, 1, () -> {});
       return switch (absence) {
         case DOWN -> LaggingFollowerScenario.startByCrash(cluster, slot, armed);

@@ -45,7 +45,8 @@ final class SnapshotFaultGenerator {
     SnapshotStep[] steps = SnapshotStep.values();
     SnapshotStep any = steps[random.nextInt(steps.length)];
     SnapshotStep step = random.nextInt(3) == 0 ? SnapshotStep.INSTALL : any;
-    int changes = random.nextBoolean() ? 1 : 1 + random.nextInt(6); // Often at the step's start.
+    // At least half of the time, inject the fault at the snapshot step's first disk modification.
+    int changes = random.nextBoolean() ? 1 : 1 + random.nextInt(6);
     double survival = random.nextBoolean() ? Double.NaN : random.nextInt(3) / 2.0;
     return new SnapshotFault.CrashInSnapshot(node, step, changes, survival);
   }

@@ -22,7 +22,9 @@ final class TimingFaultGenerator {
     if (oneIn(12)) { // Must be injected before any node starts.
       nemesis.inject(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
     }
-    if (oneIn(16)) { // Start at once: earlier writes would trigger their own deadline checks.
+    // Start the read-only scenario at once. Timers left by earlier writes would also expire reads,
+    // and so hide a missing read timer.
+    if (oneIn(16)) {
       long blockNanos = random.logUniform(7 * SECOND, 9 * SECOND);
       nemesis.inject(
           new TimingStorm.OnlyReads(blockNanos), random.nextLong(15 * SECOND, 25 * SECOND));

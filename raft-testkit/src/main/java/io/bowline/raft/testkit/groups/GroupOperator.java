@@ -102,7 +102,8 @@ final class GroupOperator {
             cluster.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
       }
     }
-    // Hosts order two requests only if they start more than a nonce's lifetime apart.
+    // Wait before the next step. A host can tell which of two requests is newer only if the nonce
+    // that it issued for the first has expired.
     cluster.after(3 * SECOND, "the operator abandons a request", then);
   }
 

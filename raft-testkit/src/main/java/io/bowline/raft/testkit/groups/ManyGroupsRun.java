@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ManyGroupsRun {
   private static final long SECOND = 1_000_000_000L;
 
-  /** How long quiesced groups must stay silent. */
+  /** How long idle groups that have stopped their heartbeats (quiesced) must stay silent. */
   private static final long QUIESCE_NANOS = 5 * SECOND;
 
   /** Time allowed for a failover, including split votes. */
@@ -199,7 +199,8 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * Injects a fault while all groups are quiesced, so that only coalesced heartbeats can detect it.
+   * Injects a fault while all groups are idle and send no heartbeats of their own, so that only the
+   * heartbeats between hosts can detect it.
    */
   private void injectWhileQuiesced(Prng random) {
     SimulatedHost host = cluster.hosts.get(random.nextInt(cluster.hosts.size()));

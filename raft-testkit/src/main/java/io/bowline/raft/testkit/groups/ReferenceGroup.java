@@ -33,10 +33,16 @@ final class ReferenceGroup {
   /** True from the start of the group's destruction until it has been recreated. */
   boolean isBeingRecreated;
 
-  /** The bootstrap ID, or null until a call has succeeded. */
+  /**
+   * The ID that distinguishes this bootstrap of the group from earlier ones, or null until a call
+   * has succeeded.
+   */
   @Nullable FoundingId bootstrapId;
 
-  /** Whether the group's latest message was a quiesce request or reply. */
+  /**
+   * Whether the group's latest message was a request or reply to quiesce (stop heartbeats while
+   * idle).
+   */
   boolean quiesced;
 
   ReferenceGroup(Simulation simulation, GroupId id, List<Integer> slots) {

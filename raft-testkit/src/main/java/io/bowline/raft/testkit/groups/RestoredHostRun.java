@@ -35,11 +35,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates an operator who restores an old copy of a host directory.
+ * Simulates an operator who restores an old copy of a host's data directory.
  *
- * <p>The restored host and a lagging witness form a majority that lacks an acknowledged write. The
- * witness has seen a later boot of the original, so the copy must be fenced. The seed chooses the
- * timing, how often each host restarts, and whether a new group connects the two hosts first.
+ * <p>The restored host and a second, lagging host (the witness) form a majority that lacks an
+ * acknowledged write. The witness has seen a later start of the original, so the copy must be
+ * fenced: barred from taking part in the group. The seed chooses the timing, how often each host
+ * restarts, and whether a new group connects the two hosts first.
  */
 public final class RestoredHostRun {
   private static final GroupId OLD_GROUP = GroupId.of("old");
@@ -81,7 +82,9 @@ public final class RestoredHostRun {
     SimulatedDisk copy = restored.disk.cachedCopy(random.split("copy"));
     third.crash();
     restored.restart();
-    commitWrite(); // Needs both hosts, so the witness has now recorded the later boot.
+    // This write needs both hosts, which ensures that the witness host records that the original
+    // restarted after it was copied.
+    commitWrite();
     witness.crash();
     third.restart();
     commitWrite();
@@ -275,7 +278,8 @@ public final class RestoredHostRun {
       }
     }
 
-    @SuppressWarnings("unchecked") // Every group comes from describe().
+    // The cast is safe because describe() builds every group with the same types.
+    @SuppressWarnings("unchecked")
     private @Nullable RaftNode<String, Long> node() {
       return running == null
           ? null

@@ -98,7 +98,8 @@ final class SimulatedHost {
     return running == null || running.host == null ? Map.of() : running.host.groups();
   }
 
-  @SuppressWarnings("unchecked") // Every group comes from describe().
+  // The cast is safe because describe() builds every group with the same types.
+  @SuppressWarnings("unchecked")
   @Nullable RaftNode<String, Long> node(GroupId group) {
     return (RaftNode<String, Long>) nodes().get(group);
   }

@@ -18,7 +18,9 @@ final class BitFlipInjector {
    * to test their checksums. The transport is assumed to protect all other data.
    */
   static void flipBits(byte[] bytes, int entryBytes, Prng random) {
-    int trailerBytes = entryBytes == 0 ? 0 : Long.BYTES; // The commit index follows the entries.
+    // Exclude the commit index, which is encoded after the entries and is not covered by their
+    // checksums.
+    int trailerBytes = entryBytes == 0 ? 0 : Long.BYTES;
     int length = entryBytes == 0 ? bytes.length : entryBytes;
     int at = bytes.length - trailerBytes - length + random.nextInt(length);
     for (int bits = 1 + random.nextInt(8); bits > 0; bits--) {

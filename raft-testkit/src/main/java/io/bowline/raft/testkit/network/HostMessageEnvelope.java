@@ -4,7 +4,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.testkit.simulation.Event;
 
-/** A host message in transit. */
+/** A host-to-host message in transit, as opposed to the Raft message of one group. */
 final class HostMessageEnvelope extends OneWayPipe.Packet {
   private final SimulatedConnection connection;
 

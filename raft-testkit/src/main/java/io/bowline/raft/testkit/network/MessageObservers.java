@@ -22,16 +22,16 @@ public final class MessageObservers {
   private @Nullable IntFunction<@Nullable Peer> replicas;
 
   /**
-   * Sets the lookup of each machine's current replica. Messages sent to other incarnations are not
-   * observed.
+   * Sets the lookup of each machine's current replica. Messages addressed to an earlier data
+   * directory of the machine are not observed.
    */
   public void setReplicaLookup(IntFunction<@Nullable Peer> known) {
     replicas = known;
   }
 
   /**
-   * Returns whether the machine no longer holds this replica. During a replacement, a leader sends
-   * to two incarnations of one node ID.
+   * Returns whether the machine no longer holds this replica. While a member is replaced under the
+   * same node ID, the leader sends to both the old and the new replica.
    */
   boolean isGone(GroupId group, int slot, Peer replica) {
     return replicas != null && group.equals(Names.GROUP) && !replica.equals(replicas.apply(slot));

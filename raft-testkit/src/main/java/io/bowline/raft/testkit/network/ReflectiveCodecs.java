@@ -107,7 +107,8 @@ final class ReflectiveCodecs {
     public void write(ByteWriter out, @Nullable Object value) {}
 
     @Override
-    @SuppressWarnings("NullAway") // The result is a nullable constructor argument.
+    // Returning null is safe because the result is passed to a nullable record component.
+    @SuppressWarnings("NullAway")
     public Object read(ByteReader in) {
       return null;
     }
@@ -229,7 +230,8 @@ final class ReflectiveCodecs {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // The result is a nullable constructor argument.
+    // Returning null is safe because the record's constructor validates its components.
+    @SuppressWarnings("NullAway")
     public Object read(ByteReader in) {
       return in.readByte() == 0 ? null : codec.read(in);
     }

@@ -197,7 +197,8 @@ final class SimulatedConnection {
     void arrive() {
       SimulatedTransport receiver = toDialer ? dialer : acceptor;
       if (broken || !receiver.serves(group)) {
-        pendingHellos.remove(group); // The sender of the pending handshake may never return.
+        // Discard the pending handshake request, because its sender may never reopen the group.
+        pendingHellos.remove(group);
         return;
       }
       SimulatedLink link = link(toDialer, group);
@@ -229,8 +230,8 @@ final class SimulatedConnection {
   }
 
   /**
-   * Sends a request or reply on an admitted link, applying per-message faults. Returns whether it
-   * was accepted.
+   * Sends a request or reply for a group that has completed its handshake, applying per-message
+   * faults. Returns whether the message was accepted.
    */
   boolean send(SimulatedLink from, Message message) {
     Incarnation own = from.localIncarnation();

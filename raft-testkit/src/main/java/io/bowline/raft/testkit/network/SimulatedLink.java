@@ -86,20 +86,23 @@ final class SimulatedLink implements GroupLink {
     connection.refuse(this, reason);
   }
 
-  /** Returns the currently admitted peer, or null if there is none. */
+  /** Returns the peer whose handshake is currently accepted, or null if there is none. */
   @Nullable Peer admitted() {
     return admitted;
   }
 
   /**
-   * Returns whether a peer was ever admitted, in which case delayed messages can still be
+   * Returns whether a handshake ever succeeded, in which case delayed messages can still be
    * delivered.
    */
   boolean hasAdmitted() {
     return hasAdmitted;
   }
 
-  /** Returns the local incarnation announced in the handshake, or null before then. */
+  /**
+   * Returns the local data directory ID (incarnation) announced in the handshake, or null before
+   * then.
+   */
   @Nullable Incarnation localIncarnation() {
     return localIncarnation;
   }
@@ -108,7 +111,7 @@ final class SimulatedLink implements GroupLink {
     opened = true;
   }
 
-  /** Revokes the peer's admission, so that no more messages are sent on this link. */
+  /** Invalidates the completed handshake, so that no more messages are sent on this link. */
   void revokeAdmission() {
     Peer peer = admitted;
     admitted = null;

@@ -190,7 +190,7 @@ public final class SimulatedNetwork {
     return endpoint == null ? Map.of() : endpoint.addressBook().firstAddresses(Names.GROUP);
   }
 
-  // Faults.
+  // Methods that inject and remove faults.
 
   /**
    * Adds or removes a one-way partition. Partitions are counted, so overlapping faults can share a

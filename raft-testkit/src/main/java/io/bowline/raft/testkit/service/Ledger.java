@@ -49,7 +49,8 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   @Override
   public LedgerOp command(RandomGenerator random, long serial) {
     boolean manyAreLarge =
-        serial / COMMANDS_PER_PHASE % 8 == 4; // fills send windows and log segments
+        // One phase in eight uses large commands, to fill send windows and log segments.
+        serial / COMMANDS_PER_PHASE % 8 == 4;
     int padding = manyAreLarge || random.nextInt(8) == 0 ? random.nextInt(MAX_COMMAND_PADDING) : 0;
     return new LedgerOp(serial, account(random), 1 + random.nextInt(100), padding);
   }

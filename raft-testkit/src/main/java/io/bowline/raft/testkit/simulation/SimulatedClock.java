@@ -84,7 +84,8 @@ public final class SimulatedClock {
     }
     while (deadline - reading > 0) {
       long ahead = deadline - reading;
-      // Step by 7/8 so that a fast clock does not overshoot.
+      // Advance by only 7/8 of the remaining time, so that a fast clock does not overshoot the
+      // deadline.
       time += Math.max(1, ahead - ahead / 8);
       reading = read(time);
     }

@@ -174,7 +174,8 @@ public final class Simulation {
       if (event.isCancelled()) {
         event = queue.peek();
       } else if (life != null && life.pausedUntil() > event.time()) {
-        queue.add(event, life.pausedUntil()); // Deferred events run in a burst on resume.
+        // The process is paused, so defer the event until it resumes.
+        queue.add(event, life.pausedUntil());
         event = queue.peek();
       } else {
         eventsAtInstant = event.time() == now ? eventsAtInstant + 1 : 0;

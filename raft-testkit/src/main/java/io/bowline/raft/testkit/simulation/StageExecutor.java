@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The simulated executor of one stage in one process. Each task runs as one event.
+ * The simulated executor of one stage (a part of a node's work, such as log writes or apply) in one
+ * process. Each task runs as one event.
  *
  * <p>Tasks of one executor start in order. Random delays and the event queue's tie-breaker decide
  * how executors interleave. A task that a fault has blocked occupies one of the executor's
@@ -104,7 +105,8 @@ public final class StageExecutor extends Event implements Executor {
   public void happen() {
     queued = false;
     if (blockedTasks.size() >= threads) {
-      return; // Rescheduled when a blocked task finishes.
+      // All simulated threads are blocked. The executor is rescheduled when one of them finishes.
+      return;
     }
     Runnable task = tasks.remove();
     long blockNanos = Math.max(blockNextNanos, blockEachNanos);

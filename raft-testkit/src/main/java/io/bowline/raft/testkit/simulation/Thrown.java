@@ -37,7 +37,8 @@ public enum Thrown {
     }
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Bypasses exception checking.
+  // The generic cast lets this method throw a checked exception without declaring it.
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private static <X extends Throwable> void sneakyThrow(Throwable checked) throws X {
     throw (X) checked;
   }

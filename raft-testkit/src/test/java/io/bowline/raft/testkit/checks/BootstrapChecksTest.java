@@ -20,7 +20,7 @@ class BootstrapChecksTest {
     group.on(slot).saveBootstrap(Founding.complete(founding));
   }
 
-  /** Replaces the node's disk and returns a bootstrap record with its new incarnation. */
+  /** Replaces the node's disk and returns a bootstrap record that names its new data directory. */
   private Membership recordWithout(int slot) {
     group.on(slot).replaceByAnEmptyDisk();
     return group.record();
@@ -70,11 +70,13 @@ class BootstrapChecksTest {
     group.on(1).replaceByAnEmptyDisk();
     assertThat(foundings.mayLose(1)).isTrue(); // the new replica has written no record
     assertThat(foundings.mayLose(2)).isFalse();
-    assertThat(foundings.isNonMember(1)).isFalse(); // a new record could still include it
+    // The wiped node is not excluded yet, because a new bootstrap record could still include it.
+    assertThat(foundings.isNonMember(1)).isFalse();
 
     group
         .on(0)
-        .saveBootstrap(Founding.complete(record)); // using replies sent before the disk was lost
+        // n1 completes bootstrap using replies that n2 sent before it lost its disk.
+        .saveBootstrap(Founding.complete(record));
     assertThat(foundings.isNonMember(1)).isTrue();
     assertThat(foundings.isNonMember(2)).isFalse();
     assertThat(foundings.mayLose(1)).isFalse();
@@ -120,7 +122,9 @@ class BootstrapChecksTest {
         .hasMessageContaining("does not name it");
   }
 
-  /** Returns a bootstrap state without incarnations, like the operator's initial member list. */
+  /**
+   * Returns a bootstrap state without data directory IDs, like the operator's initial member list.
+   */
   private static Founding withoutIncarnations() {
     return Founding.complete(CheckerFixture.membership(3));
   }
@@ -146,7 +150,8 @@ class BootstrapChecksTest {
     group.on(0).saveBootstrap(Founding.written(record));
     completeBootstrap(1, record);
     assertViolation(
-        "FOUNDED_FIRST", () -> group.on(0).vote(1, 0)); // another node's completion is not enough
+        // The voter itself must have completed bootstrap; another node's completion is not enough.
+        "FOUNDED_FIRST", () -> group.on(0).vote(1, 0));
     completeBootstrap(0, record);
 
     group.on(0).vote(1, 0);
@@ -165,7 +170,8 @@ class BootstrapChecksTest {
   void detectsFencingOfOriginalReplica() {
     completeBootstrap(0, record);
     completeBootstrap(1, record);
-    group.protocol.markCorrupted(1); // as the fault that restores a disk copy does
+    // Tell the checks that the disk was replaced, which makes barring the replica legal.
+    group.protocol.markCorrupted(1);
 
     assertViolation("COPY_FENCED", () -> group.on(0).fence());
     group.on(1).fence();

@@ -86,7 +86,7 @@ public final class CheckerFixture {
     return new CheckerFixture(nodes, 1, false);
   }
 
-  /** Returns the initial membership with the current incarnations. */
+  /** Returns the initial membership with each node's current data directory ID. */
   Membership record() {
     Membership named = membership(machines.size());
     for (Machine machine : machines) {
@@ -118,7 +118,7 @@ public final class CheckerFixture {
     return builder.build();
   }
 
-  /** Returns a replica of the node with an arbitrary incarnation. */
+  /** Returns a replica of the node with an arbitrary data directory ID. */
   static Peer peer(int slot) {
     return new Peer(Names.id(slot), new Incarnation(0, slot));
   }
@@ -237,7 +237,10 @@ public final class CheckerFixture {
       }
     }
 
-    /** Saves the sender's boot ID and then delivers its message. */
+    /**
+     * Saves the ID of the sender's current start (its boot ID), as a handshake would, and then
+     * delivers its message.
+     */
     void receive(int from, Message message) {
       Identity theirs = on(from).storage().identity();
       try {
@@ -248,7 +251,7 @@ public final class CheckerFixture {
       protocol.received(from, slot, false, message);
     }
 
-    /** Fences the replica, as if a peer had identified it as a restored copy. */
+    /** Bars the replica from the group, as if a peer had identified it as a restored disk copy. */
     void fence() {
       try {
         storage().fence("a peer has seen a later boot ID");
@@ -267,7 +270,7 @@ public final class CheckerFixture {
       disk.powerCut(0);
     }
 
-    /** Restarts the machine with an empty disk and a new incarnation that is not bootstrapped. */
+    /** Restarts the machine with an empty disk, as a new replica that is not bootstrapped. */
     void replaceByAnEmptyDisk() {
       powerCut();
       disk.replaceWith(new SimulatedDisk(new Prng(0), SimulatedDisk.IMMEDIATE_FSYNC));

@@ -28,11 +28,12 @@ class IdleCostLimitsTest {
   @Test
   void idleFollowerIsLimitedToRepliesAndReconnects() {
     assertThat(costs.excess(new Spent(60, 8, 20, 0, 0, 20, 20 * 128, 0, 0))).isNull();
-    // two requests arrived before the observation
+    // Two extra replies are allowed, for requests that arrived before the measurement began.
     assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 22, 0, 0, 0))).isNull();
     assertThat(costs.excess(new Spent(0, 0, 20, 0, 0, 23, 0, 0, 0))).contains("23 answers");
     assertThat(costs.excess(new Spent(0, 9, 20, 0, 0, 20, 0, 0, 0))).contains("9 wake-ups");
-    assertThat(costs.excess(new Spent(84, 0, 0, 40, 0, 0, 0, 0, 0))).isNull(); // reconnects
+    // Reconnecting to both peers may take up to 40 handshake messages.
+    assertThat(costs.excess(new Spent(84, 0, 0, 40, 0, 0, 0, 0, 0))).isNull();
     assertThat(costs.excess(new Spent(0, 0, 0, 41, 0, 0, 0, 0, 0)))
         .contains("41 handshake messages");
   }

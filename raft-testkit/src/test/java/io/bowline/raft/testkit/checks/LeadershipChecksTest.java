@@ -152,7 +152,9 @@ class LeadershipChecksTest {
     deliver(0, 1, new Message.Heartbeat(Names.id(0), 1, 1, 1, 0, 0));
     advanceMillis(1);
     deliver(
-        2, 0, new Message.ReadIndex(Names.id(2), 0, 7)); // an older term cannot confirm the leader
+        // The request has an older term, so the requester does not count towards the quorum that
+        // confirms the leader.
+        2, 0, new Message.ReadIndex(Names.id(2), 0, 7));
     deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, 1));
     assertViolation("QUESTION_CONFIRMED", () -> deliver(0, 2, answer));
 

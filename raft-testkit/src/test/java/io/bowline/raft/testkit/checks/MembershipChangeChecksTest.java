@@ -112,7 +112,7 @@ class MembershipChangeChecksTest {
     contact.received(slot, 0, false, new Message.HeartbeatReply(Names.id(slot), 1, 1, 1));
   }
 
-  // Legal transitions.
+  // Tests of which memberships may follow each other.
 
   @Test
   void detectsVoterChangeWithoutJointConfiguration() {
@@ -153,7 +153,7 @@ class MembershipChangeChecksTest {
         "LEGAL_CHANGE", () -> append(with(initial, 1, member -> member.at(Names.address(2))), 0));
   }
 
-  // Quorums.
+  // Tests of quorums during a membership change.
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
@@ -193,7 +193,7 @@ class MembershipChangeChecksTest {
     contact.checkRead(0, group.simulation.now());
   }
 
-  // Operator requests.
+  // Tests that changes and outcomes match the operator's requests.
 
   @Test
   void detectsUnrequestedChange() {
@@ -269,7 +269,7 @@ class MembershipChangeChecksTest {
     checks.checkRemoval(2, 3);
   }
 
-  // Availability after a change.
+  // Tests that a change keeps the group available.
 
   /** n3 is a learner, and lacks an entry that was committed long ago. */
   private void createLaggingLearner() {

@@ -33,14 +33,14 @@ class MessageRateChecksTest {
   @Test
   void secondEarlyHeartbeatNeedsAReplyOrANewTerm() {
     sendHeartbeat(1);
-    sendHeartbeat(2); // a read may trigger one early round
+    sendHeartbeat(2); // One heartbeat ahead of schedule is allowed, because a read may trigger it.
 
     assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(3));
     checks.received(1, 0, false, replyTo(2));
     sendHeartbeat(3);
     simulation.run(HEARTBEAT);
     sendHeartbeat(4);
-    sendHeartbeat(6, 1); // elected again
+    sendHeartbeat(6, 1); // After a new election, another early heartbeat is allowed.
     sendHeartbeat(6, 2);
     assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(6, 3));
   }
@@ -48,7 +48,7 @@ class MessageRateChecksTest {
   @Test
   void replyWithoutARequestFails() {
     sendHeartbeat(1);
-    // the heartbeat has not arrived
+    // The heartbeat has not been delivered yet, so a reply to it is a violation.
     assertViolation("ANSWERED_ONCE", () -> checks.sent(1, 0, replyTo(1)));
 
     MessageRateChecks others = new MessageRateChecks(simulation, new ConfiguredNodeLimits[2]);

@@ -111,7 +111,8 @@ class PersistBeforeSendChecksTest {
     group.on(1).vote(2, 0);
     Message match = new Message.AppendReply(N2, 2, 1, true, 2, 3, List.of());
 
-    assertViolation(PERSIST, () -> group.protocol.sent(1, 0, match)); // 2@1 is not 2@2
+    // The follower's entry at index 2 has term 1, but the leader's has term 2.
+    assertViolation(PERSIST, () -> group.protocol.sent(1, 0, match));
     group.on(1).append(1, 2, 2);
 
     group.protocol.sent(1, 0, match);
@@ -125,7 +126,8 @@ class PersistBeforeSendChecksTest {
     Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
 
     assertThat(group.on(1).hasFailed()).isTrue();
-    group.protocol.sent(1, 0, reply); // allowed until the failure reaches all stages
+    // Sending is allowed briefly, until the rest of the node learns of the failed write.
+    group.protocol.sent(1, 0, reply);
     group.simulation.run(Duration.ofMillis(600));
     assertViolation("FENCE", () -> group.protocol.sent(1, 0, reply));
   }

@@ -39,7 +39,7 @@ class ProtocolChecksTest {
     group.on(1).blockFsyncs();
     group.on(1).append(1, 1, 3);
 
-    // written but not fsynced
+    // Entries that are written but not fsynced do not count towards the majority.
     assertViolation("COMMITTED_ON_QUORUM", () -> group.protocol.committed(0, 3));
     group.on(1).releaseFsyncs();
 
@@ -56,7 +56,8 @@ class ProtocolChecksTest {
     }
     group.makeLeader(1, 2);
 
-    // Raft paper, figure 8
+    // An entry of an older term is not committed just because a majority has it (Raft paper,
+    // figure 8).
     assertViolation("COMMITTED_ON_QUORUM", () -> group.protocol.committed(1, 3));
     group.on(1).append(4, 2, 1);
     group.on(2).vote(2, 1);
@@ -83,7 +84,8 @@ class ProtocolChecksTest {
     group.on(0).append(1, 1, 3);
     group.on(1).vote(1, 0);
     group.on(1).append(1, 1, 2);
-    group.makeLeader(2, 2); // with an empty log, when nothing was committed
+    // n3 may be elected with an empty log, because nothing is committed yet.
+    group.makeLeader(2, 2);
 
     assertViolation("LEADER_COMPLETENESS", () -> group.protocol.committed(0, 2));
   }
@@ -105,13 +107,14 @@ class ProtocolChecksTest {
     group.on(1).append(4, 1, 2);
     group.on(1).vote(2, 2);
 
-    group.on(1).append(4, 2, 1); // 4@1 is uncommitted
+    // Overwriting index 4 is allowed, because that entry is not committed.
+    group.on(1).append(4, 2, 1);
     assertViolation("COMMITTED_STAYS", () -> group.on(1).append(3, 2, 1));
   }
 
   /**
-   * n2 commits 1@1 in term 3. Then n1, in the given term, overwrites it with n3's delayed entry of
-   * term 2.
+   * In term 3, n2 commits the entry with index 1 and term 1. Then n1, in the given term, overwrites
+   * it with n3's delayed entry of term 2.
    */
   private void truncateCommittedEntryInTerm(long term) {
     group.makeLeader(0, 1);
@@ -168,7 +171,8 @@ class ProtocolChecksTest {
 
     group.protocol.applied(0, 3);
     group.protocol.applied(1, 2);
-    assertViolation("APPLIED_IS_DURABLE", () -> group.protocol.applied(2, 2)); // its disk is empty
+    // n3 must not apply the entry, because its own disk is empty.
+    assertViolation("APPLIED_IS_DURABLE", () -> group.protocol.applied(2, 2));
     assertViolation("APPLIED_IS_DURABLE", () -> group.protocol.applied(0, 4));
   }
 
@@ -194,16 +198,18 @@ class ProtocolChecksTest {
     }
     group.on(1).powerCut();
     group.on(1).disk().replaceWith(copy);
-    group.on(1).open(); // the copy reuses boot counter 2
+    // The restored copy starts with boot counter 2, which the original has already used.
+    group.on(1).open();
 
     group.protocol.received(1, 0, true, beat);
     group.on(2).receive(1, beat);
     assertViolation("COPY_ACCEPTED", () -> group.protocol.received(1, 0, false, beat));
     group.on(0).powerCut();
-    group.on(0).open(); // the peer's boot ID survives the restart
+    group.on(0).open(); // After a restart, n1 must still remember which start of n2 it last saw.
     assertViolation("COPY_ACCEPTED", () -> group.protocol.received(1, 0, false, beat));
     group.on(0).replaceByAnEmptyDisk();
-    group.on(0).receive(1, beat); // a new replica knows no earlier boot ID
+    // Allowed, because a replica with a new disk has no record of the peer's earlier starts.
+    group.on(0).receive(1, beat);
   }
 
   @Test
@@ -226,7 +232,7 @@ class ProtocolChecksTest {
     SimulatedDisk copy = group.on(1).disk().durableCopy(new Prng(3));
     group.on(1).powerCut();
     group.on(1).open();
-    group.on(0).receive(1, beat); // the peer's second boot
+    group.on(0).receive(1, beat); // n1 records the second start of n2.
     group.on(1).powerCut();
     group.on(1).disk().replaceWith(copy);
     for (int start = 2; start <= 4; start++) {
@@ -236,7 +242,8 @@ class ProtocolChecksTest {
     }
 
     group.on(1).replaceByAnEmptyDisk();
-    group.on(0).receive(1, beat); // the first boot of a new incarnation
+    // Allowed, because a peer with a new data directory counts its starts from the beginning.
+    group.on(0).receive(1, beat);
   }
 
   @Test
@@ -305,7 +312,7 @@ class ProtocolChecksTest {
     group.on(1).vote(3, 0);
     group.on(1).append(1, 2, 1);
 
-    // the same entry, but after 1@2
+    // The entry is the same, but on this node it follows an entry of term 2.
     assertViolation("LOG_MATCHING", () -> group.on(1).append(2, 3, 1));
   }
 

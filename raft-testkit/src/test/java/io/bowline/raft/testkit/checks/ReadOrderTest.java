@@ -25,7 +25,7 @@ class ReadOrderTest {
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
       new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP).history();
 
-  /** Index 5 was acknowledged a second ago. */
+  /** Sets up a history in which index 5 was acknowledged one second ago. */
   ReadOrderTest() {
     simulation.run(Duration.ofSeconds(5));
     read(ReadMode.linearizable(), 5);

@@ -58,7 +58,8 @@ class ResourceLimitChecksTest {
   @Test
   void detectsTailCacheAboveLimit() {
     bounds.checkTailCache(0, 1_000, 10);
-    bounds.checkTailCache(0, 5_000, 5_000); // the newest batch stays, however large
+    // The cache may exceed its limit to keep the newest batch, however large.
+    bounds.checkTailCache(0, 5_000, 5_000);
 
     assertViolation("TAIL_BOUND", () -> bounds.checkTailCache(0, 1_001, 10));
   }
@@ -108,7 +109,8 @@ class ResourceLimitChecksTest {
     for (int second = 0; second < 30; second++) {
       bounds.checkTimersAndQueue(0, 0, ResourceLimitChecks.SHORT_QUEUE + second + 1, false);
       bounds.checkTimersAndQueue(
-          1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20); // paused once
+          // The process is paused at second 20, which restarts the time allowed for draining.
+          1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20);
       simulation.run(Duration.ofSeconds(1));
     }
     simulation.run(Duration.ofSeconds(1));

@@ -65,7 +65,7 @@ class SendWindowChecksTest {
   void retransmissionProbeOrRejectionClearsWindow() {
     fill();
     sendOne(2); // a retransmission clears the window
-    send(2, EntryBatch.EMPTY); // a probe
+    send(2, EntryBatch.EMPTY); // An empty AppendEntries (a probe) also resets the in-flight count.
     for (long index = 2; index <= MESSAGES + 1; index++) {
       sendOne(index);
     }

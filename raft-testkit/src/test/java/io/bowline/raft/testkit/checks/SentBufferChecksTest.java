@@ -38,7 +38,8 @@ class SentBufferChecksTest {
 
   @Test
   void detectsEntriesModifiedAfterSend() throws CorruptFrameException {
-    send(EntryBatch.decode(bytes, 0, bytes.length)); // the batch shares the array
+    // The batch does not copy the array, so changing the array changes the sent entries.
+    send(EntryBatch.decode(bytes, 0, bytes.length));
     bytes[bytes.length - 1]++;
 
     assertViolation("BUFFERS_STAY", this::sendMany);

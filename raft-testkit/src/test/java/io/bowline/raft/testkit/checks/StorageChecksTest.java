@@ -72,7 +72,8 @@ class StorageChecksTest {
     starts.onStartAttempt();
     starts.onStartAttempt();
 
-    assertThat(starts.checkOnOpen(second, 0)).isNull(); // the first start was interrupted
+    // Skipping a counter value is allowed here, because the first start was interrupted.
+    assertThat(starts.checkOnOpen(second, 0)).isNull();
     assertThat(starts.checkOnOpen(second, 0)).startsWith("boot counter went from 2 to 2");
     machine.crash();
     machine.open();
@@ -89,7 +90,7 @@ class StorageChecksTest {
     assertThat(starts.checkOnOpen(machine.storage().identity(), 0))
         .contains("after 0 start attempts");
     assertThat(starts.checkOnOpen(machine.storage().identity(), 1))
-        .isNull(); // the disk was replaced
+        .isNull(); // Any counter is allowed after the disk was replaced.
   }
 
   @Test
@@ -131,7 +132,9 @@ class StorageChecksTest {
     byte[] bytes = new byte[frames.remaining()];
     frames.get(bytes);
     List<EntryBatch> batches =
-        List.of(EntryBatch.decode(bytes, 0, bytes.length)); // the batch shares the array
+        // The batch does not copy the array, so changing the array changes the entries being
+        // written.
+        List.of(EntryBatch.decode(bytes, 0, bytes.length));
     Completion untouched = appends(new CheckerFixture(1, hashing), batches);
     Completion modified = appends(new CheckerFixture(1, hashing), batches);
 
@@ -230,7 +233,8 @@ class StorageChecksTest {
 
   @Test
   void detectsMembershipLostInRecovery() {
-    CheckerFixture.Machine twin = new CheckerFixture(1).on(0); // differs only in the entry's type
+    // Build a second disk with a command where the first has a membership entry.
+    CheckerFixture.Machine twin = new CheckerFixture(1).on(0);
     twin.vote(1, 0);
     twin.append(1, 1, 1);
     machine.vote(1, 0);
@@ -278,7 +282,8 @@ class StorageChecksTest {
     machine.crash();
     machine.open();
     machine.requireDurableRecovery();
-    machine.disk().replaceWith(before); // as if the entries had never been fsynced
+    // Roll the disk back, as if the entries had never been fsynced.
+    machine.disk().replaceWith(before);
 
     assertViolation("RECOVERED_IS_DURABLE", machine::requireDurableRecovery);
   }
@@ -304,11 +309,12 @@ class StorageChecksTest {
     machine.vote(1, 0);
     machine.append(1, 1, 3);
     group.simulation.run(Duration.ofSeconds(1));
-    machine.checks().recordCacheSize(2, overLimit); // entry 3 is not applied yet
+    // An oversized cache is allowed here, because entry 3 is not applied yet.
+    machine.checks().recordCacheSize(2, overLimit);
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().checkTailCache();
     machine.checks().recordCacheSize(3, overLimit);
-    machine.checks().checkTailCache(); // too early: a write may still be queued
+    machine.checks().checkTailCache(); // No violation yet, because a write may still be queued.
 
     group.simulation.run(Duration.ofSeconds(1));
     assertViolation("TAIL_BOUND", () -> machine.checks().checkTailCache());
@@ -327,12 +333,15 @@ class StorageChecksTest {
     machine.storage().idle(failure -> {});
     machine
         .checks()
-        .recordCacheSize(3, Long.MAX_VALUE); // entries are queued until the sync completes
+        // An oversized cache is allowed here, because new entries stay in memory until the sync
+        // completes.
+        .recordCacheSize(3, Long.MAX_VALUE);
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().checkTailCache();
 
     machine.releaseFsyncs();
-    machine.checks().checkTailCache(); // the queued entries may be about to reach storage
+    // No violation yet, because the queued entries may be about to reach storage.
+    machine.checks().checkTailCache();
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().recordCacheSize(3, Long.MAX_VALUE);
     group.simulation.run(Duration.ofSeconds(1));

@@ -195,7 +195,8 @@ final class StorageRun {
       EntryBatch batch = batch(first);
       batches.add(batch);
       first = (int) batch.lastIndex() + 1;
-      if (random.nextInt(10) == 0) { // a batch that overwrites the one before it
+      // Occasionally generate a batch that overwrites entries of the previous batch.
+      if (random.nextInt(10) == 0) {
         first = (int) batch.firstIndex() + random.nextInt(batch.count());
       }
     }
@@ -216,8 +217,6 @@ final class StorageRun {
     }
     return builder.build();
   }
-
-  // The model.
 
   private List<Entry> withAppended(List<Entry> before, List<EntryBatch> batches, int entries) {
     List<Entry> after = new ArrayList<>(before);

@@ -74,7 +74,7 @@ class VoteTallyTest {
     group.on(1).replaceByAnEmptyDisk();
     votes.onCampaign(2, 5);
 
-    deliverVote(1, 2, 5); // n2 votes again, as a new incarnation
+    deliverVote(1, 2, 5); // n2 votes again in the same term after losing its disk.
     assertViolation("ELECTED_BY_QUORUM", () -> group.protocol.elections().elected(2, 5));
     group.protocol.elections().elected(0, 5);
   }

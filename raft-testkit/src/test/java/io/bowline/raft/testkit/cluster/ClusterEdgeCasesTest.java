@@ -96,7 +96,9 @@ class ClusterEdgeCasesTest {
   void detectsTaskRunningAfterClose() {
     SimulatedNode node = idleFollower(startCluster());
     StageExecutor spare = (StageExecutor) environment(node).spareCallbackExecutor();
-    spare.nextStands(3_600_000_000_000L); // The check does not excuse this executor.
+    // Block the fallback executor, because the shutdown check grants no extra time for tasks
+    // blocked there.
+    spare.nextStands(3_600_000_000_000L);
     spare.execute(() -> {});
     node.stop();
 
@@ -106,7 +108,7 @@ class ClusterEdgeCasesTest {
   @Test
   void detectsHangingClose() {
     SimulatedNode node = idleFollower(startCluster());
-    // Not excused: it runs no user code.
+    // Block the log executor. It runs no user code, so the shutdown check grants it no extra time.
     environment(node).stage(Stage.LOG).nextStands(3_600_000_000_000L);
     node.stop();
 
@@ -143,7 +145,7 @@ class ClusterEdgeCasesTest {
     assertThat(cluster.node(0).lastApplied()).isEqualTo(cluster.referenceLog().lastIndex());
   }
 
-  // Invalid numeric fields.
+  // Tests of the injector that puts invalid numbers into messages.
 
   @Test
   void injectorFindsEveryNumericField() {
@@ -180,7 +182,7 @@ class ClusterEdgeCasesTest {
     assertThat(injector.maybeAlter(member, Names.GROUP, beat)).isNull();
   }
 
-  // The second group.
+  // Tests with a second group on each host.
 
   private static ClusterSettings withNeighbour() {
     ClusterSettings base = ClusterSettings.faultFree(3, 2);
@@ -227,7 +229,7 @@ class ClusterEdgeCasesTest {
     assertThat(Math.max(grown, beside)).isGreaterThan(10);
   }
 
-  // Data directory faults.
+  // Tests of faults that restore or swap a data directory.
 
   private Cluster bootstrappedCluster() {
     Cluster cluster = startCluster();

@@ -32,7 +32,7 @@ class CommitGaugeTest {
           }
         });
     Cluster cluster = new Cluster(simulation, ClusterSettings.faultFree(3, 4), new Ledger());
-    // A read on the stalled node would block its client.
+    // Use only commands, because a read on the stalled node would block its client.
     cluster.history().requestGenerator().onlyCommands();
     cluster.start();
     simulation.run(Duration.ofSeconds(10));
@@ -42,7 +42,8 @@ class CommitGaugeTest {
     long before = committed[stalled];
 
     cluster.stallDisk(stalled, 5_000_000_000L);
-    simulation.run(Duration.ofMillis(500)); // After this the leader contacts it less often.
+    // Measure after only 500 ms, because later the leader contacts the stalled node less often.
+    simulation.run(Duration.ofMillis(500));
 
     assertThat(committed[leader]).isGreaterThan(before + 20);
     assertThat(committed[stalled]).isGreaterThan(onDisk.last());

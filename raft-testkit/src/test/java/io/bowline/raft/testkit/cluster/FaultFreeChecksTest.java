@@ -141,7 +141,8 @@ class FaultFreeChecksTest {
   void detectsHighMedianLatency() {
     enterFaultFreePhase();
     for (int i = 0; i < 200; i++) {
-      completeReadAfter(Duration.ofMillis(10)); // Within the limit for a single call.
+      // Each read is within the limit for a single call, so only the median check can fail.
+      completeReadAfter(Duration.ofMillis(10));
     }
 
     assertViolation("CALM_MEDIAN", cluster.faultFreePhases()::end);
@@ -175,11 +176,14 @@ class FaultFreeChecksTest {
     simulation.run(Duration.ofSeconds(5));
     long term = simulation.marks().newestTerm;
     cluster.faultFreePhases().begin();
-    cutOff(follower()); // Prevents the nodes from settling.
-    cluster.faultFreePhases().leadershipLost(0, term); // Allowed: faults were recent.
+    // Isolate a follower, so that the nodes never all catch up with the leader.
+    cutOff(follower());
+    // This step-down is allowed, because faults ended only recently.
+    cluster.faultFreePhases().leadershipLost(0, term);
     simulation.run(Duration.ofMillis(2_500));
 
-    cluster.faultFreePhases().leadershipLost(0, term - 1); // Allowed: a higher term exists.
+    // This step-down is allowed, because a higher term exists.
+    cluster.faultFreePhases().leadershipLost(0, term - 1);
 
     assertViolation("CALM_LEADER_STAYS", () -> cluster.faultFreePhases().leadershipLost(0, term));
   }

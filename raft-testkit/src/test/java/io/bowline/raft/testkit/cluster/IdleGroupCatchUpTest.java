@@ -99,7 +99,8 @@ class IdleGroupCatchUpTest {
         });
   }
 
-  @SuppressWarnings("unchecked") // These tests use only the ledger service.
+  // The cast is safe because these tests use only the ledger service.
+  @SuppressWarnings("unchecked")
   private void write(RaftNode<?, ?> node) {
     CheckedCallHistory<LedgerOp, LedgerAnswer> history =
         (CheckedCallHistory<LedgerOp, LedgerAnswer>) cluster.history();

@@ -49,7 +49,9 @@ class LeakChecksTest {
     return found;
   }
 
-  @SuppressWarnings("unchecked") // The node never reads the planted elements.
+  // The element type does not matter, because the node never reads the elements that the test
+  // adds.
+  @SuppressWarnings("unchecked")
   private Collection<Object> collection(String... fields) throws ReflectiveOperationException {
     return (Collection<Object>) readFieldPath(fields);
   }

@@ -115,7 +115,8 @@ class SimulatedDiskTest {
       StringBuilder kept = new StringBuilder();
       for (int sector = 0; sector < 3; sector++) {
         String content = read(after, sector * 512L, 512);
-        assertThat(content.chars().distinct().count()).isEqualTo(1); // Sectors are atomic.
+        // A sector is written atomically, so it never mixes old and new bytes.
+        assertThat(content.chars().distinct().count()).isEqualTo(1);
         kept.append(content.charAt(0) == '1' ? '1' : '0');
       }
       survivors.add(kept.toString());
@@ -171,7 +172,9 @@ class SimulatedDiskTest {
     write(file, 0, "new");
     assertThatThrownBy(file::force).isInstanceOf(IOException.class);
 
-    file.force(); // Succeeds without writing anything.
+    // The second fsync succeeds without writing anything, because the failed one marked the data
+    // clean.
+    file.force();
 
     assertThat(read(file, 0, 3)).isEqualTo("new");
     assertThat(read(afterPowerCut(1), 0, 3)).isEqualTo("old");

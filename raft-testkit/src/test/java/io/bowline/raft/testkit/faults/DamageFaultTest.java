@@ -76,7 +76,8 @@ class DamageFaultTest {
     runAndCountCommits(unaligned, 5);
 
     assertThat(unaligned.protocol().isCorrupted(1)).isTrue();
-    assertThat(unaligned.mayCorruptDisk(0)).isFalse(); // Two of three disks must stay intact.
+    // No second disk may be corrupted, because two of the three must stay intact.
+    assertThat(unaligned.mayCorruptDisk(0)).isFalse();
   }
 
   @Test

@@ -386,11 +386,13 @@ class SimulatedNetworkTest {
             id(0), 1, 1, EntryId.ZERO, CheckerFixture.commands(1, 1, 1, 7), 0);
     byte[] intact = network.envelopes.encode(new SimulatedNetwork.Envelope(GROUP, append));
     byte[] flipped = intact.clone();
-    flipped[flipped.length - Long.BYTES - 1] ^= 1; // The commit index follows the entries.
+    // Corrupt the last byte of the entries, just before the eight-byte commit index.
+    flipped[flipped.length - Long.BYTES - 1] ^= 1;
 
     new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, flipped);
     new SimulatedConnection(network, from, to, true)
-        .arrivedCorrupt(false, intact); // Without entries, decoding is not checked.
+        // A corrupt message without entries is dropped undecoded, so the run does not fail.
+        .arrivedCorrupt(false, intact);
     CheckerFixture.assertViolation(
         "CORRUPT_FRAME",
         () -> new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, intact));

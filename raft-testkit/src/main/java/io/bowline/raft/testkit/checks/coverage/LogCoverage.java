@@ -30,7 +30,9 @@ public enum LogCoverage implements Mark {
   FOUNDING_COMPLETE(),
   /** An incomplete bootstrap record was replaced by another. */
   FOUNDING_RECORD_REPLACED(FaultArea.DISK),
-  /** A replica was durably fenced as a restored copy. */
+  /**
+   * A replica was recognized as an outdated disk copy and durably barred from the group (fenced).
+   */
   COPY_FENCED(FaultArea.DISK),
   /** A node was started for the tenth time. */
   TENTH_LIFE(FaultArea.NODE),
@@ -56,7 +58,7 @@ public enum LogCoverage implements Mark {
   BALLOT_WRITE_FAILED(FaultArea.DISK),
   /** Writing or fsyncing entries failed. */
   LOG_WRITE_FAILED(FaultArea.DISK),
-  /** Writing the sync block of an idle log failed. */
+  /** An idle log failed to write the sync block that marks its entries as fsynced. */
   SYNC_FAILED(FaultArea.DISK),
   /** A write waited for disk space and then succeeded without a restart. */
   WRITE_HELD_FOR_ROOM(FaultArea.NODE),

@@ -21,7 +21,7 @@ public enum MembershipCoverage implements Mark {
   LEARNER_REMOVED,
   /** A member was replaced by a node with a different ID. */
   REPLACED,
-  /** A member was replaced by a new incarnation with the same ID. */
+  /** A member was replaced by a node with the same ID and a new data directory. */
   REPLACED_BY_ITS_NEW_DIRECTORY,
   /** A member's address changed. */
   MOVED,
@@ -65,7 +65,10 @@ public enum MembershipCoverage implements Mark {
   TOLD_OF_REMOVAL_AFTER_START,
   /** A removed node started from a disk copy taken while it was a member. */
   REMOVED_BACK_AS_COPY,
-  /** A replica got a new incarnation to rejoin with its existing log. */
+  /**
+   * A data directory got a new ID (incarnation), so that its node could rejoin with its existing
+   * log.
+   */
   RENEWED_WITH_ITS_LOG,
   /** While one voter was unreachable, all other voters were replaced. */
   ALL_OTHERS_REPLACED,

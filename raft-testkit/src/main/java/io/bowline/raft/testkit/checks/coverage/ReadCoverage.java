@@ -16,7 +16,7 @@ public enum ReadCoverage implements Mark {
   READ_WAITED_FOR_ITS_INDEX(),
   /** A read's index was not applied at its deadline. */
   READ_NOT_YET(FaultArea.NETWORK, FaultArea.NODE),
-  /** A read required an index with a different bootstrap ID. */
+  /** A read asked for a minimum index that came from a different bootstrap of the group. */
   READ_OF_OTHER_FOUNDING(),
   /** A read was stale, but within its maximum age. */
   READ_STALE_WITHIN_ITS_AGE(),
@@ -32,11 +32,11 @@ public enum ReadCoverage implements Mark {
   PROMISE_OUTLIVED_ITS_PROCESS(FaultArea.NODE),
   /** A node received a vote or pre-vote request while bound by a lease grant. */
   ASKED_TO_VOTE_INSIDE_A_PROMISE(FaultArea.NETWORK, FaultArea.NODE),
-  /** A watch ended when a majority had applied its index. */
+  /** A wait for a majority to apply an index succeeded. */
   WATCHED_A_MAJORITY(),
-  /** A watch ended when all voters had applied its index. */
+  /** A wait for all voters to apply an index succeeded. */
   WATCHED_ALL_VOTERS(),
-  /** A watch timed out. */
+  /** A wait for an index to be applied timed out. */
   WATCH_NOT_YET(FaultArea.NODE);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

@@ -30,7 +30,7 @@ public final class DurableStateModel {
   /** Number of recent durable regions kept as targets for corruption faults. */
   private static final int MAX_REGIONS = 64;
 
-  /** Upper bound, because each log block occupies at least one sector. */
+  /** Maximum number of log blocks in one disk page. Each block occupies at least one sector. */
   private static final int BLOCKS_IN_A_PAGE = SimulatedFile.PAGE / SimulatedFile.SECTOR;
 
   /** A byte range written by one storage call. */
@@ -98,8 +98,6 @@ public final class DurableStateModel {
         path -> path.startsWith(Names.DIRECTORY) && !path.startsWith(snapshots), this::wrote);
   }
 
-  // Storage calls.
-
   public void beginWrite(Ballot next) {
     beginWrite(new Write(next, List.of(), 0));
   }
@@ -147,8 +145,6 @@ public final class DurableStateModel {
     }
   }
 
-  // Durable state.
-
   public LogTermModel log() {
     applyDurableWrites();
     return log;
@@ -170,7 +166,9 @@ public final class DurableStateModel {
 
   private void applyDurableWrites() {
     if (down) {
-      return; // After a crash no page is dirty, so lost writes would look durable.
+      // Do not update the model while the node is down: after a crash no page is dirty, so lost
+      // writes would look durable.
+      return;
     }
     for (Write first = pending.peek(); first != null && isOnDisk(first); first = pending.peek()) {
       pending.remove();
@@ -216,8 +214,6 @@ public final class DurableStateModel {
     return true;
   }
 
-  // Crashes, corruption and recovery.
-
   /** Allows the next recovery to find the log's last page corrupted, as by a torn write. */
   public void allowCorruptTail() {
     tailMayBeCorrupt = true;
@@ -255,8 +251,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Whether there is a block to corrupt: one that a later block from the same process proves
-   * durable.
+   * Whether a log block can be corrupted detectably. That needs a later block from the same
+   * process, so that recovery cannot mistake the corruption for a torn write.
    */
   public boolean canCorruptBlock() {
     applyDurableWrites();
@@ -309,7 +305,9 @@ public final class DurableStateModel {
     byte[] bytes = new byte[(int) (place.to() - place.from())];
     place.file().read(ByteBuffer.wrap(bytes), place.from());
     place.file().damage(place.from(), new byte[bytes.length], false);
-    if (onto != from) { // Stay within the target, because the newest block may follow it.
+    // Do not write past the end of the target block, because the newest block may follow it and
+    // must stay intact.
+    if (onto != from) {
       long length = Math.min(bytes.length, other.to() - other.from());
       other.file().damage(other.from(), Arrays.copyOf(bytes, (int) length), false);
     }
@@ -354,7 +352,8 @@ public final class DurableStateModel {
     for (Write write : pending) {
       readable &= write.isReadable();
       if (readable && !mayHaveLost) {
-        agrees = false; // a process crash does not lose the page cache
+        // Recovery must include this write, because a process crash does not lose the page cache.
+        agrees = false;
       }
       known = write.ballot == null ? known : write.ballot;
       append(candidate, write);

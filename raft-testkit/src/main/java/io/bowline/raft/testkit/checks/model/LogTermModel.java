@@ -42,7 +42,8 @@ public final class LogTermModel {
       return 0;
     }
     int at = count - 1;
-    while (firsts[at] > index) { // most lookups are near the end
+    // Search backwards, because most lookups are near the end of the log.
+    while (firsts[at] > index) {
       at--;
     }
     return terms[at];

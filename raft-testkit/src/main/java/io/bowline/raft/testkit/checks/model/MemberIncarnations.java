@@ -200,7 +200,9 @@ public final class MemberIncarnations {
     return 0;
   }
 
-  /** Whether every member of the committed membership has an incarnation. */
+  /**
+   * Whether the committed membership records a data directory ID (incarnation) for every member.
+   */
   public boolean all() {
     Membership now = committed();
     return now != null && now.members().stream().allMatch(member -> member.peer() != null);

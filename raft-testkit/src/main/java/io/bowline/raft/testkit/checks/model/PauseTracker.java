@@ -23,7 +23,8 @@ public final class PauseTracker {
   }
 
   /**
-   * Sets how many of the lowest slots are nodes. The others are clients, which any node may serve.
+   * Sets the number of node machines, which are numbered first. The other machines are clients,
+   * which any node may serve.
    */
   public void nodes(int count) {
     nodes = count;

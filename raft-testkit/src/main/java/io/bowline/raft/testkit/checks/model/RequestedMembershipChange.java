@@ -183,7 +183,8 @@ public final class RequestedMembershipChange {
   }
 
   /**
-   * Returns the voters after the change. Added nodes have no incarnation and so match any replica.
+   * Returns the voters after the change. The data directory ID (incarnation) of an added node is
+   * not known yet, so it matches any replica with that node ID.
    */
   public Membership plannedVoters() {
     Map<NodeId, Member> voters = new TreeMap<>();
@@ -242,7 +243,9 @@ public final class RequestedMembershipChange {
         && member.attributes().equals(as.attributes());
   }
 
-  /** Compares the settings except for the levels, which simulated operators do not change. */
+  /**
+   * Compares group settings, ignoring the feature levels, which simulated operators do not change.
+   */
   public static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()
         && one.maxSessions() == other.maxSessions()
@@ -274,8 +277,8 @@ public final class RequestedMembershipChange {
   }
 
   /**
-   * Whether the request adds this member. A new incarnation inherits the old one's priority and
-   * attributes.
+   * Whether the request adds this member. A member that replaces one with the same node ID inherits
+   * its priority and attributes.
    */
   private boolean explainsAddition(Membership before, Member now) {
     Member old = isRenewed(now.id()) ? before.member(now.id()) : null;

@@ -32,7 +32,10 @@ public final class SessionModel {
   private static final int SESSION_QUOTA_DIVISOR = 16;
   private static final long MIN_IDLE_BEFORE_EVICTION_NANOS = 60_000_000_000L;
 
-  /** One entry that changes sessions: a key, a header or the group's settings. */
+  /**
+   * A log entry that affects the session table. {@code what} is its session key, its command's
+   * session header, or new group settings.
+   */
   private record SessionEntry(EntryType type, long time, Object what) {}
 
   private final Replies replies;
