@@ -171,7 +171,10 @@ public final class NonDurableMemoryStorage implements StorageProvider {
       }
     }
 
-    /** Returns the error for writes to a fenced storage, or {@code null} if writes are allowed. */
+    /**
+     * Returns the error for writes to a storage that is fenced (barred from further use), or {@code
+     * null} if writes are allowed.
+     */
     private @Nullable StorageException fencedError() {
       Identity now = identity();
       now.requireFounded();

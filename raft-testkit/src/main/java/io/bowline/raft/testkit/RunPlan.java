@@ -63,7 +63,8 @@ public record RunPlan(
     }
     EnumSet<FaultArea> copy = EnumSet.noneOf(FaultArea.class);
     copy.addAll(areas);
-    areas = Collections.unmodifiableSet(copy); // Iterates in enum order.
+    // An EnumSet has a fixed iteration order, which keeps runs deterministic.
+    areas = Collections.unmodifiableSet(copy);
   }
 
   /** Returns a plan that enables all fault areas and leaves every choice to the seed. */

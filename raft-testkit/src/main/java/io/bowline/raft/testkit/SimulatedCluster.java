@@ -115,7 +115,7 @@ public final class SimulatedCluster {
    *
    * @throws IllegalStateException if the cluster has already started
    */
-  @SuppressWarnings("unchecked") // The cluster is created with this application.
+  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this application.
   public <C, R> SimulatedService<C, R> serve(Application<C, R> application) {
     if (running != null) {
       throw new IllegalStateException("the cluster already runs a service; create another cluster");

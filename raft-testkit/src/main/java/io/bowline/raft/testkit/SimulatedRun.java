@@ -71,7 +71,9 @@ public final class SimulatedRun {
   private final Nemesis nemesis;
   private final ClusterSettings settings;
 
-  /** The slots of the nodes that are deliberately left unhealed. */
+  /**
+   * The indexes of the nodes whose faults deliberately stay in place when the others are healed.
+   */
   private final List<Integer> broken = new ArrayList<>();
 
   /**
@@ -140,7 +142,7 @@ public final class SimulatedRun {
     return nemesis;
   }
 
-  /** Returns the slots of the members that are healed and have undamaged disks. */
+  /** Returns the machine indexes of the members that are healed and have undamaged disks. */
   List<Integer> healthySlots() {
     ProtocolChecks protocol = cluster.protocol();
     return IntStream.range(0, cluster.size())
@@ -179,7 +181,8 @@ public final class SimulatedRun {
    */
   void runOrThrow() {
     Duration length = length();
-    nemesis.begin(length); // Register delayed starts before any node starts.
+    // Start the fault injector first, because some faults delay the first start of a node.
+    nemesis.begin(length);
     simulation.run(cluster::start);
     simulation.run(length);
     nemesis.stop();
@@ -198,7 +201,7 @@ public final class SimulatedRun {
 
   /** Runs the application's final check on the settled cluster. */
   private <C, R> void checkEnd(Application<C, R> application) {
-    @SuppressWarnings("unchecked") // The cluster was created with this application.
+    @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this application.
     ServiceRunContext<C, R> service = (ServiceRunContext<C, R>) cluster.service();
     RunEnd<C, R> end =
         new RunEnd<>(service.calls(), service.replicas(healthySlots()), nemesis.schedule());
@@ -221,11 +224,13 @@ public final class SimulatedRun {
     List<Integer> healthy = healthySlots();
     // Bootstrap needs every initial member; a quorum is not enough.
     boolean bootstrapped = cluster.protocol().bootstrap().isComplete();
-    // A node without an intact snapshot needs a leader that has one.
+    // Heal all nodes if a snapshot was corrupted, because its owner needs a leader with an intact
+    // one.
     boolean haveSnapshots =
         healthy.stream()
             .allMatch(slot -> cluster.node(slot).disk().counts().snapshotsCorrupted == 0);
-    boolean singleGroup = cluster.neighbour() == null; // A second group may still be bootstrapping.
+    // Heal all nodes if they host a second group, which may still need them all to bootstrap.
+    boolean singleGroup = cluster.neighbour() == null;
     boolean allAreNeeded =
         !cluster.operators().areDone()
             || !bootstrapped
@@ -318,12 +323,13 @@ public final class SimulatedRun {
         ReferenceQuorum.incoming(members).stream()
             .filter(
                 cluster.protocol().bootstrap()
-                    ::replicaExists) // The machine may now host a learner.
+                    // Skip voters whose data is gone; their machine may now host a learner.
+                    ::replicaExists)
             .map(voter -> cluster.slot(voter.id()))
             .filter(healthySlots()::contains)
             .toList();
     int successor = voters.get(random.nextInt(voters.size()));
-    // Long-delayed messages can make an attempt fail.
+    // Retry the transfer, because long-delayed messages can make an attempt fail.
     for (int attempt = 0;
         attempt < MAX_TRANSFER_ATTEMPTS && cluster.leaderSlot() != successor;
         attempt++) {

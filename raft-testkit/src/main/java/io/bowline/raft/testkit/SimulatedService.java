@@ -160,7 +160,7 @@ public final class SimulatedService<C, R> {
     return result;
   }
 
-  @SuppressWarnings("unchecked") // The cluster was created with this service.
+  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this service.
   private Endpoint<C, R> client() {
     SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
     RaftClient<C, R> client = machine.client();
@@ -172,7 +172,7 @@ public final class SimulatedService<C, R> {
     return new Endpoint<>(machine.slot(), life, timeout, client::submit, client::query);
   }
 
-  @SuppressWarnings("unchecked") // The cluster was created with this service.
+  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this service.
   private Endpoint<C, R> node(NodeId id) {
     SimulatedNode machine = cluster.cluster().node(cluster.cluster().slot(id));
     RaftNode<C, R> node = (RaftNode<C, R>) machine.node();

@@ -161,7 +161,10 @@ class ArchitectureTest {
     return c.getName().equals(name);
   }
 
-  /** The overloads without an executor run on the common pool. */
+  /**
+   * {@code CompletableFuture}'s async methods must be given an executor, because the simulator
+   * cannot control the common pool.
+   */
   @Test
   void noFutureRunsOnTheCommonPool() {
     noClasses()

@@ -35,7 +35,10 @@ class CampaignSimTest {
     deathsInCall += run.cluster().crashCoverage().diskOperationCrashes();
   }
 
-  /** A prefix of each range that the slow tier runs in full. */
+  /**
+   * Runs only the first few seeds of each range, for speed. The tests tagged slow run the full
+   * ranges.
+   */
   @Test
   void firstSeedsOfEachClusterSizeViolateNoInvariant() {
     seeds.run(0x1000, 8, 3, this::count);

@@ -186,7 +186,8 @@ class LeadershipScenariosTest {
     NodeId follower = cluster.followers().get(0);
 
     for (int round = 1; round <= 10; round++) {
-      network().breakBetween(slot(leader), slot(follower)); // Falsely suggests a leader exit.
+      // Break the connection, which makes the follower suspect that the leader's process exited.
+      network().breakBetween(slot(leader), slot(follower));
       cluster.strike(
           round % 2 == 0 ? Fault.isolate(follower) : new NetworkFault.HalfOpen(leader, follower));
       cluster.letPass(ELECTION_TIMEOUT.multipliedBy(round).dividedBy(4));
@@ -198,7 +199,10 @@ class LeadershipScenariosTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /** Covers the bug reported in dragonboat#223. */
+  /**
+   * A transfer must succeed although the voters still hear from the old leader (compare the bug
+   * dragonboat#223).
+   */
   @Test
   void transferTargetSkipsPreVoteAndWinsDespiteLiveLeader() {
     NodeId successor = cluster.followers().get(0);
@@ -245,7 +249,10 @@ class LeadershipScenariosTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /** Covers the bug reported in Apache Ratis as RATIS-1770. */
+  /**
+   * Nodes of equal priority must not pass leadership back and forth (compare the Apache Ratis bug
+   * RATIS-1770).
+   */
   @Test
   void leadershipDoesNotFlapBetweenEqualPriorities() {
     List<NodeId> preferred = cluster.followers();

@@ -76,7 +76,7 @@ class MutatedHistoriesSimTest {
     for (long seed = 0x700; rejected < 500; seed++) {
       List<ObservedCall> good = goodRun(seed);
       if (good.size() < MIN_HISTORY_SIZE) {
-        continue; // An unanswered command cut the history short.
+        continue; // Skip this seed: an unanswered command left too few usable calls.
       }
       assertThat(isAcceptedByIndex(good, good)).as("seed %x", seed).isTrue();
       assertThat(isAcceptedBySearch(good)).as("seed %x", seed).isTrue();
@@ -105,7 +105,8 @@ class MutatedHistoriesSimTest {
             .withNodes(3)
             .withClients(4)
             .withSchedule(FaultSchedule.none())
-            .withLength(Duration.ofSeconds(10)); // Only the first replies are used.
+            // A short run suffices, because only the first replies are used.
+            .withLength(Duration.ofSeconds(10));
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
     run.runOrThrow();
     List<ObservedCall> seen = new ArrayList<>();
@@ -152,7 +153,8 @@ class MutatedHistoriesSimTest {
   private List<ObservedCall> mutate(List<ObservedCall> good, Prng random) {
     String[] kinds = {"doubled", "exchanged", "lost", "out of time", "stale"};
     String kind = kinds[random.nextInt(kinds.length)];
-    for (int tries = 0; tries < 20; tries++) { // A mutation does not fit every call.
+    // Try several calls, because a mutation does not apply to every call.
+    for (int tries = 0; tries < 20; tries++) {
       List<ObservedCall> bad = new ArrayList<>(good);
       int at = random.nextInt(bad.size());
       if (mutate(kind, bad, at)) {

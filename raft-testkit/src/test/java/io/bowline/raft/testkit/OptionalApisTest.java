@@ -50,7 +50,10 @@ class OptionalApisTest {
         .check(SHIPPED);
   }
 
-  /** Otherwise unrelated classes would fail to load without JUnit or jqwik. */
+  /**
+   * Only the integration packages may use JUnit or jqwik, even indirectly, so that all other
+   * classes load without them.
+   */
   @Test
   void noOtherPackageDependsOnIntegrationPackages() {
     noClasses()

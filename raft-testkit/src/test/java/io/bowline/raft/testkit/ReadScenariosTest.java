@@ -71,7 +71,10 @@ class ReadScenariosTest {
     cluster.letPass(ELECTION_TIMEOUT);
   }
 
-  /** Covers the bug reported as KAFKA-20514. */
+  /**
+   * A follower cut off from its leader must refuse reads that need fresher data than it has
+   * (compare the bug KAFKA-20514).
+   */
   @Test
   void partitionedFollowerServesOnlyReadsThatTolerateItsStaleness() {
     Outcome.Committed<String> rain = write("rain");
@@ -119,7 +122,7 @@ class ReadScenariosTest {
   }
 
   @Test
-  @SuppressWarnings("unchecked") // The node runs a Diary.
+  @SuppressWarnings("unchecked") // The cast is safe: commands and replies are strings.
   void followerAtCapacityRejectsFollowerReadAsOverloaded() {
     write("rain");
     RaftNode<String, String> node =

@@ -98,7 +98,9 @@ class RunChecksTest {
     DurableStateModel durable = cluster.protocol().node(1).durable();
     assertThat(durable.canCorruptBlock()).isTrue();
     cluster.powerCut(1, 0);
-    durable.corruptBlock(1, new Prng(5)); // The checkers are not told about this corruption.
+    // Corrupt the log without informing the checkers, so that they treat the failed restart as a
+    // bug.
+    durable.corruptBlock(1, new Prng(5));
 
     assertViolation("RECOVERY", () -> restart(cluster));
   }

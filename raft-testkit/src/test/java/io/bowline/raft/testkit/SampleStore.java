@@ -41,7 +41,10 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
     this.bug = bug;
   }
 
-  /** Has neither a model nor a hash, so the simulator gets no help in finding a bug. */
+  /**
+   * Returns the store as a service with neither a reply model nor a state hash, so that only the
+   * simulator's built-in checks can find a bug.
+   */
   static <M extends SampleStore> ServiceUnderTest<String, String, M> service(
       Supplier<M> machine, int keys) {
     return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())
@@ -49,7 +52,7 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
         .querying(random -> Character.toString('a' + random.nextInt(keys)));
   }
 
-  /** Adds a hash and a model that is not partitioned by key. */
+  /** Returns the store as a service with a state hash and one sequential model for all keys. */
   static <M extends SampleStore> ServiceUnderTest<String, String, M> modelled(
       Supplier<M> machine, int keys) {
     return service(machine, keys)

@@ -92,7 +92,8 @@ class UserApplicationSimTest {
                       return new Bank() {
                         @Override
                         long credit(long amount) {
-                          return amount + which; // Differs between replicas.
+                          // Deliberately return a different reply on each replica.
+                          return amount + which;
                         }
                       };
                     })

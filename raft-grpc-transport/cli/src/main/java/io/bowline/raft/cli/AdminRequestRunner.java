@@ -56,7 +56,10 @@ final class AdminRequestRunner {
         .build();
   }
 
-  /** Returns the refusal for a survey that no node answered, with each address's error. */
+  /**
+   * Returns the refusal to report when no node answered the status request. It lists each address's
+   * error.
+   */
   static AdminOutcome noResponse(Survey survey) {
     return refused(
         NO_ANSWER,

@@ -30,7 +30,8 @@ final class BackupDownload {
       Path directory = Objects.requireNonNull(file.getParent());
       Path tempFile =
           Files.createTempFile(
-              directory, file.getFileName() + ".", ".part"); // readable only by its owner
+              // createTempFile makes the backup readable only by its owner.
+              directory, file.getFileName() + ".", ".part");
       try {
         AdminOutcome outcome = downloadTo(runner, tempFile);
         if (outcome.getKind() == AdminOutcome.Kind.DONE) {

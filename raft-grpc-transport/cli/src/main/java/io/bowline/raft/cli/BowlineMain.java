@@ -18,7 +18,8 @@ final class BowlineMain {
   private BowlineMain() {}
 
   public static void main(String[] args) {
-    // A logback.xml at the root of this jar would also configure programs that embed the live view.
+    // Load the logging configuration from a non-default path. A logback.xml at the root of this
+    // jar would also apply to programs that use the jar as a library.
     System.getProperties()
         .putIfAbsent("logback.configurationFile", "io/bowline/raft/cli/logback.xml");
     System.exit(commandLine().execute(args));

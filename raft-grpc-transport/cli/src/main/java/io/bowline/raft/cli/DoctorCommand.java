@@ -8,7 +8,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Prints a {@link Diagnosis}. */
+/**
+ * The {@code doctor} command, which checks the running nodes and prints each problem with its
+ * remedy.
+ */
 @Command(
     name = "doctor",
     mixinStandardHelpOptions = true,

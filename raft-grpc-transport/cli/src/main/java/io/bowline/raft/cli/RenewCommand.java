@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Gives a stopped node's directory a new incarnation. */
+/**
+ * The {@code renew} command, which gives a stopped node's data directory a new incarnation (its
+ * unique ID), so that it can join its group as a new replica.
+ */
 @Command(
     name = "renew",
     mixinStandardHelpOptions = true,

@@ -57,8 +57,8 @@ final class RestoreOptions {
   }
 
   /**
-   * The receipt is stored next to the backup, because a node cannot detect a restore on another
-   * node.
+   * Returns the path of the file that records a completed restore. It is next to the backup,
+   * because a node cannot detect a restore on another node.
    */
   private Path receipt(Path backup, String group) {
     return Path.of(backup + "." + cluster + "." + group + ".restored");

@@ -18,7 +18,10 @@ import picocli.AutoComplete;
 class AdminCommandTest {
   @TempDir Path directory;
 
-  /** Older versions and LibreSSL lack {@code x509 -copy_extensions}. */
+  /**
+   * Returns whether OpenSSL 3 is installed. Issuing test certificates needs {@code x509
+   * -copy_extensions}, which older versions and LibreSSL lack.
+   */
   private static boolean hasOpenSsl3() {
     try (BufferedReader output = new ProcessBuilder("openssl", "version").start().inputReader()) {
       return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));

@@ -95,7 +95,8 @@ class AdminTourTest {
     tour.run("doctor", 0, "findings");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
     CompletableFuture<Output> events = tour.runAsync("admin events --watch 6");
-    await().pollDelay(Duration.ofSeconds(2)).until(() -> true); // subscribing gives no signal
+    // Give the events command time to subscribe; it does not signal when it is ready.
+    await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
     tour.assertSucceeds("transfer n2", "n2 leads");
     tour.assertSucceeds(
         "hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");

@@ -88,7 +88,10 @@ final class ApiScanner {
     return packages;
   }
 
-  /** A program is a class named {@code *Main} with a picocli command annotation. */
+  /**
+   * Lists the CLI commands and flags of every {@code *Main} class that has a picocli command
+   * annotation.
+   */
   private Listing commands() {
     Listing listing = new Listing();
     for (ClassInfo info : classes) {
@@ -105,7 +108,8 @@ final class ApiScanner {
     Set<String> facts = listing.facts(path);
     for (ArgSpec argument : command.getCommandSpec().args()) {
       if (argument.hidden()) {
-        continue; // Passed only to child processes of the same build.
+        // Hidden options are not API: a build passes them only to its own child processes.
+        continue;
       }
       List<String> names =
           argument instanceof OptionSpec option

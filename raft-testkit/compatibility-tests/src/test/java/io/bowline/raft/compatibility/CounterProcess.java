@@ -112,7 +112,8 @@ final class CounterProcess implements StateMachine<String, Long>, Snapshottable 
           request -> {
             if (request[0].equals("stop") || load.isDone()) {
               stopped.set(true);
-              load.join(); // A failed load ends the process with its exception.
+              // Rethrow any failure of the workload, so that the process exits with it.
+              load.join();
             }
             return acknowledged.get();
           });

@@ -88,7 +88,10 @@ class DocSamplesTest {
     }
   }
 
-  /** Does not enter build output, which other modules may be changing. */
+  /**
+   * Collects the source files under the path. Skips build output, which other modules may be
+   * changing.
+   */
   private static void addSources(Path path) throws IOException {
     if (path.toString().endsWith(".java")) {
       sources.add(withoutWhitespace(Files.readString(path)));

@@ -58,7 +58,8 @@ final class JavaApi {
     try {
       return isVisible(info.load().getModifiers());
     } catch (NoClassDefFoundError e) {
-      // An adapter for an absent optional library. A released type would be reported as removed.
+      // Skip classes that need an absent optional library. This hides no break, because a skipped
+      // type that was released is reported as removed.
       return false;
     }
   }

@@ -82,7 +82,9 @@ class MixedClusterTest {
       assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
       awaitProgress();
       if (id == 1) {
-        nodes.get(id).kill(); // One node per pass also needs crash recovery.
+        // Kill one node instead of closing it, so that the other version must recover from a
+        // crash.
+        nodes.get(id).kill();
       } else {
         nodes.get(id).close();
       }
@@ -90,7 +92,7 @@ class MixedClusterTest {
       awaitProgress();
       assertThat(number(nodes.get(id), "restores")).isPositive();
 
-      // While the versions are mixed, these two nodes run different ones.
+      // Let both versions lead: until the last node restarts, these two nodes run different ones.
       makeLeader(id);
       makeLeader((id + 1) % NODES);
     }

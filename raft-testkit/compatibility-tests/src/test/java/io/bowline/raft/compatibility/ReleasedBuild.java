@@ -75,7 +75,7 @@ final class ReleasedBuild {
   }
 
   private static void compile() throws IOException, InterruptedException {
-    // The released POM has no property that turns Error Prone off.
+    // Remove Error Prone by editing the released POM, which has no property that turns it off.
     Path pom = DIRECTORY.resolve("pom.xml");
     Files.writeString(
         pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));

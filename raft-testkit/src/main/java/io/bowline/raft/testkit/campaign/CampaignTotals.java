@@ -38,7 +38,8 @@ final class CampaignTotals {
     sum(faults, report.faults());
     sum(coverage, report.marks());
     faultCount += report.faults().values().stream().mapToLong(Long::longValue).sum();
-    hash += mix(report.hash() ^ mix(report.seed())); // A sum ignores completion order.
+    // Add the hashes, so that the total does not depend on the order in which runs finish.
+    hash += mix(report.hash() ^ mix(report.seed()));
   }
 
   private static void sum(SortedMap<String, Long> into, Map<String, Long> more) {

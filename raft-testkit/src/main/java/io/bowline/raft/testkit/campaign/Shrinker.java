@@ -236,7 +236,7 @@ public final class Shrinker {
     return new Strike(strike.atNanos() - nanos, strike.fault(), strike.lengthNanos());
   }
 
-  // ---- replays
+  // ---- Replaying candidate plans
 
   private List<Strike> scheduledFaults() {
     FaultSchedule schedule = smallest.schedule();

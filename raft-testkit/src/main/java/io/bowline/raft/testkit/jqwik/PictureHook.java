@@ -33,7 +33,8 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     Store<FirstFailure> first =
         Store.getOrCreate(PictureHook.class, Lifespan.PROPERTY, () -> FirstFailure.NONE_YET);
     if (first.get() == FirstFailure.NOT_REPRODUCIBLE) {
-      // Pass every shrunk sample, so that jqwik reports the original.
+      // The failure is not reproducible, so disable shrinking: if every smaller sample passes,
+      // jqwik reports the original one.
       return TryExecutionResult.satisfied();
     }
     TryExecutionResult result = attempt.execute(parameters);

@@ -55,7 +55,8 @@ final class FailureReport {
         check.equals(UNCAUGHT) ? UNCAUGHT + ": " + error : String.valueOf(error.getMessage());
     if (check.equals(SimulationFailure.HISTORY_UNDECIDED)) {
       return new ReportedFailure(
-          summary + "\n" + replayLine(plan.seed()), error); // There is no violation to shrink.
+          // The run failed without violating a check, so report the error without shrinking.
+          summary + "\n" + replayLine(plan.seed()), error);
     }
     CampaignFailure found = new CampaignFailure(plan, check, step, summary);
     if (!Repetition.holds(found, application)) {

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** See {@link Models#appendList}. Its state is the text that a read gives. */
+/**
+ * The sequential model of an append-only list; see {@link Models#appendList}. Its state is the text
+ * that a read returns.
+ */
 final class AppendListModel implements Model<String, Call, String> {
   @Override
   public Object key(Call call) {

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** See {@link Models#counter}. */
+/** The sequential model of a counter; see {@link Models#counter}. */
 final class CounterModel implements Model<Long, Call, String> {
   private final boolean monotonic;
 

@@ -80,7 +80,9 @@ final class CounterexampleMinimizer<S, I, O> {
     LinearizationSearch.Result result = search.run();
     steps += search.steps();
     if (result == LinearizationSearch.Result.GAVE_UP) {
-      minimal = false; // the replies might have been unnecessary
+      // The search ran out of budget, so the counterexample may keep replies that it does not
+      // need.
+      minimal = false;
     }
     return result == LinearizationSearch.Result.NONE;
   }

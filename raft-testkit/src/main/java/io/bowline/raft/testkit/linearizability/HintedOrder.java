@@ -5,14 +5,18 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Verifies in one pass that the hints of one key's operations describe a linearization. This
- * decides a correct history of any length without a search. The hints are not trusted: an order
- * that fails here proves nothing, and the search runs as usual.
+ * Verifies in one pass that sorting one key's operations by their hints (presumed positions, such
+ * as log indexes) gives a linearization. This accepts a correct history of any length without a
+ * search. The hints are not trusted: an order that fails here proves nothing, and the search runs
+ * as usual.
  */
 final class HintedOrder {
   private HintedOrder() {}
 
-  /** Operations with neither an outcome nor a hint are assumed to have had no effect. */
+  /**
+   * Returns whether the order given by the operations' position hints is a valid linearization.
+   * Operations with neither an outcome nor a hint are assumed to have had no effect.
+   */
   static <S, I, O> boolean explains(Model<S, I, O> model, List<Operation<I, O>> operations) {
     List<Operation<I, O>> order = new ArrayList<>();
     for (Operation<I, O> operation : operations) {

@@ -66,10 +66,12 @@ final class LinearizationSearch<S, I, O> {
   private final Model<S, I, O> model;
   private final Budget budget;
   private final Predicate<S> reachable;
-  private final Node<I, O> candidates = new Node<>(null, -1); // list head, in the order to try
-  // precedes unknown operations without hints
+  // Sentinel head of the list of remaining operations, in the order in which to try them.
+  private final Node<I, O> candidates = new Node<>(null, -1);
+  // Sentinel in the candidate list; the operations after it have no reply and no position hint.
   private final Node<I, O> unknownSection = new Node<>(null, -1);
-  private final Node<I, O> returns = new Node<>(null, -1); // list head, in order of return
+  // Sentinel head of the list of remaining completed operations, ordered by return time.
+  private final Node<I, O> returns = new Node<>(null, -1);
   private final int completed;
   private final int unknown;
   private long steps;
@@ -86,7 +88,8 @@ final class LinearizationSearch<S, I, O> {
         new ArrayList<>(
             operations.stream()
                 .filter(op -> !op.isKnown() && !model.isRead(op.input()))
-                .filter(op -> op.invoked() <= lastReturn) // later operations affect no reply
+                // An operation invoked after the last return cannot affect any reply.
+                .filter(op -> op.invoked() <= lastReturn)
                 .toList());
     openEnded.sort(Comparator.comparingLong(Operation::invoked));
     this.completed = known.size();
@@ -131,7 +134,8 @@ final class LinearizationSearch<S, I, O> {
   private void linkCandidates(List<Node<I, O>> nodes) {
     List<Node<I, O>> order = new ArrayList<>(nodes);
     order.add(completed, unknownSection);
-    order.sort(Comparator.comparingLong(LinearizationSearch::rank)); // relies on a stable sort
+    // The sort is stable, so operations of equal rank stay in invocation order.
+    order.sort(Comparator.comparingLong(LinearizationSearch::rank));
     Node<I, O> last = candidates;
     for (Node<I, O> node : order) {
       node.before = last;
@@ -286,8 +290,8 @@ final class LinearizationSearch<S, I, O> {
   }
 
   /**
-   * Updates the count of consecutive unknown operations. Hinted operations are not guesses and do
-   * not count.
+   * Returns how many operations of unknown outcome have been chosen in a row, including this one.
+   * Operations with a position hint are not guesses and do not count.
    */
   private static int unknownRunAfter(Operation<?, ?> op, int inRow) {
     if (op.isKnown()) {

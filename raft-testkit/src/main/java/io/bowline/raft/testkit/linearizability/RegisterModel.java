@@ -2,7 +2,9 @@ package io.bowline.raft.testkit.linearizability;
 
 import org.jspecify.annotations.Nullable;
 
-/** See {@link Models#register} and {@link Models#compareAndSet}. */
+/**
+ * The sequential model of a register; see {@link Models#register} and {@link Models#compareAndSet}.
+ */
 record RegisterModel(String initial) implements Model<String, Call, String> {
   @Override
   public Object key(Call call) {

@@ -12,7 +12,8 @@ import java.util.Map;
  * operations leaves more options, so a state is new only if no earlier visit used a subset of them.
  */
 final class VisitedStateCache<S> {
-  private static final int ENTRY_BYTES = 160; // maps, keys, lists and a small state
+  // Estimated heap cost of one cache entry: its map entry, key, lists and a small model state.
+  private static final int ENTRY_BYTES = 160;
 
   /**
    * The model state and the bit set of linearized operations, without its leading all-ones words.
@@ -22,7 +23,8 @@ final class VisitedStateCache<S> {
   private final Map<CacheKey<S>, List<long[]>> visited = new HashMap<>();
   private final long[] done;
   private final long[] usedUnknown;
-  private int fullWords; // number of leading all-ones words in done
+  // The number of leading words of the bit set "done" that are all ones; cache keys omit them.
+  private int fullWords;
   private long bytes;
 
   VisitedStateCache(int completed, int unknown) {

@@ -76,7 +76,7 @@ final class JepsenHistoryParser {
               recorded.hadNoEffect(process);
             }
           }
-          default -> {} // :info leaves the outcome unknown
+          default -> {} // Jepsen's :info event means that the outcome is unknown.
         }
       }
     }

@@ -46,7 +46,10 @@ interface ApplicationProcess {
   /** Returns the latest membership, which may be uncommitted. */
   Membership membership();
 
-  /** Returns the application level that this node reports to proposers. */
+  /**
+   * Returns the application level (the version of the application's commands) that this node
+   * reports to proposers.
+   */
   int applicationLevel();
 
   void change(MemberChange change, OutcomeListener operator);

@@ -52,7 +52,8 @@ final class AppliedHistory {
   }
 
   /**
-   * Asserts that the level 2 behavior starts immediately after the entry that raised each level.
+   * Asserts that the newer release's behavior starts immediately after the log entries that raised
+   * the feature level and the application level.
    */
   void requireChangedAt(long featureRaise, long applicationRaise) {
     assertThat(byIndex.firstKey()).isLessThan(Math.min(featureRaise, applicationRaise));

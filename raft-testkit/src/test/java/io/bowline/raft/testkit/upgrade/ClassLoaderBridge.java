@@ -190,7 +190,8 @@ final class ClassLoaderBridge {
     } else if (type.getName().equals(Payload.class.getName())) {
       byte[] bytes = bytes(value.getClass().getMethod("view").invoke(value));
       return type.getMethod("of", byte[].class).invoke(null, (Object) bytes);
-    } else if (type.getName().equals(Greetings.class.getName())) { // Opaque outside its host.
+      // Only its own host reads this handshake state, so the other build gets an empty placeholder.
+    } else if (type.getName().equals(Greetings.class.getName())) {
       counterparts.putIfAbsent(value, type.getConstructor().newInstance());
       return Objects.requireNonNull(counterparts.get(value));
     }

@@ -25,7 +25,8 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Permits the new formats. Call this just before requesting the level increase that will commit.
+   * Permits the newer release's formats. Call this just before requesting the feature level
+   * increase that is expected to commit.
    */
   void allow() {
     allowed = true;

@@ -126,7 +126,7 @@ final class RollingUpgrade {
             : raiseLevelWhileMemberRollsBack(raise, leader, earlyRollback, from);
     assertStopsUntilUpgraded(earlyRollback, level, index, to);
 
-    // Sometimes long enough for a snapshot at the new level.
+    // Run for a random time, so that some seeds take a snapshot after the upgrade.
     cluster.run(cluster.random.nextLong(4_000));
     Machine lateRollback = cluster.shuffledMembers().get(0);
     restart(lateRollback, from);
@@ -193,7 +193,8 @@ final class RollingUpgrade {
     earlyRollback.kill();
     cluster.setStalled(leader, earlyRollback, false);
     cluster.run(
-        cluster.random.nextLong(8_000)); // Varies whether catch-up needs entries or a snapshot.
+        // The random delay decides whether the member catches up from entries or from a snapshot.
+        cluster.random.nextLong(8_000));
     restart(earlyRollback, from);
     return index;
   }

@@ -97,7 +97,7 @@ final class Attacker {
       try {
         attemptOnce();
       } catch (IOException refused) {
-        // Rejection is expected; reconnect.
+        // The node is expected to reject hostile connections, so ignore the error and reconnect.
       } finally {
         connections.forEach(RawHttp2Connection::close);
         connections.clear();
@@ -209,7 +209,7 @@ final class Attacker {
         try {
           connect().write(new byte[] {22, 3, 1, 63, 0});
         } catch (IOException refused) {
-          // The next write detects the failure.
+          // Ignore the error here, because the next write on this connection fails too.
         }
       }
       Wait.seconds(1);

@@ -28,7 +28,7 @@ final class DiskBaseline {
       zeroFill(channel);
       int group = Math.min(FILE_BYTES, roundUp(entryBytes * outstanding));
       ByteBuffer bytes = ByteBuffer.allocateDirect(group);
-      run(channel, bytes, 0.2); // warm-up
+      run(channel, bytes, 0.2); // Warm-up run; its result is discarded.
       return run(channel, bytes, seconds) * outstanding;
     } finally {
       Files.deleteIfExists(file);

@@ -61,7 +61,8 @@ final class GrpcBaseline implements AutoCloseable {
     double best = 0;
     for (int messages : MESSAGES) {
       if (messages <= outstanding) {
-        run(payloadBytes, outstanding, messages, seconds / 2); // warm-up
+        // Warm-up run; its result is discarded.
+        run(payloadBytes, outstanding, messages, seconds / 2);
         best = Math.max(best, run(payloadBytes, outstanding, messages, seconds));
       }
     }
@@ -98,7 +99,8 @@ final class GrpcBaseline implements AutoCloseable {
   private static final class Loop implements StreamObserver<byte[]> {
     private final LongAdder payloads = new LongAdder();
     private final int payloadsPerMessage;
-    private volatile StreamObserver<byte[]> out = this; // replaced before the first message
+    // A non-null placeholder, replaced by the real request stream before the first message.
+    private volatile StreamObserver<byte[]> out = this;
     private volatile boolean stopped;
 
     Loop(int payloadsPerMessage) {

@@ -223,8 +223,10 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
     }
     Report attackerReport = Report.parse(attacker.ask("rest", TIMEOUT).orElseThrow());
     Wait.seconds(
-        attack.expectedResponse == Attack.ExpectedResponse.LOAD ? 3 : 0); // Let the backlog drain.
-    if (!first.isEmpty()) { // Extend the baseline too, so that both see equal machine noise.
+        // If the node accepted the traffic as load, let it finish the queued requests.
+        attack.expectedResponse == Attack.ExpectedResponse.LOAD ? 3 : 0);
+    // The attack was measured for longer, so extend the baseline to expose both to equal noise.
+    if (!first.isEmpty()) {
       Histogram after = measureWindow(cluster, honest, LONG_SECONDS - seconds).latencies();
       baseline.latencies().add(after);
     }

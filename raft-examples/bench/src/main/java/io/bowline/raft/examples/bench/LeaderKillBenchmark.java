@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 final class LeaderKillBenchmark implements Callable<Integer> {
   private static final long MEDIAN_MILLIS = 150;
 
-  /** Two election timeouts. */
+  /** The longest acceptable gap between acknowledgements after a kill: two election timeouts. */
   private static final long WORST_MILLIS = 2_000;
 
   /** Extra observation time, so that stalls just after the election count toward the gap. */

@@ -90,7 +90,7 @@ final class ManyClientsBenchmark implements Callable<Integer> {
       }
       scheduler.shutdown();
       while (!scheduler.isTerminated() || committed.sum() + failed.sum() < submitted.sum()) {
-        Wait.seconds(0.1); // each call ends by its deadline
+        Wait.seconds(0.1); // This wait is bounded, because every call completes by its deadline.
       }
     } finally {
       scheduler.shutdownNow();

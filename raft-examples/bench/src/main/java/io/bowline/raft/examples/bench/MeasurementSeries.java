@@ -35,7 +35,7 @@ final class MeasurementSeries {
     this.clients = clients;
   }
 
-  /** Adds a window. */
+  /** Runs the workload for the given time and records the result as one measurement. */
   void measure(BenchCluster cluster, double seconds) throws IOException {
     List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
     double cpuBefore = cluster.usage().cpuSeconds();

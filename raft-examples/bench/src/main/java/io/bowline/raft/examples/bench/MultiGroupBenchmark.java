@@ -282,7 +282,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
         cluster.writeToAll();
       }
       cluster.await("leaders are balanced", cluster::areLeadersBalanced);
-      Wait.seconds(3); // Let the groups quiesce.
+      Wait.seconds(3); // Wait until the idle groups quiesce (stop their timers).
       bounds.atLeast(
           "groups that the host leads", (double) cluster.ask(0, "status").number("leading"), 100);
       long began = System.nanoTime();

@@ -23,7 +23,7 @@ final class OpenLoop implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final int WARM_STEPS = 10;
 
-  /** Matches the number of replies that a session caches. */
+  /** Maximum calls in flight per client; equal to the number of replies that a session caches. */
   private static final int IN_FLIGHT = 4_096;
 
   final AckGapTracker gaps = new AckGapTracker();
@@ -37,7 +37,9 @@ final class OpenLoop implements AutoCloseable {
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final BitSet seenReplies =
-      new BitSet(); // Guarded by itself. Bit 0 is this load's first reply.
+      // One bit per command count returned since this load began, to detect duplicates. Guarded by
+      // its own monitor.
+      new BitSet();
   private final long countBefore;
   private volatile String lastFailure = "";
 

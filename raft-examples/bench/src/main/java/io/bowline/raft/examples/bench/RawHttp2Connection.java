@@ -146,7 +146,8 @@ final class RawHttp2Connection implements AutoCloseable {
   /** Opens a stream and returns its ID. */
   int open(String method) throws IOException {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
-    block.writeBytes(new byte[] {(byte) 0x83, (byte) 0x87}); // RFC 7541 §6.1: POST, https
+    // HPACK static table entries for ":method: POST" and ":scheme: https" (RFC 7541 §6.1).
+    block.writeBytes(new byte[] {(byte) 0x83, (byte) 0x87});
     List<String> headers =
         List.of(
             ":path",
@@ -158,7 +159,8 @@ final class RawHttp2Connection implements AutoCloseable {
             "content-type",
             "application/grpc");
     for (int i = 0; i < headers.size(); i++) {
-      block.writeBytes(new byte[1 - i % 2]); // RFC 7541 §6.2.2: literal header
+      // A zero byte before each name starts an HPACK literal header (RFC 7541 §6.2.2).
+      block.writeBytes(new byte[1 - i % 2]);
       block.write(headers.get(i).length());
       block.writeBytes(headers.get(i).getBytes(UTF_8));
     }

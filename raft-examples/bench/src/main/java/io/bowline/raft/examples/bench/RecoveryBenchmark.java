@@ -90,7 +90,8 @@ final class RecoveryBenchmark implements Callable<Integer> {
     }
     LocalCluster.wipe(directory);
     Files.createDirectories(directory);
-    scanSeconds(); // Allocate the scan buffers early; see largeChunk.
+    // Scan once to allocate the read buffers before dropping the page cache fragments memory.
+    scanSeconds();
     String address = "127.0.0.1:" + Ports.free(1).get(0);
     fill(address);
     System.out.printf(

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = "Restarts each node with SIGTERM under a constant-rate load.")
 final class RollingRestartBenchmark implements Callable<Integer> {
-  /** Below a tenth of an election timeout. */
+  /** The longest acceptable gap between acknowledgements: under a tenth of an election timeout. */
   private static final long GAP_MILLIS = 99;
 
   private static final long EXIT_SECONDS = 30;

@@ -32,7 +32,8 @@ final class SlowDisk extends ForwardingDisk {
 
     @Override
     public void write(ByteBuffer bytes, long position) throws IOException {
-      unsyncedBytes += isZeros(bytes) ? 0 : bytes.remaining(); // Preallocation does not count.
+      // Zeros that only preallocate the log do not count towards the throughput limit.
+      unsyncedBytes += isZeros(bytes) ? 0 : bytes.remaining();
       super.write(bytes, position);
     }
 

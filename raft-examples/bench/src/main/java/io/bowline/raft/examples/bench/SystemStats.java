@@ -103,7 +103,8 @@ final class SystemStats {
       count +=
           rows.stream()
               .skip(1)
-              .map(row -> row.strip().split(" +", -1)) // number, local, remote, ..., inode
+              // Column 2 is the remote address and column 9 is the socket's inode.
+              .map(row -> row.strip().split(" +", -1))
               .filter(row -> own.contains("socket:[" + row[9] + "]"))
               .filter(row -> ports.contains(Integer.valueOf(row[2].replaceAll(".*:", ""), 16)))
               .count();

@@ -7,7 +7,10 @@ import io.bowline.raft.examples.bench.StallHistory.Stall;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Only a stall that is long enough, and near enough, explains a change of term. */
+/**
+ * Tests that a stall counts as the cause of an election only if it was long enough and close enough
+ * in time.
+ */
 class StallHistoryTest {
   private static final String SAFEPOINT =
       "[9000ms] Safepoint \"G1CollectForAllocation\", Time since last: 71 ns, Reaching safepoint: 9 ns,"

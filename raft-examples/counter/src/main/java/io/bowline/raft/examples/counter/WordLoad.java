@@ -34,7 +34,10 @@ final class WordLoad implements AutoCloseable {
   private final long[] sentNanos;
   private final long[] doneNanos;
 
-  /** One element per call slot suspended by throttling. Guarded by {@code this}. */
+  /**
+   * For each call that throttling has postponed, the client that will make it. Guarded by {@code
+   * this}.
+   */
   private final List<RaftClient<Command, List<Count>>> suspendedSlots = new ArrayList<>();
 
   private boolean throttled;

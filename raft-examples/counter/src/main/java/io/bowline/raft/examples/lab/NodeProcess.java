@@ -134,7 +134,8 @@ public final class NodeProcess implements AutoCloseable {
 
   /** Sets the nice value of all the process's threads. Only root can lower it again. */
   public void nice(int value) {
-    String threads = "$(ls /proc/" + pid() + "/task)"; // threads may exit, so ignore errors
+    // A listed thread may exit before renice reaches it, so the command ignores errors.
+    String threads = "$(ls /proc/" + pid() + "/task)";
     run("sh", "-c", "renice " + value + " -p " + threads + " >/dev/null 2>&1; true");
   }
 

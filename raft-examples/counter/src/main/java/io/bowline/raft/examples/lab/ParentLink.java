@@ -7,7 +7,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 
-/** The child's side of {@link NodeProcess}. */
+/**
+ * Answers, inside a child process, the requests that its parent sends through {@link NodeProcess}.
+ */
 public final class ParentLink {
   private ParentLink() {}
 

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 
 /** Simulates clients that race for one key, and checks their replies against a sequential model. */
 class KeyValueStoreSimTest {
-  /** {@code set} is the revision of the value, 0 if there is none. */
+  /**
+   * The model's state for one key. {@code revision} is the store's revision; {@code set} is the
+   * revision that wrote the value, or 0 if the key is absent.
+   */
   private record Key(long revision, long set, String text, String lastReply) {
     Key after(String command) {
       String[] words = command.split(" ", -1);

@@ -3,8 +3,8 @@ package io.bowline.raft.examples.shards;
 import io.bowline.raft.model.Codec;
 
 /**
- * A shard's reply. {@code isHere} is false if the shard does not hold the slot, or holds it at
- * another epoch.
+ * A shard's reply. {@code isHere} is false if the shard does not hold the requested hash slot, or
+ * holds it at another epoch (each move of a slot starts a new epoch).
  */
 record Reply(boolean isHere, String value, Request.Page page) {
   static final Codec<Reply> CODEC = Json.codec(Reply.class);

@@ -40,8 +40,8 @@ final class ShardAdmin implements AutoCloseable {
   }
 
   /**
-   * Adds a running host as a learner of the map group, so that it shares a group with every other
-   * host.
+   * Adds a running host as a learner of the Raft group that replicates the shard map, so that it
+   * shares a group with every other host.
    */
   void addHost(String id, String address) throws IOException, InterruptedException {
     changeMembership(

@@ -24,11 +24,11 @@ import java.util.Objects;
 import java.util.function.IntConsumer;
 
 /**
- * One host of the sharded service. Its groups share a host directory, and leader balancing is
- * enabled.
+ * One host of the sharded service. Its Raft groups share one directory and write-ahead log, and
+ * their leaders are balanced across the hosts.
  */
 final class ShardServer implements AutoCloseable {
-  /** Each shard retains up to twice this many bytes of log. */
+  /** Log bytes between snapshots. Each shard retains up to twice this much log. */
   private static final long SNAPSHOT_EVERY_BYTES = 8 << 20;
 
   final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

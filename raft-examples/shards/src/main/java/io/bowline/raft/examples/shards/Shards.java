@@ -95,7 +95,8 @@ public final class Shards implements AutoCloseable {
       if (done != null && done.reply().isHere()) {
         return done.reply().value();
       } else if (refreshMap().slots().get(request.slot()).shard().equals(shard)) {
-        Thread.sleep(PAUSE_MILLIS); // The slot may be moving.
+        // Wait before retrying, because the key's hash slot may be moving to another shard.
+        Thread.sleep(PAUSE_MILLIS);
       }
     }
     throw new IOException(

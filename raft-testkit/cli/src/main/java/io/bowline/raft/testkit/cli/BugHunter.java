@@ -68,8 +68,8 @@ final class BugHunter {
   }
 
   /**
-   * Shrinks the first seed block's failure and writes its HTML timeline, in a JVM that contains the
-   * bug.
+   * Minimizes the failing run found in the first seed range and writes its HTML timeline, in a JVM
+   * that contains the bug.
    */
   void writeTimeline(SeededBug bug, HuntResult result, Path html)
       throws IOException, InterruptedException {
@@ -97,8 +97,8 @@ final class BugHunter {
   }
 
   /**
-   * Returns the first seed of a block. Blocks are disjoint and fixed, so measurements are
-   * repeatable.
+   * Returns the first seed of a block (a range of consecutive seeds). Blocks are disjoint and
+   * fixed, so measurements are repeatable.
    */
   static long firstSeedOf(int block) {
     return (long) block << 32;

@@ -20,7 +20,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures how soon the default campaign finds each seeded bug. */
+/**
+ * The {@code hunt} command, which measures how quickly random simulations detect each deliberately
+ * injected bug.
+ */
 @Command(
     name = "hunt",
     mixinStandardHelpOptions = true,

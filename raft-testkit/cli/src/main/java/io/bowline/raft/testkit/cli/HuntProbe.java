@@ -19,7 +19,10 @@ final class HuntProbe {
 
   private HuntProbe() {}
 
-  /** Takes the CPU seconds per block, followed by the first seed of each block. */
+  /**
+   * Runs the simulations. The arguments are the CPU seconds allowed per seed range, then the first
+   * seed of each range.
+   */
   public static void main(String[] args) {
     ChildJvm.listenToParent();
     double limitSeconds = Double.parseDouble(args[0]);

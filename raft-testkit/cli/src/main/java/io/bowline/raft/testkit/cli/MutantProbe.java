@@ -10,7 +10,10 @@ import java.util.concurrent.BlockingQueue;
 final class MutantProbe {
   private MutantProbe() {}
 
-  /** Takes the CPU seconds per mutant. Each input line has a mutant number followed by seeds. */
+  /**
+   * Runs simulations on request. The argument is the CPU seconds allowed per mutant; each input
+   * line has a mutant number followed by seeds.
+   */
   public static void main(String[] args) throws InterruptedException {
     BlockingQueue<String> lines = ChildJvm.listenToParent();
     double limitSeconds = Double.parseDouble(args[0]);

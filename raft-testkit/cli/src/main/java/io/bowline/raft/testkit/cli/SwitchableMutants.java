@@ -57,7 +57,8 @@ final class SwitchableMutants {
         included.put(mutant, before + included.size() + 1);
       }
     }
-    if (!compiles(compiler, file, text, included)) { // retry singly: an edit may drop a declaration
+    // If the mutants do not compile together, add them one by one and skip those that fail.
+    if (!compiles(compiler, file, text, included)) {
       Map<Mutant, Integer> all = included;
       included = new LinkedHashMap<>();
       for (Map.Entry<Mutant, Integer> next : all.entrySet()) {

@@ -46,7 +46,8 @@ final class TestProbe {
       test.get(millis, TimeUnit.MILLISECONDS);
       return listener.getSummary().getFailures().isEmpty() ? PASSES : FAILS;
     } catch (ExecutionException e) {
-      return FAILS; // JUnit rethrows OutOfMemoryError
+      // JUnit rethrows an OutOfMemoryError instead of reporting it, so count it as a failure here.
+      return FAILS;
     } catch (TimeoutException e) {
       return HANGS;
     }

@@ -27,7 +27,7 @@ final class TestSurvey implements TestExecutionListener {
     this.testClass = testClass;
   }
 
-  /** Takes the names of the test classes. */
+  /** Runs the test classes named by the arguments. */
   public static void main(String[] args) {
     ChildJvm.listenToParent();
     Launcher launcher = LauncherFactory.create();

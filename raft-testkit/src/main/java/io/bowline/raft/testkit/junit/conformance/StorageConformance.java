@@ -35,8 +35,8 @@ public abstract class StorageConformance extends StorageCrashRules {
   private static final int LARGE_ENTRY_BYTES = 24_000;
 
   /**
-   * The first disk mutation at which the recovery tests crash the workload. They advance in strides
-   * and, after each crash, inject a fault at every mutation of the recovery.
+   * The number of the first disk mutation at which the recovery tests crash the workload. Later
+   * crashes follow every {@link #CRASH_POINT_STRIDE} mutations.
    */
   private static final int FIRST_CRASH_POINT = 8;
 

@@ -181,7 +181,8 @@ abstract class StorageCrashRules extends StorageIdentityRules {
     long last = fixture.model().lastIndex();
     long first = last + 1;
     if (last > 0 && random.nextInt(4) == 0) {
-      storage.saveNextTerm(null); // An overwrite always comes from a later term.
+      // Advance the term first, because only a leader of a later term overwrites entries.
+      storage.saveNextTerm(null);
       first = Math.max(1, last - random.nextInt(6));
     }
     EntryBatch[] batches = new EntryBatch[1 + random.nextInt(3)];

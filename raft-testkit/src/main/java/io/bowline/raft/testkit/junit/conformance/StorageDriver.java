@@ -24,9 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives an open storage as the log stage does, with one write in flight at a time, and mirrors
- * each write in a {@link StorageModel}. Used by the test thread; completions may arrive on other
- * threads.
+ * Drives an open storage as a node does, with one write in flight at a time, and mirrors each write
+ * in a {@link StorageModel}. Used by the test thread; completions may arrive on other threads.
  */
 final class StorageDriver {
   private static final int READ_BYTES = 64 << 10;

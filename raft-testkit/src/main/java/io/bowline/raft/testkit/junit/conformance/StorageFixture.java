@@ -78,7 +78,10 @@ final class StorageFixture {
     }
   }
 
-  /** Returns a bootstrap membership with the incarnations of this replica and one peer. */
+  /**
+   * Returns an initial membership of this replica and one peer, each with its incarnation (the ID
+   * of its data directory).
+   */
   static Membership bootstrapMembership(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())

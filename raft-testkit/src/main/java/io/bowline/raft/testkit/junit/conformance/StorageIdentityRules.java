@@ -21,8 +21,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a storage persists its bootstrap state, boot IDs and fencing (identity 1 to 6, 11,
- * 12).
+ * Tests that a storage persists its bootstrap state, its boot IDs (a counter and nonce for each
+ * start), and whether it is fenced, that is, barred from further use (identity 1 to 6, 11, 12).
  */
 abstract class StorageIdentityRules extends StorageRules {
   private static final Incarnation PEER_INCARNATION = StorageFixture.OTHER_PEER.incarnation();
@@ -113,7 +113,8 @@ abstract class StorageIdentityRules extends StorageRules {
   }
 
   /**
-   * A node stores the boot IDs of its peers to detect a peer that was restored from an old copy.
+   * A node stores each peer's boot ID (restart counter and nonce) to detect a peer whose data was
+   * restored from an old copy.
    */
   @Test
   final void peerBootIdsSurviveRestart() throws StorageException {
@@ -132,8 +133,8 @@ abstract class StorageIdentityRules extends StorageRules {
   }
 
   /**
-   * The restart counter alone cannot reveal a restored copy, because restarting the copy raises its
-   * counter too.
+   * Each start needs a random nonce. The restart counter alone cannot reveal data restored from an
+   * old copy, because restarting the copy raises its counter too.
    */
   @Test
   final void eachBootRecordsUniqueNonce() throws StorageException {

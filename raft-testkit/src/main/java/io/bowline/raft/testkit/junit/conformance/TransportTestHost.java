@@ -104,7 +104,7 @@ final class TransportTestHost implements TransportHandler {
         "kit");
   }
 
-  /** Opens the group with the given incarnation. */
+  /** Opens the group as the replica with the given incarnation (data directory ID). */
   TransportTestHost openGroup(GroupId group, long incarnation) {
     replicas.put(group, replicaState(id, incarnation));
     transport.openGroup(group);
@@ -211,7 +211,7 @@ final class TransportTestHost implements TransportHandler {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Older transports call this name.
+  @SuppressWarnings("deprecation") // Older transports still call this deprecated method.
   public void told(NodeId from, Payload message) {
     onHostMessage(from, message);
   }

@@ -36,7 +36,7 @@ final class FaultyDiskStorages {
               "acknowledges before it writes",
               () -> StorageMedium.onDisk(disk -> wrappedStorage(disk, AcknowledgesEarly::new)),
               "crashAtAnyDiskMutationKeepsCompletedWrites",
-              // Any test that crashes an append detects this.
+              // The remaining tests also crash during an append, so they detect this defect too.
               "recoveredDataSurvivesPowerCut",
               "tornWriteNeverExposesPartialEntry",
               "allWritesFailAfterWriteOrFsyncFailure",

@@ -5,7 +5,7 @@ import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /** Faulty transports that each violate a rule about host messages. */
-@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
+@SuppressWarnings("deprecation") // Uses the deprecated methods to prove that they still work.
 final class FaultyHostMessageTransports {
   private FaultyHostMessageTransports() {}
 

@@ -5,7 +5,7 @@ import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /** A loopback transport that also supports host messages. */
-@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
+@SuppressWarnings("deprecation") // Uses the deprecated methods to prove that they still work.
 class HostMessageLoopbackTransport extends LoopbackTransport {
   HostMessageLoopbackTransport(LoopbackNet net, @Nullable String address) {
     super(net, address);

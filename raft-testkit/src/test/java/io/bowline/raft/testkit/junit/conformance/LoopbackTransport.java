@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * missing connections and links every few milliseconds. Subclasses override a hook to introduce a
  * defect.
  */
-@SuppressWarnings("deprecation") // Checks that the kit accepts the former method names.
+@SuppressWarnings("deprecation") // Uses the deprecated methods to prove that they still work.
 class LoopbackTransport implements Transport {
   private static final long TICK_NANOS = 3_000_000;
   private static final int RETRY_TICKS = 5;
@@ -286,7 +286,7 @@ class LoopbackTransport implements Transport {
     boolean wasAdmitted = link.admitted() != null;
     link.revokeAdmission();
     if (refusal.notServed() && (wasAdmitted || !link.isDialled())) {
-      // Recreated on the dialer's next tick.
+      // Remove the link; the dialing side recreates it in the next iteration of its connect loop.
       link.connection.removeLink(link.isDialled(), link.group());
       notifyClosed(link);
     } else {

@@ -24,7 +24,8 @@ class LoopbackTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Duration aWhile() {
-    return Duration.ofMillis(40); // About a dozen iterations of the connect loop.
+    // Long enough for about a dozen iterations of the transport's connect loop.
+    return Duration.ofMillis(40);
   }
 
   @Override

@@ -99,8 +99,8 @@ final class ChaosCluster implements AutoCloseable {
 
   /**
    * Waits until the cluster can tolerate the loss of any node: all have the same term and applied
-   * index, and the membership records every incarnation. A replica does not count towards a quorum
-   * until its incarnation is recorded.
+   * index, and the membership records every node's incarnation (data directory ID). A replica does
+   * not count towards a quorum until then.
    */
   void awaitConverged() {
     nodes.awaitLeader(TIMEOUT);

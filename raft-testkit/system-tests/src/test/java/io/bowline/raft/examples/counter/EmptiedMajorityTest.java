@@ -54,7 +54,8 @@ class EmptiedMajorityTest {
         assertServesNothing(cluster.send(node, "read=1"));
       }
       assertThat(cluster.report(0).text("halted")).isEmpty();
-      for (int node : EMPTIED) { // the volumes are mounted again
+      // Put the original directories back, as if the volumes were mounted again.
+      for (int node : EMPTIED) {
         cluster.nodes.process(node).close();
         restoreDataDirectory(cluster.nodes.data(node));
         cluster.nodes.start(node);

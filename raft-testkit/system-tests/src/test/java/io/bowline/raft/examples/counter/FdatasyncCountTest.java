@@ -69,7 +69,8 @@ class FdatasyncCountTest {
                 Long.toString(pid))
             .redirectErrorStream(true)
             .start();
-    String attached = tracer.inputReader().readLine(); // "strace: Process N attached ..."
+    // Wait for strace's first line, which reports that it has attached.
+    String attached = tracer.inputReader().readLine();
     assumeTrue(
         attached != null && attached.contains("attached"),
         "needs permission to trace: " + attached);

@@ -52,7 +52,8 @@ class IdleConnectionTest {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster = new ChaosCluster(name, "real", network, node -> options)) {
       cluster.nodes.startAll();
-      cluster.nodes.awaitLeader(Duration.ofMinutes(4)); // the election timeout is 25 s
+      // Allow minutes, because this test's election timeout is 25 s.
+      cluster.nodes.awaitLeader(Duration.ofMinutes(4));
       cluster.awaitConverged();
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);

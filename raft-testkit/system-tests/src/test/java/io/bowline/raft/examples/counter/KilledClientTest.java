@@ -32,7 +32,8 @@ class KilledClientTest {
       await().atMost(ChaosCluster.TIMEOUT).until(() -> Files.exists(died));
       client.kill();
       assertThat(cluster.nodes.process(leader).awaitExit(10)).isTrue();
-      cluster.nodes.process(leader).kill(); // already exited; marks the exit as expected
+      // The leader has already crashed; kill() only marks its exit as expected.
+      cluster.nodes.process(leader).kill();
 
       String answer;
       try (NodeProcess again = start(cluster, session)) {

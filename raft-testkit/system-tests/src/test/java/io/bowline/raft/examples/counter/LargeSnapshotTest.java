@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 class LargeSnapshotTest {
   private static final long STATE_BYTES = 2L << 30;
   private static final long REQUIRED_FREE_BYTES =
-      20L << 30; // two snapshots per node, plus temporary files
+      20L << 30; // Disk space for two snapshots per node, plus temporary files.
   private static final long MAX_RESIDENT_BYTES = 600L << 20;
   private static final Duration WARM_UP = Duration.ofSeconds(30);
   private static final Duration BASELINE_TIME = Duration.ofSeconds(30);
@@ -93,13 +93,15 @@ class LargeSnapshotTest {
         int lagging = cluster.followerOtherThan(leader);
         int other = ChaosCluster.SIZE - leader - lagging;
         cluster.nodes.process(lagging).kill();
-        awaitWritten(cluster, leader, MISSED_ENTRIES); // so that the follower needs a snapshot
+        // Write enough entries that the stopped follower will need a snapshot.
+        awaitWritten(cluster, leader, MISSED_ENTRIES);
         long taking = System.nanoTime();
         cluster.send(other, "clear");
         takeSnapshots(cluster, leader, other);
         Duration taken = writes.p99Since(taking);
         takeSnapshots(
-            cluster, leader, other); // the log is compacted only up to the previous snapshot
+            // Take a second snapshot, because the log is compacted only up to the previous one.
+            cluster, leader, other);
         System.out.printf(
             "two snapshots on each of two nodes took %d s; write p99 %.1f ms, "
                 + "baseline %.1f ms%n",

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(400)
 class LongLogTest {
   private static final String FULL_LOAD = "callers=256 bytes=1024";
-  private static final long COMMANDS = 100_000; // 1 KiB each
+  // Each command is 1 KiB, so the log grows to about 100 MB.
+  private static final long COMMANDS = 100_000;
   private static final int MAX_OPEN_FILES = 256;
 
   @Test
@@ -35,7 +36,8 @@ class LongLogTest {
       cluster.nodes.close();
 
       cluster.withOptions(
-          "timeout=" + timeout.toMillis(), "apply=200000"); // ns per command: 20 s total
+          // Applying takes 200,000 ns per command, so replaying the log takes 20 s.
+          "timeout=" + timeout.toMillis(), "apply=200000");
       long started = System.nanoTime();
       int leader = cluster.startAll();
       long elected = millisSince(started);

@@ -42,7 +42,8 @@ class LostQuorumTest {
     CounterHistory history = new CounterHistory();
     try (ChaosCluster cluster = new ChaosCluster("lost-quorum", "real")) {
       for (int round = 0; round < rounds; round++) {
-        int survivor = round % cluster.nodes.size(); // may be the leader or a follower
+        // Rotate the surviving node, which may be the leader or a follower.
+        int survivor = round % cluster.nodes.size();
         int first = (survivor + 1) % cluster.nodes.size();
         int second = (survivor + 2) % cluster.nodes.size();
         cluster.awaitConverged();

@@ -127,7 +127,8 @@ final class PowerLossDisk implements Disk {
   public synchronized void syncDirectory(Path directory) throws IOException {
     List<Change> due =
         changes.stream().filter(change -> affectsDirectory(change, directory)).toList();
-    for (Change change : due) { // in order, so a kill leaves a realistic partial state
+    // Apply the changes in order, so that a kill midway leaves a realistic partial state.
+    for (Change change : due) {
       if (change.staging() != null && change.to() != null) {
         disk.rename(change.staging(), change.to());
       } else if (change.from() != null && change.to() != null) {
@@ -190,7 +191,8 @@ final class PowerLossDisk implements Disk {
       int length = (int) Math.max(0, Math.min(target.remaining(), size() - position));
       int fromDisk = Math.max(0, real.read(target, position));
       for (int i = start + fromDisk; i < start + length; i++) {
-        target.put(i, (byte) 0); // the hole between the real end of file and a buffered write
+        // The gap between the real end of the file and a buffered write reads as zeros.
+        target.put(i, (byte) 0);
       }
       for (Write write : unsynced) {
         long from = Math.max(position, write.position());

@@ -27,7 +27,8 @@ class RemovedNodeRestartsTest {
       int leader = cluster.leader();
       int removed = (leader + 1) % ReconfigurableCluster.INITIAL_MEMBERS;
       int other = (leader + 2) % ReconfigurableCluster.INITIAL_MEMBERS;
-      cluster.nodes.process(removed).kill(); // so that the node misses its own removal
+      // Kill the node first, so that it misses its own removal.
+      cluster.nodes.process(removed).kill();
       cluster.runAdminCommand("remove " + cluster.nodes.name(removed));
       Report before = cluster.report(leader);
       String index = before.text("members");

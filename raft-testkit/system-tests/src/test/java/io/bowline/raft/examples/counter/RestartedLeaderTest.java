@@ -79,7 +79,9 @@ class RestartedLeaderTest {
         .until(
             () ->
                 IntStream.range(0, ChaosCluster.SIZE)
-                    .filter(node -> node != leader) // polling it would block during JVM startup
+                    // Skip the restarting node, because polling it would block until its JVM is
+                    // up.
+                    .filter(node -> node != leader)
                     .anyMatch(node -> hasLeader(cluster, node, term)));
     Duration gap = Duration.ofNanos(System.nanoTime() - killed);
     starter.join();

@@ -63,7 +63,9 @@ class SlowLineTest {
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);
       write(
-          client, ENTRY_BYTES); // finds the leader, so the large command is not sent to a follower
+          // A small write finds the leader first, so that the large command is not sent to a
+          // follower.
+          client, ENTRY_BYTES);
       int[] followers = IntStream.range(0, ChaosCluster.SIZE).filter(n -> n != leader).toArray();
       for (int follower : followers) {
         network.throttle(follower, BYTES_PER_SECOND, QUEUE_SECONDS);

@@ -90,7 +90,9 @@ class SnapshotCatchUpTest {
         for (int other = 0; other < ChaosCluster.SIZE; other++) {
           if (other != lagging) {
             network.resetAfterBytes(
-                other, lagging, STATE_BYTES / 4); // at least three resets per transfer
+                // Reset after each quarter of the snapshot, which interrupts a transfer at least
+                // three times.
+                other, lagging, STATE_BYTES / 4);
           }
         }
         cluster.nodes.start(lagging);

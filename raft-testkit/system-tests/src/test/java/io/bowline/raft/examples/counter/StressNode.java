@@ -118,7 +118,7 @@ final class StressNode implements RaftListener {
       load.stop();
     }
     if (request.number("gc") > 0) {
-      System.gc(); // so that the reported heap contains only live objects
+      System.gc(); // Collect garbage, so that the reported heap contains only live objects.
     }
     String call = "";
     if (request.number("propose") > 0) {

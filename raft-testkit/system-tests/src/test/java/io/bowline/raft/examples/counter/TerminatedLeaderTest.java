@@ -20,7 +20,8 @@ class TerminatedLeaderTest {
   void leaderTransfersLeadershipOnSigterm() throws IOException {
     try (ReconfigurableCluster cluster = new ReconfigurableCluster("terminated-leader", FLAGS)) {
       cluster.bootstrap();
-      cluster.runAdminCommand("set sessions 77"); // once this commits, a follower is up to date
+      // Commit any entry, so that at least one follower is up to date and can take over.
+      cluster.runAdminCommand("set sessions 77");
       int old = cluster.leader();
       NodeProcess process = cluster.nodes.process(old);
 

@@ -43,7 +43,7 @@ public class CompressionBenchmark {
   @Param({"1", "6", "9"})
   public int level;
 
-  /** Called by JMH. */
+  /** Creates the benchmark; only JMH calls this constructor. */
   public CompressionBenchmark() {}
 
   private static byte[] state() {
@@ -75,7 +75,7 @@ public class CompressionBenchmark {
   public static class Stored {
     private byte[] bytes = {};
 
-    /** Called by JMH. */
+    /** Creates the benchmark state; only JMH calls this constructor. */
     public Stored() {}
 
     /** Compresses the state at the level under test. */

@@ -62,7 +62,7 @@ public class CoreBenchmark {
   private long write;
   private long committed;
 
-  /** Called by JMH. */
+  /** Creates the benchmark; only JMH calls this constructor. */
   public CoreBenchmark() {
     core = newCore();
   }
@@ -109,7 +109,7 @@ public class CoreBenchmark {
     replicate(1);
   }
 
-  /** One batch, from its proposal to its commit. */
+  /** Takes one batch of entries from proposal to commit; this is the measured operation. */
   @Benchmark
   public long proposeReplicateCommit() {
     now += 1_000;
@@ -160,7 +160,10 @@ public class CoreBenchmark {
     }
   }
 
-  /** Runs it with the gc profiler and prints entries a second and bytes allocated per entry. */
+  /**
+   * Runs the benchmark with JMH's GC profiler, and prints entries per second and bytes allocated
+   * per entry.
+   */
   public static void main(String[] args) throws RunnerException {
     Collection<RunResult> results =
         new Runner(
