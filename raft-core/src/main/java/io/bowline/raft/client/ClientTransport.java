@@ -36,7 +36,8 @@ public interface ClientTransport extends AutoCloseable {
   /** One connection to one node. */
   interface Connection {
     /**
-     * Sends a batch.
+     * Sends a batch. If this method throws, the client closes and reports the outcome of the
+     * commands in the batch as unknown.
      *
      * @param batch requests whose ids are new on this connection
      * @return false if nothing was sent: not open, closed, or its queue is full

@@ -171,12 +171,13 @@ final class SendQueue {
         link.leaderRequest = call.requestId;
       }
       batch.add(request(call));
+      // Count before sending, because a transport that throws may already have transmitted.
+      call.uncertainAttempts++;
       repeated += call.attempts > 0 ? 1 : 0;
     }
     if (link.send(batch)) {
       for (PendingCall call : sending) {
         call.attempts++;
-        call.uncertainAttempts++;
       }
       counters.attempts.addAndGet(batch.size());
       counters.retries.addAndGet(repeated);
@@ -184,6 +185,7 @@ final class SendQueue {
       link.writable = false;
       for (PendingCall call : sending) {
         link.inFlight.remove(call.requestId);
+        call.uncertainAttempts--;
         call.link = null;
       }
       toRetry.addAll(sending);

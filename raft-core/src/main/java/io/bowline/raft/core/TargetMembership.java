@@ -47,7 +47,12 @@ final class TargetMembership {
     this.settings = current.settings();
     for (MemberChange change : changes) {
       if (refused == null && unconnectedNodes.isEmpty()) {
-        apply(change);
+        try {
+          apply(change);
+        } catch (IllegalArgumentException e) {
+          // Member rejects an address or attributes that a membership entry cannot hold.
+          refuse(Reason.INVALID, String.valueOf(e.getMessage()));
+        }
       }
     }
     if (unconnectedNodes.isEmpty() && members.stream().noneMatch(m -> m.role() == Role.VOTER)) {
@@ -103,7 +108,7 @@ final class TargetMembership {
     } else if (change instanceof MemberChange.Move move) {
       change(move.id(), member -> moved(member, move.address()));
     } else if (change instanceof MemberChange.Describe as) {
-      change(as.id(), member -> described(member, as));
+      change(as.id(), member -> member.described(as.priority(), as.attributes()));
     } else if (change instanceof MemberChange.Settings to) {
       applySettings(to.settings().withLevels(settings.featureLevel(), settings.applicationLevel()));
     } else if (change instanceof MemberChange.RaiseFeatureLevel to) {
@@ -164,15 +169,6 @@ final class TargetMembership {
     }
     requireFreeAddress(address, member.id());
     return member.at(address);
-  }
-
-  private Member described(Member member, MemberChange.Describe as) {
-    try {
-      return member.described(as.priority(), as.attributes());
-    } catch (IllegalArgumentException e) {
-      refuse(Reason.INVALID, String.valueOf(e.getMessage()));
-      return member;
-    }
   }
 
   private void remove(NodeId id, Role role, String otherwise) {

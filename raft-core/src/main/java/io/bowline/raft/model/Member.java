@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the node ID
  * @param incarnation identifies the member's data directory; null only in an initial member list
  *     before bootstrap
- * @param address the transport's {@code host:port}
+ * @param address the transport's {@code host:port}, at most 65,535 bytes of UTF-8
  * @param role determines which quorums include the member
  * @param priority higher values are preferred as leader; 0 is neutral
  * @param featureLevel the highest library format level that the member can read
@@ -32,6 +32,9 @@ public record Member(
 
   /** The maximum size of an attribute in UTF-8 bytes. */
   public static final int MAX_ATTRIBUTE_BYTES = 64;
+
+  /** A membership entry stores the length of an address in 16 bits. */
+  private static final int MAX_ADDRESS_BYTES = 0xFFFF;
 
   /**
    * A member's role in quorums. {@code JOINING}, {@code LEAVING} and {@code DEMOTING} occur only in
@@ -93,8 +96,22 @@ public record Member(
     }
   }
 
-  /** Copies the attributes. Throws {@link IllegalArgumentException} if they exceed the limits. */
+  /**
+   * Copies the attributes. Throws {@link IllegalArgumentException} if they or the address exceed
+   * the limits.
+   */
   public Member {
+    int addressBytes = address.getBytes(StandardCharsets.UTF_8).length;
+    if (addressBytes > MAX_ADDRESS_BYTES) {
+      throw new IllegalArgumentException(
+          "the address of '"
+              + id
+              + "' has "
+              + addressBytes
+              + " bytes, over the limit of "
+              + MAX_ADDRESS_BYTES
+              + ": use host:port");
+    }
     attributes = List.copyOf(attributes);
     if (attributes.size() > MAX_ATTRIBUTES) {
       throw new IllegalArgumentException(

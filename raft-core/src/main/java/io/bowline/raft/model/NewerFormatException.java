@@ -1,5 +1,8 @@
 package io.bowline.raft.model;
 
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +34,12 @@ public final class NewerFormatException extends IllegalArgumentException {
 
   /** Returns whether the failure or any of its causes is a {@code NewerFormatException}. */
   public static boolean caused(@Nullable Throwable failure) {
-    return failure != null
-        && (failure instanceof NewerFormatException || caused(failure.getCause()));
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>()); // Causes can cycle.
+    for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
+      if (cause instanceof NewerFormatException) {
+        return true;
+      }
+    }
+    return false;
   }
 }

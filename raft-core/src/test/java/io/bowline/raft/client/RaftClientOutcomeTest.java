@@ -187,4 +187,14 @@ class RaftClientOutcomeTest extends ClientUnderTest {
         .hasMessageContaining("50");
     assertThat(nodes.connections).isEmpty();
   }
+
+  @Test
+  void commandIsUnknownWhenSendThrows() {
+    connected().broken = true;
+
+    CompletableFuture<Outcome<String>> outcome = client.submit("x");
+    time.settle();
+
+    assertThat(outcome).isCompletedWithValueMatching(Outcome.Unknown.class::isInstance);
+  }
 }

@@ -145,6 +145,11 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
+  void oversizedAddressIsRefused() {
+    assertThat(refusal(new Move(N1, "a".repeat(65_536)))).isEqualTo(Reason.INVALID);
+  }
+
+  @Test
   void duplicateIdsAndAddressesAreRefused() {
     assertThat(plan(new AddVoter(N2, "n2:1")).isSatisfied()).isTrue();
     assertThat(refusal(new AddVoter(N2, "n2:2"))).isEqualTo(Reason.ID_TAKEN);

@@ -12,6 +12,8 @@ import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.lang.reflect.Field;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -246,9 +248,9 @@ public class SessionTableTest {
         .isInstanceOf(IllegalStateException.class);
   }
 
-  /** Capturing blocks the apply stage. The best of twenty runs is used, to exclude GC pauses. */
+  /** Capturing blocks the apply stage, so its cost must not grow with the cached replies. */
   @Test
-  void capturesTenThousandSessionsWithinFiveMillis() {
+  void capturesTenThousandSessionsWithoutCopyingReplies() throws ReflectiveOperationException {
     SessionTable large = new SessionTable(GroupSettings.defaults());
     for (int session = 1; session <= 10_000; session++) {
       large.open(session, new SessionOpening(key(session), ""), 0);
@@ -258,14 +260,19 @@ public class SessionTableTest {
         large.record(header, 10_000 + sequence, reply(sequence));
       }
     }
-    long shortest = Long.MAX_VALUE;
-    for (int attempt = 0; attempt < 20; attempt++) {
-      long started = System.nanoTime();
-      large.capture();
-      shortest = Math.min(shortest, System.nanoTime() - started);
-    }
+    List<?> first = (List<?>) field(large.capture(), "sessions");
+    List<?> second = (List<?>) field(large.capture(), "sessions");
 
-    assertThat(shortest).isLessThan(TimeUnit.MILLISECONDS.toNanos(5));
+    assertThat(first).hasSize(10_000);
+    for (int i = 0; i < first.size(); i++) {
+      assertThat(field(second.get(i), "ring")).isSameAs(field(first.get(i), "ring"));
+    }
+  }
+
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(owner);
   }
 
   /** The marker is compared by identity, and a retry after a restore must get the same outcome. */
