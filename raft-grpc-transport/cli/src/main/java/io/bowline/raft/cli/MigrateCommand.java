@@ -52,8 +52,7 @@ final class MigrateCommand implements Callable<Integer> {
   public Integer call() {
     try {
       Migration migration =
-          Migration.plan(
-              oldDirectories, path -> spec.commandLine().getErr().println("verifying " + path));
+          Migration.plan(oldDirectories, path -> Terminal.printError(spec, "verifying " + path));
       Identity identity;
       try (ProgressBar bar =
           new ProgressBarBuilder()
@@ -73,7 +72,7 @@ final class MigrateCommand implements Callable<Integer> {
           .print(json);
       return 0;
     } catch (DirectoryRefusedException | StorageException e) {
-      spec.commandLine().getErr().println(e.getMessage());
+      Terminal.printError(spec, e.getMessage());
       return 1;
     }
   }

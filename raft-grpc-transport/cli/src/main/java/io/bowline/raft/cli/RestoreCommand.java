@@ -87,7 +87,7 @@ final class RestoreCommand implements Callable<Integer> {
           .add("from", done.from())
           .add("index", done.last().index())
           .add("next", "resume this node; start the others with join, and add them")
-          .print(json || output == ConnectionOptions.Format.json);
+          .print(isJson());
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {
       return refuse(String.valueOf(e.getMessage()));
@@ -97,8 +97,12 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
+  private boolean isJson() {
+    return json || output == ConnectionOptions.Format.json;
+  }
+
   private int refuse(String why) {
-    if (output == ConnectionOptions.Format.json) {
+    if (isJson()) {
       Terminal.println(LiveView.json(AdminRequestRunner.refused("NOT_RESTORED", why)));
     } else {
       Terminal.printError(spec, why);

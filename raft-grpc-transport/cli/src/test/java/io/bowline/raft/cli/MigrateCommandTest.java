@@ -54,6 +54,13 @@ class MigrateCommandTest {
     assertThat(output.out() + output.err()).contains("migrate NEW OLD...");
   }
 
+  @Test
+  void escapesControlCharactersInPaths() {
+    Output output = Output.of("migrate", path("new"), path("missing\033[2J"));
+
+    assertThat(output.err()).contains("[2J").doesNotContain("\033");
+  }
+
   private String path(String name) {
     return root.resolve(name).toString();
   }

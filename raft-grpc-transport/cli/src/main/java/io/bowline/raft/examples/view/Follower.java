@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.proto.AdminEvent;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.logging.ControlCharacters;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -63,6 +64,17 @@ public final class Follower implements AutoCloseable {
   }
 
   private void poll() {
+    try {
+      refresh();
+    } catch (RuntimeException e) {
+      // The scheduler would cancel all later polls if the exception escaped.
+      if (!scheduler.isShutdown()) {
+        System.err.println(ControlCharacters.escape("cannot poll the nodes, retrying: " + e));
+      }
+    }
+  }
+
+  private void refresh() {
     Survey survey = surveys.get();
     Set<StreamKey> wanted = new HashSet<>();
     for (Survey.Answer answer : survey.answers()) {

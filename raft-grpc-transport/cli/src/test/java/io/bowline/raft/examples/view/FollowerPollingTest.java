@@ -1,0 +1,31 @@
+package io.bowline.raft.examples.view;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.grpc.GrpcAdmin;
+import io.bowline.raft.grpc.Survey;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+class FollowerPollingTest {
+  @Test
+  void keepsPollingAfterAnException() {
+    Survey survey = new Survey(List.of());
+    AtomicInteger polls = new AtomicInteger();
+    Supplier<Survey> failingOnce =
+        () -> {
+          if (polls.getAndIncrement() == 0) {
+            throw new IllegalStateException("first poll fails");
+          }
+          return survey;
+        };
+
+    try (GrpcAdmin admin = GrpcAdmin.plaintext();
+        Follower follower = new Follower(admin, "", failingOnce, event -> {})) {
+      await().untilAsserted(() -> assertThat(follower.latestSurvey()).isSameAs(survey));
+    }
+  }
+}
