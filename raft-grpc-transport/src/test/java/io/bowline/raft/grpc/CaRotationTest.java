@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,9 +32,13 @@ class CaRotationTest {
 
   /** Applies a change to the TLS files and waits until every node and client has reloaded them. */
   private void change(Executable update) throws Throwable {
-    List<Object> before = holders.values().stream().<Object>map(Tls::context).toList();
+    List<SSLContext> before = sslContexts();
     update.execute();
-    await().until(() -> holders.values().stream().map(Tls::context).noneMatch(before::contains));
+    await().until(() -> sslContexts().stream().noneMatch(before::contains));
+  }
+
+  private List<SSLContext> sslContexts() {
+    return holders.values().stream().map(tls -> tls.context().sslContext()).toList();
   }
 
   private void trust(TestCertificateAuthority... all) throws IOException {

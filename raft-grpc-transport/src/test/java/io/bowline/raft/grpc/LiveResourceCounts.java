@@ -15,12 +15,15 @@ import javax.management.ObjectName;
 
 /** Counts this process's live Bowline objects, threads and open files, for leak tests. */
 final class LiveResourceCounts {
+  /** Class names are given without this prefix. */
+  static final String PREFIX = "io.bowline.raft.";
+
   private static final Splitter COLUMNS = Splitter.on(CharMatcher.whitespace()).omitEmptyStrings();
 
   private LiveResourceCounts() {}
 
   /** Returns the number of reachable instances of each class, omitting classes that have none. */
-  static Map<String, Long> of(List<String> simpleNames) {
+  static Map<String, Long> of(List<String> names) {
     String histogram;
     try {
       histogram =
@@ -37,9 +40,9 @@ final class LiveResourceCounts {
     Map<String, Long> counts = new TreeMap<>();
     for (String line : histogram.lines().toList()) {
       List<String> columns = COLUMNS.splitToList(line); // Columns: rank, instances, bytes, class.
-      if (columns.size() >= 4 && columns.get(3).startsWith("io.bowline.raft.")) {
-        String name = columns.get(3).substring(columns.get(3).lastIndexOf('.') + 1);
-        if (simpleNames.contains(name)) {
+      if (columns.size() >= 4 && columns.get(3).startsWith(PREFIX)) {
+        String name = columns.get(3).substring(PREFIX.length());
+        if (names.contains(name)) {
           counts.merge(name, Long.parseLong(columns.get(1)), Long::sum);
         }
       }

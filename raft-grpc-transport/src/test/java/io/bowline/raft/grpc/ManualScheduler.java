@@ -53,6 +53,26 @@ public final class ManualScheduler implements Scheduler {
             });
   }
 
+  /** Returns the number of pending tasks that are due within the given time. */
+  synchronized long tasksDueWithin(Duration time) {
+    return pending.stream().filter(task -> task.dueNanos() - nowNanos <= time.toNanos()).count();
+  }
+
+  /**
+   * Advances only while a task is due within {@code horizon}, so that slow sockets cost no virtual
+   * time.
+   */
+  void runShortTimersUntil(Duration horizon, Callable<Boolean> condition) {
+    await()
+        .until(
+            () -> {
+              if (tasksDueWithin(horizon) > 0) {
+                advance(STEP);
+              }
+              return condition.call();
+            });
+  }
+
   public void advanceGradually(Duration duration) {
     long endNanos = nanoTime() + duration.toNanos();
     advanceUntil(() -> nanoTime() >= endNanos);

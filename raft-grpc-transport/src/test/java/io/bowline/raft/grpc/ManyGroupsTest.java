@@ -26,6 +26,7 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,26 +53,27 @@ class ManyGroupsTest {
   private static final List<String> GROUP_CLASSES =
       List.of(
           "RaftNode",
-          "NodeRuntime",
-          "NodeLoop",
-          "RaftCore",
-          "LogWriter",
-          "ApplyPipeline",
-          "SessionTable",
-          "TailCache",
-          "SegmentedLog",
-          "TermVoteFile",
-          "GroupStreamBinding",
-          "PeerDialer",
-          "PeerStream");
+          "runtime.NodeRuntime",
+          "runtime.NodeLoop",
+          "core.RaftCore",
+          "runtime.log.LogWriter",
+          "runtime.apply.ApplyPipeline",
+          "runtime.session.SessionTable",
+          "runtime.log.TailCache",
+          "storage.log.SegmentedLog",
+          "storage.directory.TermVoteFile",
+          "grpc.internal.peer.GroupStreamBinding",
+          "grpc.internal.peer.PeerDialer",
+          "grpc.internal.peer.InboundPeerStream",
+          "grpc.internal.peer.OutboundPeerStream");
   private static final List<String> CLIENT_CLASSES =
       List.of(
-          "RaftClient",
-          "ClientLoop",
-          "RequestDispatcher",
-          "ConnectionRouter",
-          "NodeConnection",
-          "GrpcClientConnection");
+          "client.RaftClient",
+          "client.ClientLoop",
+          "client.RequestDispatcher",
+          "client.ConnectionRouter",
+          "client.NodeConnection",
+          "grpc.internal.client.GrpcClientConnection");
   private static final RaftConfig CONFIG =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(20))
@@ -185,6 +187,19 @@ class ManyGroupsTest {
         Files.delete(path);
       }
     }
+  }
+
+  /** A missing or abstract class has no instances, so its leak check would always pass. */
+  @Test
+  void countedClassesExistAndAreConcrete() {
+    assertThat(Stream.concat(GROUP_CLASSES.stream(), CLIENT_CLASSES.stream()))
+        .allSatisfy(
+            name -> {
+              Class<?> type = Class.forName(LiveResourceCounts.PREFIX + name);
+              assertThat(Modifier.isAbstract(type.getModifiers()))
+                  .as("%s is abstract", name)
+                  .isFalse();
+            });
   }
 
   @Test

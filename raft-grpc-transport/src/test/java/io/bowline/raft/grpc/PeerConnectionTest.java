@@ -152,17 +152,18 @@ class PeerConnectionTest {
     try (TestHost free = TestHost.start("n3")) {
       address = free.transport.address();
     }
-    n1.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n3"), List.of(address)));
-    await()
-        .during(Duration.ofSeconds(3)) // Let the backoff reach its maximum.
-        .until(() -> n1.connected.size() == 1);
+    ManualScheduler stoppedClock = new ManualScheduler();
+    try (TestHost n4 = TestHost.start("n4", stoppedClock).serve()) {
+      n4.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n3"), List.of(address)));
+      // The control and entries connections both start a backoff, which never elapses.
+      await().until(() -> stoppedClock.tasksDueWithin(Duration.ofMillis(50)) == 2);
 
-    try (TestHost n3 =
-        TestHost.start("n3", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES).serve()) {
-      n3.setPeers(n1);
+      try (TestHost n3 =
+          TestHost.start("n3", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES).serve()) {
+        n3.setPeers(n4);
 
-      await().until(() -> !n3.connected.isEmpty());
-      await().atMost(Duration.ofMillis(700)).until(() -> n1.connected.size() == 2);
+        await().until(() -> n4.connected.size() == 1);
+      }
     }
   }
 

@@ -190,7 +190,10 @@ class PeerReachabilityTest {
 
   @Test
   void unresponsivePeerDoesNotDelayOthers() throws IOException {
-    TestHost n1 = start("n1");
+    ManualScheduler clock = new ManualScheduler();
+    Duration thirdBackoff = Duration.ofMillis(200);
+    TestHost n1 = TestHost.start("n1", clock).serve();
+    open.add(n1);
     TestHost n2 = start("n2");
     CountDownLatch answered = new CountDownLatch(1);
     open.add(answered::countDown);
@@ -215,13 +218,16 @@ class PeerReachabilityTest {
             NodeId.of("n4"),
             List.of("never.example:1", "nowhere.example:1"))); // DNS lookups hang.
 
-    await().atMost(Duration.ofSeconds(3)).until(() -> n1.send(n2, vote(n1)));
+    await().until(() -> n1.send(n2, vote(n1)));
     for (int cut = 1; cut <= 3; cut++) {
       int before = n1.connected.size();
       n2.transport.reset(TestHost.GROUP, n1.peer(TestHost.GROUP), "cut " + cut);
-      await().atMost(Duration.ofSeconds(2)).until(() -> n1.connected.size() > before);
-      await().atMost(Duration.ofSeconds(1)).until(() -> n1.send(n2, vote(n1)));
+      clock.runShortTimersUntil(thirdBackoff, () -> n1.connected.size() > before);
+      clock.runShortTimersUntil(thirdBackoff, () -> n1.send(n2, vote(n1)));
     }
+    assertThat(Duration.ofNanos(clock.nanoTime()))
+        .as("no hung attempt has reached its hello timeout")
+        .isLessThan(Duration.ofSeconds(2));
     assertThat(threads("bowline-names")).as("at most one for each name").isBetween(1L, 2L);
   }
 
