@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.reporting.ReportEntry;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
@@ -16,6 +17,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 public final class NestedTestRun implements TestExecutionListener {
   private final List<String> names = new ArrayList<>();
   private final Map<String, Throwable> failures = new LinkedHashMap<>();
+
+  private final List<Map<String, String>> reportEntries = new ArrayList<>();
 
   private NestedTestRun() {}
 
@@ -54,6 +57,16 @@ public final class NestedTestRun implements TestExecutionListener {
       names.add(test.getDisplayName());
     }
     result.getThrowable().ifPresent(thrown -> failures.put(test.getDisplayName(), thrown));
+  }
+
+  @Override
+  public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
+    reportEntries.add(entry.getKeyValuePairs());
+  }
+
+  /** Returns the report entries that the tests published. */
+  public List<Map<String, String>> reportEntries() {
+    return reportEntries;
   }
 
   /** The tests that ran, by their display names. */

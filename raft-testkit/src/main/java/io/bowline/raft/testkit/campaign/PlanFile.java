@@ -2,14 +2,18 @@ package io.bowline.raft.testkit.campaign;
 
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
+import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Converts a {@link RunPlan} to and from text. The header has the form {@code # seed=0x5DEE nodes=3
- * clients=1 operations=40 length=PT15S}, where the length is optional. One line per fault follows,
- * in {@link FaultSchedule} format.
+ * clients=1 operations=40 length=PT15S areas=NETWORK,DISK}, where the length and the areas are
+ * optional. One line per fault follows, in {@link FaultSchedule} format.
  */
 public final class PlanFile {
   private PlanFile() {}
@@ -20,12 +24,13 @@ public final class PlanFile {
     Duration length = plan.length();
     return String.format(
             Locale.ROOT,
-            "# seed=0x%X nodes=%d clients=%d operations=%d%s%n",
+            "# seed=0x%X nodes=%d clients=%d operations=%d%s%s%n",
             plan.seed(),
             plan.nodes(),
             plan.clients(),
             plan.maxOperations(),
-            length == null ? "" : " length=" + length)
+            length == null ? "" : " length=" + length,
+            formatAreas(plan.areas()))
         + (schedule == null ? "" : schedule.format());
   }
 
@@ -47,17 +52,45 @@ public final class PlanFile {
     return plan;
   }
 
+  /**
+   * Parses a decimal or hexadecimal seed. Reports print a negative seed as unsigned hexadecimal.
+   *
+   * @throws NumberFormatException if the text is not a 64-bit number
+   */
+  public static long parseSeed(String text) {
+    return text.startsWith("0x")
+        ? Long.parseUnsignedLong(text.substring(2), 16)
+        : Long.decode(text);
+  }
+
+  private static String formatAreas(Set<FaultArea> areas) {
+    return areas.size() == FaultArea.values().length
+        ? ""
+        : " areas=" + areas.stream().map(FaultArea::name).collect(Collectors.joining(","));
+  }
+
+  private static Set<FaultArea> parseAreas(String names) {
+    Set<FaultArea> areas = EnumSet.noneOf(FaultArea.class);
+    if (!names.isEmpty()) {
+      for (String name : names.split(",", -1)) {
+        areas.add(FaultArea.valueOf(name));
+      }
+    }
+    return areas;
+  }
+
   private static RunPlan withField(RunPlan plan, String field, String line) {
     int at = field.indexOf('=');
     String name = at < 0 ? field : field.substring(0, at);
     try {
       String value = field.substring(at + 1);
       return switch (name) {
-        case "seed" -> plan.withSeed(Long.decode(value));
+        case "seed" -> plan.withSeed(parseSeed(value));
         case "nodes" -> plan.withNodes(Integer.parseInt(value));
         case "clients" -> plan.withClients(Integer.parseInt(value));
         case "operations" -> plan.withMaxOperations(Long.parseLong(value));
         case "length" -> plan.withLength(Duration.parse(value));
+        case "areas" -> plan.withAreas(parseAreas(value));
         default -> throw new IllegalArgumentException("unknown field " + name);
       };
     } catch (IllegalArgumentException | DateTimeParseException e) {

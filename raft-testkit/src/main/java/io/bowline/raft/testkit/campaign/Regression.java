@@ -2,6 +2,8 @@ package io.bowline.raft.testkit.campaign;
 
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.simulation.FaultArea;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -25,6 +27,10 @@ public final class Regression {
     text.append(String.format(Locale.ROOT, "0x%XL", plan.seed())).append(")\n");
     text.append("            .withNodes(").append(plan.nodes()).append(")\n");
     text.append("            .withClients(").append(plan.clients()).append(")\n");
+    if (plan.areas().size() < FaultArea.values().length) {
+      List<String> areas = plan.areas().stream().map(area -> "FaultArea." + area.name()).toList();
+      text.append("            .withAreas(Set.of(").append(String.join(", ", areas)).append("))\n");
+    }
     if (plan.maxOperations() < Long.MAX_VALUE) {
       text.append("            .withMaxOperations(").append(plan.maxOperations()).append(")\n");
     }

@@ -127,8 +127,7 @@ public record LeakChecks(
         + (FILES.contains(name) ? files : 0)
         + (PER_CONNECTION_PREFIXES.stream().anyMatch(name::startsWith)
             ? (long) clients * groups
-            : 0)
-        + (name.equals("TermAndMembershipIndex.runs") ? terms : 0);
+            : 0);
   }
 
   private long maxBytes(String name) {
@@ -136,6 +135,8 @@ public record LeakChecks(
       return groups * tailBytes;
     } else if (name.equals("BlockWriter.staging")) {
       return groups * STAGING_BYTES;
+    } else if (name.equals("TermAndMembershipIndex.terms")) {
+      return Math.max(groups * BASE_BYTES, terms * BYTES_PER_TERM);
     } else if (CHUNKS.contains(name)) {
       return (long) Math.max(1, peers) * groups * CHUNK_BYTES;
     }

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.junit;
 
 import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.StateCalls;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
+import org.opentest4j.TestAbortedException;
 
 /**
  * Runs a {@link SimTest} method with one seed. It supplies the {@link SimCluster} parameter and, on
@@ -24,12 +26,15 @@ final class SeedInvocation
   private final RunPlan plan;
   private final FailureReport failure;
   private final AtomicBoolean failed;
+  private final StateCallTotals totals;
   private final SimCluster cluster;
 
-  SeedInvocation(RunPlan plan, FailureReport failure, AtomicBoolean failed) {
+  SeedInvocation(
+      RunPlan plan, FailureReport failure, AtomicBoolean failed, StateCallTotals totals) {
     this.plan = plan;
     this.failure = failure;
     this.failed = failed;
+    this.totals = totals;
     this.cluster = new SimCluster(plan, failure);
   }
 
@@ -65,9 +70,13 @@ final class SeedInvocation
 
   @Override
   public void afterTestExecution(ExtensionContext context) {
-    cluster
-        .stateCalls()
-        .forEach(calls -> context.publishReportEntry("bowline.stateCalls", calls.toString()));
+    for (StateCalls calls : cluster.stateCalls()) {
+      context.publishReportEntry("bowline.stateCalls", calls.toString());
+      totals.add(calls);
+    }
+    if (context.getExecutionException().orElse(null) instanceof TestAbortedException) {
+      return; // An unmet assumption skips only this seed.
+    }
     boolean threw = context.getExecutionException().isPresent();
     failed.compareAndSet(false, threw || !cluster.isUsed());
     if (!threw && !cluster.isUsed()) {

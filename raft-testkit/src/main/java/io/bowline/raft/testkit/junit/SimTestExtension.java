@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.junit;
 
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.campaign.Campaign;
+import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.lang.reflect.Method;
@@ -41,9 +42,13 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
     AtomicBoolean failed = new AtomicBoolean();
     FailureReport failure =
         new FailureReport(context.getRequiredTestClass(), method, test.shrinking());
+    StateCallTotals totals = new StateCallTotals();
+    String name = context.getRequiredTestClass().getSimpleName() + "." + method.getName();
     return seeds(test)
         .takeWhile(seed -> !failed.get())
-        .mapToObj(seed -> new SeedInvocation(plan.withSeed(seed), failure, failed));
+        .<TestTemplateInvocationContext>mapToObj(
+            seed -> new SeedInvocation(plan.withSeed(seed), failure, failed, totals))
+        .onClose(() -> totals.print(name));
   }
 
   private static RunPlan plan(SimTest test) {
@@ -66,7 +71,7 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
   private static LongStream seeds(SimTest test) {
     String pinned = System.getProperty(SEED);
     if (pinned != null) {
-      return LongStream.of(Long.decode(pinned));
+      return LongStream.of(PlanFile.parseSeed(pinned));
     }
     long first = test.fresh() ? Campaign.freshSeed() : test.firstSeed();
     int count = Integer.getInteger(SEEDS, test.seeds());

@@ -44,10 +44,11 @@ public final class LinearizabilityChecker<S, I, O> {
    *
    * @param history the operations, in any order
    * @return the verdict; if several keys fail, the one that appears first in the history is
-   *     reported
+   *     reported. A violation on any key takes precedence over an exhausted budget.
    */
   public Verdict<I, O> check(List<Operation<I, O>> history) {
     long steps = 0;
+    Map.Entry<Object, List<Operation<I, O>>> undecided = null;
     for (Map.Entry<Object, List<Operation<I, O>>> entry : byKey(history).entrySet()) {
       List<Operation<I, O>> operations = entry.getValue();
       Model<S, I, O> informed = model.informed(operations);
@@ -58,14 +59,16 @@ public final class LinearizabilityChecker<S, I, O> {
       LinearizationSearch<S, I, O> search = new LinearizationSearch<>(informed, operations, budget);
       LinearizationSearch.Result result = search.run();
       steps += search.steps();
-      if (result == LinearizationSearch.Result.GAVE_UP) {
-        return new Verdict.GaveUp<>(steps, entry.getKey(), operations.size());
+      if (result == LinearizationSearch.Result.GAVE_UP && undecided == null) {
+        undecided = entry;
       } else if (result == LinearizationSearch.Result.NONE) {
         return new CounterexampleMinimizer<>(informed, budget, operations)
             .verdict(entry.getKey(), steps);
       }
     }
-    return new Verdict.Linearizable<>(steps);
+    return undecided == null
+        ? new Verdict.Linearizable<>(steps)
+        : new Verdict.GaveUp<>(steps, undecided.getKey(), undecided.getValue().size());
   }
 
   /**

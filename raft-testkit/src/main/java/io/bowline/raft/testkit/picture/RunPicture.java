@@ -243,8 +243,9 @@ public final class RunPicture implements RunObserver {
     for (String part : SCRIPTS) {
       script.append(resource(part)).append('\n');
     }
+    // Encode braces, so that a placeholder in the title is not expanded below.
     return resource("picture.html")
-        .replace("{{title}}", escaped(title))
+        .replace("{{title}}", escaped(title).replace("{", "&#123;"))
         .replace("{{style}}", resource("picture.css"))
         .replace("{{script}}", script)
         .replace("{{data}}", data());

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -145,5 +147,13 @@ class ShrinkerTest {
     assertThat(PlanFile.parse(PlanFile.format(plan))).isEqualTo(plan);
     assertThat(Regression.testMethod(failure))
         .contains("void livenessHolds()", ".withNodes(3)", "PowerCut node=n3 survival=0.5");
+  }
+
+  @Test
+  void regressionTestKeepsFaultAreas() {
+    RunPlan plan = RunPlan.of(7).withAreas(Set.of(FaultArea.DISK));
+
+    assertThat(Regression.testMethod(new CampaignFailure(plan, "LIVENESS", 1, "found")))
+        .contains(".withAreas(Set.of(FaultArea.DISK))");
   }
 }

@@ -6,6 +6,7 @@ import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +20,13 @@ final class Examples {
     @SimTest(seeds = 3, firstSeed = 0x40, nodes = 3, seconds = 3)
     void moneyIsKept(SimCluster cluster) {
       cluster.run(Bank.service(Bank::new));
+    }
+  }
+
+  static class Aborted {
+    @SimTest(seeds = 2, firstSeed = 1)
+    void assumptionIsNotMet() {
+      Assumptions.abort("not applicable");
     }
   }
 

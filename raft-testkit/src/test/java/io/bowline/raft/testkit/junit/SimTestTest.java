@@ -1,9 +1,12 @@
 package io.bowline.raft.testkit.junit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.NestedTestRun;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,6 +40,35 @@ class SimTestTest {
 
     assertThat(sound.names()).containsExactly("seed 0x40", "seed 0x41", "seed 0x42");
     assertThat(sound.failed()).isEmpty();
+  }
+
+  @Test
+  void unmetAssumptionDoesNotSkipLaterSeeds() {
+    assertThat(NestedTestRun.run(Examples.Aborted.class).names())
+        .containsExactly("seed 0x1", "seed 0x2");
+  }
+
+  @Test
+  void stateCallsAreReportedPerRunAndPrintedOnce() {
+    PrintStream console = System.out;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(printed, true, UTF_8));
+    NestedTestRun run;
+    try {
+      run = NestedTestRun.run(Examples.Passing.class);
+    } finally {
+      System.setOut(console);
+    }
+
+    assertThat(run.reportEntries())
+        .hasSize(3)
+        .allSatisfy(
+            entry ->
+                assertThat(entry.get("bowline.stateCalls"))
+                    .containsPattern("snapshots=\\d+, restores=\\d+"));
+    assertThat(printed.toString(UTF_8))
+        .containsOnlyOnce("Passing.moneyIsKept:")
+        .containsPattern("runs=3 snapshots=\\d+ restores=\\d+");
   }
 
   @Test

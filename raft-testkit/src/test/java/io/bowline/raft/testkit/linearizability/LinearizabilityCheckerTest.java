@@ -254,6 +254,22 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
+  void findsViolationAfterAKeyThatExhaustsTheBudget() {
+    for (int i = 0; i < 20; i++) {
+      addUnknown(i, Call.on("hard", "add", Integer.toString(1 << i)));
+    }
+    addUnknown(20, Call.on("hard", "add", Integer.toString(-(1 << 30))));
+    addCompleted(50, 51, "-5", Call.on("hard", "get"));
+    LinearizabilityChecker<?, Call, String> checker =
+        new LinearizabilityChecker<>(Models.counter(), new Budget(1_000, 1L << 30));
+    assertThat(checker.check(history)).isInstanceOf(Verdict.GaveUp.class);
+
+    addCompleted(60, 61, "7", Call.on("untouched", "get"));
+
+    assertThat(checker.check(history)).isInstanceOf(Verdict.Violated.class);
+  }
+
+  @Test
   void exhaustedBudgetFailsAndSavesHistory(@TempDir Path folder) throws Exception {
     for (int i = 0; i < 20; i++) {
       addUnknown(i, Call.of("add", Integer.toString(1 << i)));

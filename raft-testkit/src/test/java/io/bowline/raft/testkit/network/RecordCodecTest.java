@@ -134,4 +134,19 @@ class RecordCodecTest {
     assertThatThrownBy(() -> messages.decode(longer)).hasMessageContaining("left");
     assertThatThrownBy(() -> messages.decode(shorter)).hasMessageContaining("cannot read");
   }
+
+  public sealed interface Unsorted permits Zebra, Ant {}
+
+  public record Zebra() implements Unsorted {}
+
+  public record Ant() implements Unsorted {}
+
+  /** The compiler's order can differ between builds, which would change what a seed does. */
+  @Test
+  void sealedCasesAreNumberedByName() {
+    RecordCodec<Unsorted> codec = RecordCodec.of(Unsorted.class);
+
+    assertThat(codec.encode(new Ant())).startsWith(0);
+    assertThat(codec.encode(new Zebra())).startsWith(1);
+  }
 }

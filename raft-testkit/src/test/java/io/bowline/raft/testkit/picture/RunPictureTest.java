@@ -87,6 +87,11 @@ class RunPictureTest {
     assertThat(data(picture)).contains("\"dropped\":15", "\"begin\":15", "[[16,0,1,");
   }
 
+  @Test
+  void placeholderInTitleIsNotExpanded() {
+    assertThat(new RunPicture(2, 0).html("{{data}}")).contains("<h1>&#123;&#123;data}}</h1>");
+  }
+
   private static String data(RunPicture picture) {
     Matcher data =
         Pattern.compile("id=\"data\">(.*?)</script>", Pattern.DOTALL).matcher(picture.html("test"));

@@ -24,7 +24,7 @@ final class ReplayArguments {
       if (Files.isRegularFile(file)) {
         return PlanFile.parse(Files.readString(file));
       }
-      return RunPlan.of(Long.decode(argument)).withNodes(nodes).withAreas(areas);
+      return RunPlan.of(PlanFile.parseSeed(argument)).withNodes(nodes).withAreas(areas);
     } catch (NumberFormatException e) {
       throw new CommandLine.ParameterException(
           spec.commandLine(),

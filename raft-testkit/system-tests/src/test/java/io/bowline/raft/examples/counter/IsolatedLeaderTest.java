@@ -71,6 +71,7 @@ class IsolatedLeaderTest {
 
       cluster.network.isolate(leader);
       long partitionNanos = System.nanoTime();
+      long beforePartition = writes.acknowledged.get();
       List<CompletableFuture<ClientReply>> adds = new ArrayList<>();
       int client = history.newClientId();
       while (System.nanoTime() - partitionNanos < PARTITION_DURATION.toNanos()) {
@@ -84,12 +85,14 @@ class IsolatedLeaderTest {
       List<StaleReadDetector.ServedRead> served = reads.stop();
       int successor = cluster.awaitLeader();
       long term = cluster.term(successor);
-      long duringSplit = writes.acknowledged.get();
+      // One write may have committed before the partition and been acknowledged after it.
+      await("writes during the partition")
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> writes.acknowledged.get() > beforePartition + 1);
       List<ClientReply> answers = answersSoFar(adds);
       cluster.network.heal();
 
       assertThat(successor).isNotEqualTo(leader);
-      assertThat(duringSplit).as("acknowledged writes").isPositive();
       assertThat(answers).noneMatch(ClientReply.Done.class::isInstance);
       assertThat(served).as("reads served before the partition").isNotEmpty();
       assertThat(served)

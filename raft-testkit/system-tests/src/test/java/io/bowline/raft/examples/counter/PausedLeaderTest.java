@@ -56,7 +56,12 @@ class PausedLeaderTest {
       await().atMost(ChaosCluster.TIMEOUT).until(() -> writes.acknowledged.get() > 10);
       long paused = System.nanoTime();
       cluster.nodes.process(leader).pause();
+      long beforePause = writes.acknowledged.get();
       LockSupport.parkNanos(PAUSE.toNanos());
+      // One write may have committed before the pause and been acknowledged during it.
+      await("writes during the pause")
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> writes.acknowledged.get() > beforePause + 1);
       long resumed = System.nanoTime();
       cluster.nodes.process(leader).resume();
 
@@ -69,7 +74,6 @@ class PausedLeaderTest {
       StaleReadDetector.assertFresh(served);
       assertThat(served).as("reads before the pause").isNotEmpty();
       assertThat(probes.acks.firstAfter(paused)).isNotZero();
-      assertThat(writes.acknowledged.get()).isPositive();
       assertThat(Duration.ofNanos(resumed - paused)).isGreaterThanOrEqualTo(PAUSE);
       return probes.acks.gapAfter(paused);
     }
