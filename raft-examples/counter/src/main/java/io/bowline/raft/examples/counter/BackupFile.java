@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.counter;
 
 import io.bowline.raft.RaftAdmin;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.BackupOutcome;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -32,6 +33,8 @@ final class BackupFile {
     try (out) {
       if (outcome instanceof BackupOutcome.Written written) {
         out.force(true);
+        // A new file survives a power cut only after its directory is fsynced too.
+        new FileDisk().syncDirectory(file.toAbsolutePath().resolveSibling("."));
         return "written: " + written.bytes() + " bytes, up to index " + written.index();
       }
       Files.delete(file);

@@ -1,7 +1,6 @@
 package io.bowline.raft.examples.counter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.joining;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.Snapshottable;
@@ -18,7 +17,8 @@ import java.util.stream.Stream;
 final class Counters
     implements StateMachine<Counters.Command, List<Counters.Count>>, Snapshottable {
   static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
-  static final Codec<List<Count>> COUNTS = Codec.of(c -> Count.encode(c.stream()), Count::decode);
+  static final Codec<List<Count>> COUNTS =
+      Codec.of(c -> CountCodec.encode(c.stream()), CountCodec::decode);
   private volatile PersistentMap<Count> counts = PersistentMap.empty(); // also read for status
 
   /** Adds to a counter. As a query, reads it; an empty name reads the top {@code number}. */
@@ -34,17 +34,8 @@ final class Counters
     }
   }
 
-  /** A counter's value. A list is encoded as one line of text per counter. */
-  record Count(String name, long value) {
-    static byte[] encode(Stream<Count> counts) {
-      return counts.map(c -> c.value + " " + c.name).collect(joining("\n")).getBytes(UTF_8);
-    }
-
-    static List<Count> decode(ByteBuffer bytes) {
-      Stream<String[]> lines = UTF_8.decode(bytes).toString().lines().map(s -> s.split(" ", 2));
-      return lines.map(line -> new Count(line[1], Long.parseLong(line[0]))).toList();
-    }
-  }
+  /** A counter's value. */
+  record Count(String name, long value) {}
 
   @Override
   public void apply(CommittedBatch<Command, List<Count>> batch) {
@@ -69,12 +60,12 @@ final class Counters
   @Override
   public StateSnapshot snapshot() {
     PersistentMap<Count> now = counts; // immutable, so no copy is needed
-    return out -> out.write(Count.encode(now.values()));
+    return out -> out.write(CountCodec.encode(now.values()));
   }
 
   @Override
   public void restore(InputStream state) throws IOException {
-    List<Count> all = Count.decode(ByteBuffer.wrap(state.readAllBytes()));
+    List<Count> all = CountCodec.decode(ByteBuffer.wrap(state.readAllBytes()));
     counts = PersistentMap.of(all, Count::name);
   }
 }

@@ -8,6 +8,7 @@ import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
@@ -33,6 +35,8 @@ import picocli.CommandLine.Parameters;
     description =
         "Counts the words of files on three nodes, kills the leader, adds and replaces a node.")
 final class Demo implements Callable<Integer> {
+  private static final Path DEFAULT_DIRECTORY = Path.of("target", "demo");
+  private static final String MARKER_FILE = ".bowline-demo";
   private static final int INITIAL_MEMBERS = 3;
   private static final int ADDED_NODE = 3;
   private static final int REPLACEMENT_NODE = 4;
@@ -51,8 +55,8 @@ final class Demo implements Callable<Integer> {
   @Option(
       names = "--directory",
       defaultValue = "target/demo",
-      description = "Directory for data and logs. Its contents are deleted first.")
-  Path directory = Path.of("target", "demo");
+      description = "Directory for data and logs. Must be new, empty or from an earlier demo.")
+  Path directory = DEFAULT_DIRECTORY;
 
   @Override
   public Integer call() throws Exception {
@@ -60,7 +64,13 @@ final class Demo implements Callable<Integer> {
         files.isEmpty()
             ? Words.read(Words.projectFiles(), MAX_BYTES)
             : Words.read(files, Long.MAX_VALUE);
-    LocalCluster.wipe(directory);
+    if (!prepareDirectory(directory)) {
+      System.err.println(
+          "--directory "
+              + directory
+              + " was not created by the demo: choose a new or empty directory");
+      return 2;
+    }
     try (LocalCluster cluster = new LocalCluster(directory, REPLACEMENT_NODE + 1, Demo::command)) {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
@@ -71,6 +81,29 @@ final class Demo implements Callable<Integer> {
           new WordLoad(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
         return run(cluster, words, load);
       }
+    }
+  }
+
+  /** Empties the directory and marks it as the demo's. Returns false if it holds other files. */
+  static boolean prepareDirectory(Path directory) throws IOException {
+    Path marker = directory.resolve(MARKER_FILE);
+    // Earlier releases left no marker in the default directory, which is build output.
+    if (Files.exists(marker) || directory.equals(DEFAULT_DIRECTORY)) {
+      LocalCluster.wipe(directory);
+    } else if (Files.exists(directory) && !isEmptyDirectory(directory)) {
+      return false;
+    }
+    Files.createDirectories(directory);
+    Files.createFile(marker);
+    return true;
+  }
+
+  private static boolean isEmptyDirectory(Path path) throws IOException {
+    if (!Files.isDirectory(path)) {
+      return false;
+    }
+    try (Stream<Path> children = Files.list(path)) {
+      return children.findAny().isEmpty();
     }
   }
 
