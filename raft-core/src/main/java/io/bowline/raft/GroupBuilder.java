@@ -280,7 +280,7 @@ public final class GroupBuilder<C, R> {
     return provider ->
         (provider instanceof SegmentedStorage own
                 ? own.withApplicationLevel(applicationLevel)
-                : provider)
+                : SharedLog.withApplicationLevel(provider, applicationLevel))
             .resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
   }
 

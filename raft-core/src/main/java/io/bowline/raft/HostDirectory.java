@@ -197,10 +197,13 @@ public final class HostDirectory {
                 work.run();
               } catch (RaftException | StorageException | RuntimeException e) {
                 why = e.getMessage() == null ? e.toString() : e.getMessage();
+              } catch (Error e) {
+                why = e.toString();
+                throw e; // the executor logs the stack trace
               } finally {
                 busyGroups.remove(group);
+                problem.complete(why);
               }
-              problem.complete(why);
             });
     return problem;
   }
@@ -319,7 +322,7 @@ public final class HostDirectory {
     boolean wasInterrupted = Thread.currentThread().isInterrupted();
     try {
       factory.destroyed(host, group);
-    } catch (Exception e) {
+    } catch (Exception | Error e) {
       throw new RaftException(
           "the replica of group '"
               + group

@@ -444,21 +444,24 @@ public final class RaftHost implements AutoCloseable {
             NodeEnvironment.real(
                 self.value(), callbackExecutor, disk == null ? new FileDisk() : disk);
       }
-      RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
+      boolean opened = false;
       try {
+        RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
             new InboundRouter(self, host.groups, host.services));
+        if (balancingEnabled) {
+          host.services.startBalancing(host.nodes);
+        }
+        opened = true;
+        return host;
       } catch (IOException e) {
-        if (owns) {
+        throw new RaftException("the transport did not start: " + e.getMessage(), e);
+      } finally {
+        if (owns && !opened) {
           nodeEnvironment.close();
         }
-        throw new RaftException("the transport did not start: " + e.getMessage(), e);
       }
-      if (balancingEnabled) {
-        host.services.startBalancing(host.nodes);
-      }
-      return host;
     }
   }
 }

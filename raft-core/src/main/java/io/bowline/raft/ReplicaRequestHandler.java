@@ -91,6 +91,14 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
             new HostMessage.Challenge(request.requestId(), guard.issueNonce(), current));
       }
     }
+    if (isNoOp(request, current)) {
+      // Real changes are recorded where they happen. A no-op must supersede older requests too.
+      if (guarded == null) {
+        guard.recordChange(group);
+      } else {
+        guard.recordNoOp(guarded);
+      }
+    }
     CompletableFuture<String> problem =
         request instanceof HostMessage.DestroyReplica destroy
             ? directory.destroy(group, destroy.bootstrapId(), current)
@@ -108,11 +116,14 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
         .orElse(null);
   }
 
+  private static boolean isNoOp(HostMessage.Request request, @Nullable Incarnation current) {
+    return request instanceof HostMessage.DestroyReplica ? current == null : current != null;
+  }
+
   /** Explains why the request is stale, or returns null if it may proceed. */
   private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
     boolean destroys = guarded.request() instanceof HostMessage.DestroyReplica;
-    boolean exists = current != null;
-    if (destroys != exists) {
+    if (isNoOp(guarded.request(), current)) {
       // The request creates and erases nothing. It may be a retry after a lost answer.
       return null;
     }
@@ -120,7 +131,8 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
     boolean namesAnother =
         guarded.nonce() != null && !Objects.equals(guarded.incarnation(), current);
     String change =
-        (destroys ? "created" : "destroyed")
+        "accepted a call to "
+            + (destroys ? "create" : "destroy")
             + " a replica of group '"
             + guarded.request().group()
             + "' after this request started. Repeat the request if it is still intended";

@@ -103,7 +103,7 @@ class DurableStateTest {
         Path target = to.resolve(from.relativize(file).toString());
         if (Files.isDirectory(file)) {
           Files.createDirectories(target);
-        } else if (!file.endsWith("LOCK")) {
+        } else if (!file.endsWith("LOCK") && !file.endsWith("owner")) {
           Files.createDirectories(to.getParent());
           Files.copy(file, target);
         }

@@ -171,6 +171,14 @@ public final class FileDisk implements Disk {
     return LockFile.isHeldByThisProcess(lock);
   }
 
+  /**
+   * Returns whether an existing lock file records another running process as its owner. That
+   * process may have lost the operating system's lock by reading the file. Writes nothing.
+   */
+  public static boolean isOwnedByAnotherProcess(Path lock) throws IOException {
+    return LockFile.hasOtherOwner(lock);
+  }
+
   @Override
   public Closeable lock(Path file, String holder) throws IOException {
     return LockFile.acquire(file, holder);

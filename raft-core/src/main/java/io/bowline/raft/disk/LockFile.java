@@ -60,6 +60,15 @@ final class LockFile implements Closeable {
     return HELD.containsKey(realPath(file));
   }
 
+  static boolean hasOtherOwner(Path file) throws IOException {
+    if (isHeldByThisProcess(file)) {
+      return false; // Opening and closing the file would release the system lock.
+    }
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      return isOwnedByAnotherProcess(file, read(channel), ProcessHandle.current().pid());
+    }
+  }
+
   /** Implements {@link Disk#lock}. */
   static LockFile acquire(Path path, String holder) throws IOException {
     Path file = realPath(path);

@@ -16,7 +16,8 @@ import java.util.function.LongSupplier;
  *       that carries a nonce which it issued during the last two seconds.
  *   <li>The sender retries across a partition, and obtains a fresh nonce when the partition heals.
  *       Each message therefore also says for how long the sender has been trying, and the receiver
- *       checks whether it created or destroyed a replica of the group during that interval.
+ *       checks whether it created or destroyed a replica of the group during that interval. A newer
+ *       request that found nothing to do counts too, because its caller relies on the result.
  * </ul>
  *
  * <p>All instants here come from this host's monotonic clock. The sender contributes only an
@@ -30,7 +31,7 @@ public final class ReplicaRequestGuard {
   static final long NONCE_LIFETIME_NANOS = 2_000_000_000L;
   static final int MAX_GROUPS = 10_000;
 
-  /** Whether a replica of the group was created or destroyed here after a request started. */
+  /** Whether another operation on the group has superseded a request. */
   public enum Verdict {
     UNCHANGED,
     CHANGED,
@@ -41,7 +42,7 @@ public final class ReplicaRequestGuard {
   private final LongSupplier clock;
   private final long bootId;
 
-  /** When each group's replica was last created or destroyed, oldest first. */
+  /** When each group's replica was last created, destroyed or confirmed, in order of recording. */
   private final Map<GroupId, Long> changedAt = new LinkedHashMap<>();
 
   /** Invariant: {@link #changedAt} has every group that changed after this instant. */
@@ -61,11 +62,32 @@ public final class ReplicaRequestGuard {
 
   /** Records that this host is about to create or destroy a replica of the group. */
   public synchronized void recordChange(GroupId group) {
+    record(group, clock.getAsLong());
+  }
+
+  /**
+   * Records a request that found the replica already present or already absent. The request counts
+   * from its start, so that its retries cannot supersede a newer request.
+   */
+  public synchronized void recordNoOp(HostMessage.Guarded request) {
+    long now = clock.getAsLong();
+    long age = age(request, now);
+    GroupId group = request.request().group();
+    Long changed = changedAt.get(group);
+    if (changed == null || now - changed > age) {
+      record(group, now - age);
+    }
+  }
+
+  private void record(GroupId group, long instant) {
     changedAt.remove(group);
-    changedAt.put(group, clock.getAsLong());
+    changedAt.put(group, instant);
     if (changedAt.size() > MAX_GROUPS) {
       Iterator<Long> oldest = changedAt.values().iterator();
-      completeSince = oldest.next();
+      long evicted = oldest.next();
+      if (evicted - completeSince > 0) { // no-ops are backdated, so the instants are not sorted
+        completeSince = evicted;
+      }
       oldest.remove();
     }
   }
@@ -88,15 +110,20 @@ public final class ReplicaRequestGuard {
   /** Compares the start of the request with the latest change of its group on this host. */
   public synchronized Verdict check(HostMessage.Guarded request) {
     long now = clock.getAsLong();
-    long age = request.ageNanos();
-    HostMessage.Nonce nonce = request.nonce();
-    if (nonce != null && nonce.bootId() == bootId) {
-      age = Math.max(age, now - nonce.issuedNanos());
-    }
+    long age = age(request, now);
     Long changed = changedAt.get(request.request().group());
     if (changed != null && now - changed < age) {
       return Verdict.CHANGED;
     }
     return now - completeSince < age ? Verdict.UNKNOWN : Verdict.UNCHANGED;
+  }
+
+  private long age(HostMessage.Guarded request, long now) {
+    long age = request.ageNanos();
+    HostMessage.Nonce nonce = request.nonce();
+    if (nonce != null && nonce.bootId() == bootId) {
+      age = Math.max(age, now - nonce.issuedNanos());
+    }
+    return age;
   }
 }

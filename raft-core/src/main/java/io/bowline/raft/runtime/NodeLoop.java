@@ -197,7 +197,7 @@ final class NodeLoop extends Actor {
       }
     } else if (core != null && item instanceof Mailbox.Transfer transfer) {
       stepIfPresent(core.runner().complete(transfer.result()));
-    } else if (core != null && item instanceof Mailbox.WriteFailed failed) {
+    } else if (item instanceof Mailbox.WriteFailed failed) {
       step(new Input.WriteFailed(failed.write()));
       haltAfterFailedWrite(failed.cause());
     }

@@ -331,6 +331,7 @@ public final class NodeRuntime {
   /** Starts the handshakes with peers. The core starts as soon as the group is bootstrapped. */
   public void start() {
     metrics.initialize();
+    writer.watchDiskSpace();
     Founding stored = storage.identity().founding();
     Membership bootstrapped = stored.record();
     if (stored.isComplete() && bootstrapped != null) {
@@ -340,6 +341,8 @@ public final class NodeRuntime {
     }
     setup.transport().openGroup(setup.group());
     handshake.start();
+    // Last, so that the resulting halt cannot overtake the steps above.
+    writer.watchSharedFailures();
   }
 
   private void onBootstrapped(Membership bootstrapped) {

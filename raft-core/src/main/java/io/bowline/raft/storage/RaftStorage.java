@@ -133,7 +133,8 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Sets a listener for fatal errors that did not arise from this group's own calls, as can happen
-   * in a shared log (durability D-e). The listener is called on any thread and must not block.
+   * in a shared log (durability D-e). The listener is called on any thread and must not block. An
+   * error that occurred before this call must be reported too; reporting it twice is harmless.
    */
   default void onFailure(Consumer<IOException> listener) {}
 

@@ -46,6 +46,26 @@ class ReplicaRequestGuardTest {
   }
 
   @Test
+  void noOpCountsFromItsStartAndNeverHidesALaterOne() {
+    now += 100;
+    guard.recordNoOp(request(10, null));
+    guard.recordNoOp(request(50, null));
+
+    assertThat(guard.check(request(10, null))).isEqualTo(Verdict.UNCHANGED);
+    assertThat(guard.check(request(11, null))).isEqualTo(Verdict.CHANGED);
+  }
+
+  @Test
+  void evictingABackdatedNoOpDoesNotExtendTheHistory() {
+    guard.recordNoOp(request(50, null));
+    for (int i = 0; i < ReplicaRequestGuard.MAX_GROUPS; i++) {
+      guard.recordChange(GroupId.of("other" + i));
+    }
+
+    assertThat(guard.check(request(1, null))).isEqualTo(Verdict.UNKNOWN);
+  }
+
+  @Test
   void evictedChangeMakesOlderRequestsUnknown() {
     now += 100;
     guard.recordChange(GROUP);

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -236,6 +237,10 @@ class StorageGuardsTest {
     Process holder = startHolder(layout, "backup");
 
     assertThatThrownBy(() -> resume(layout)).hasMessageContaining("pid " + holder.pid());
+    Files.delete(directory.resolve("LOCK"));
+    assertThatThrownBy(() -> SegmentedStorage.identityOf(directory))
+        .hasMessageContaining("is held");
+    assertThatThrownBy(() -> resume(layout)).hasMessageContaining("pid " + holder.pid());
 
     holder.destroyForcibly().waitFor();
     assertThat(resume(layout).ballot().term()).isEqualTo(3);
@@ -258,6 +263,31 @@ class StorageGuardsTest {
     startHolder(layout, "close");
 
     assertThat(resume(layout).ballot().term()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void uncheckedExceptionWhileOpeningReleasesTheGroup(Layout layout) throws IOException {
+    createAndClose(layout);
+    AtomicBoolean broken = new AtomicBoolean();
+    disk =
+        new ForwardingDisk(disk) {
+          @Override
+          public List<String> list(Path path) throws IOException {
+            if (broken.getAndSet(false)) {
+              throw new IllegalStateException("broken disk");
+            }
+            return super.list(path);
+          }
+        };
+    StorageProvider provider = provider(layout, CLUSTER, NODE);
+    broken.set(true);
+
+    assertThatThrownBy(() -> provider.resume(CLUSTER, GROUP, NODE, random))
+        .hasMessage("broken disk");
+    try (RaftStorage storage = provider.resume(CLUSTER, GROUP, NODE, random)) {
+      assertThat(storage.ballot().term()).isEqualTo(3);
+    }
   }
 
   /** Fails each fsync in turn, across several segment rolls and compactions. */

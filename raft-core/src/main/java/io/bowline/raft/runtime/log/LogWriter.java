@@ -112,7 +112,15 @@ public final class LogWriter extends Actor {
     this.metrics = metrics;
     this.listener = listener;
     this.node = node;
+  }
+
+  /** Subscribes to free space changes, before the first write. The storage may report at once. */
+  public void watchDiskSpace() {
     storage.onRoom(this::onDiskSpaceChanged);
+  }
+
+  /** Subscribes to failures that other groups cause. The storage may report one at once. */
+  public void watchSharedFailures() {
     storage.onFailure(this::onSharedStorageFailed);
   }
 

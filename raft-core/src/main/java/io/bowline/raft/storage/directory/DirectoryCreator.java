@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.shared.DirectoryLock;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,7 +49,8 @@ final class DirectoryCreator {
   <T> T create(ContentWriter<T> writer) throws IOException {
     requireEmpty(); // before the lock file is created
     disk.createDirectories(directory);
-    try (Closeable lock = disk.lock(directory.resolve(SegmentedStorage.LOCK), command)) {
+    // Only LOCK: after a failure, an older release would not restore next to a leftover owner file.
+    try (Closeable lock = disk.lock(directory.resolve(DirectoryLock.LOCK), command)) {
       requireEmpty();
       try {
         clear();
@@ -88,7 +90,8 @@ final class DirectoryCreator {
       Path child = directory.resolve(name);
       boolean emptySubdirectory = subdirectories.contains(child) && disk.list(child).isEmpty();
       if (!emptySubdirectory
-          && !name.equals(SegmentedStorage.LOCK)
+          && !name.equals(DirectoryLock.LOCK)
+          && !name.equals(DirectoryLock.OWNER)
           && !name.equals(IdentityFile.TEMP_NAME)) {
         throw new DirectoryRefusedException(
             DirectoryRefusedException.Reason.NOT_EMPTY,

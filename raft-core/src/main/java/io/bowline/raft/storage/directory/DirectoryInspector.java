@@ -3,6 +3,7 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.shared.DirectoryLock;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -26,7 +27,7 @@ final class DirectoryInspector {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException(directory + " holds no storage: " + file + " does not exist");
     }
-    requireNotHeld(directory.resolve(SegmentedStorage.LOCK));
+    requireNotHeld(directory);
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException(file + " is not a regular file (a link is not followed)");
     }
@@ -41,10 +42,16 @@ final class DirectoryInspector {
     }
   }
 
+  /** Fails if any process holds either lock file of the directory. */
+  static void requireNotHeld(Path directory) throws StorageException {
+    requireFree(directory.resolve(DirectoryLock.LOCK));
+    requireFree(directory.resolve(DirectoryLock.OWNER));
+  }
+
   /**
    * Probes with a shared lock, which needs no write permission and fails if a node holds the lock.
    */
-  static void requireNotHeld(Path lock) throws StorageException {
+  private static void requireFree(Path lock) throws StorageException {
     try {
       if (FileDisk.isHeldHere(lock)) {
         throw held(lock); // opening and closing the file would release this process's lock
@@ -62,7 +69,7 @@ final class DirectoryInspector {
   private static void requireUnlocked(Path lock) throws IOException {
     try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ);
         FileLock shared = channel.tryLock(0, Long.MAX_VALUE, true)) {
-      if (shared == null) {
+      if (shared == null || FileDisk.isOwnedByAnotherProcess(lock)) {
         throw held(lock);
       }
     }

@@ -4,7 +4,6 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,8 +25,7 @@ public final class HostLogInspector {
    */
   public HostLogInspector(Path directory) throws StorageException {
     this.directory = directory;
-    DirectoryInspector.requireNotHeld(directory.resolve(SegmentedStorage.LOCK));
-    DirectoryInspector.requireNotHeld(directory.resolve(SharedLog.OWNER_FILE));
+    DirectoryInspector.requireNotHeld(directory);
     try {
       if (!SharedLogInspection.isHostDirectory(disk, directory)) {
         throw new StorageException(

@@ -51,7 +51,7 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
     if (!Files.isRegularFile(file)) {
       throw new StorageException(path + " has no identity file: give a member's data directory");
     }
-    DirectoryInspector.requireNotHeld(path.resolve(SegmentedStorage.LOCK));
+    DirectoryInspector.requireNotHeld(path);
     ByteBuffer in = readFile(file, IdentityFile.MAX_BYTES);
     if (!isIdentity(in)) {
       throw new StorageException(

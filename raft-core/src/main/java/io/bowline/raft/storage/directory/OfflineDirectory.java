@@ -9,6 +9,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogDirectory;
+import io.bowline.raft.storage.shared.DirectoryLock;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class OfflineDirectory implements Closeable {
     boolean opened = false;
     try {
       try {
-        lock = disk.lock(path.resolve(SegmentedStorage.LOCK), holder);
+        lock = DirectoryLock.acquire(disk, path, holder);
         TermVoteFile.requireUnlocked(disk, path);
       } catch (IOException e) {
         if (StorageException.isForbidden(e) || StorageException.isRetryable(e)) {

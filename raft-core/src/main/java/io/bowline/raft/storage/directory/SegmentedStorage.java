@@ -7,11 +7,9 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
@@ -26,6 +24,8 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
+import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.shared.LevelCheck;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one group in its own directory: lock, identity, term and vote, segmented log and snapshots
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * sends anything (durability D-h).
  */
 public final class SegmentedStorage implements StorageProvider {
-  static final String LOCK = "LOCK";
+
   static final String LOG = "log";
 
   private final Disk disk;
@@ -167,7 +166,7 @@ public final class SegmentedStorage implements StorageProvider {
     String holder = "node " + owner.node() + ", group " + owner.group();
     Closeable lock;
     try {
-      lock = disk.lock(directory.resolve(LOCK), holder);
+      lock = DirectoryLock.acquire(disk, directory, holder);
     } catch (IOException e) {
       throw failed(
           "cannot be locked. If it is in use: stop its holder, or choose another directory", e);
@@ -227,7 +226,7 @@ public final class SegmentedStorage implements StorageProvider {
       DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
       return new DirectoryStorage(
           lock, metadata, ballot, log, snapshots, poison, RecoveryReport.FRESH);
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) {
       closeQuietly(log::close);
       throw e;
     }
@@ -291,13 +290,9 @@ public final class SegmentedStorage implements StorageProvider {
     LogDirectory log = logFiles();
     new ExpectedLogBounds(slots.newest(), snapshots).read(log, found, directory);
     requireNoDataBeforeBootstrap(found, slots.newest().ballot().term(), log.hasEntries());
-    Membership initial = found.founding().record();
-    if (initial != null && found.founding().isComplete()) {
-      requireSupported(new MembershipAt(EntryId.ZERO, initial));
-    }
-    SnapshotMeta snapshot = snapshots.newest();
-    requireSupported(snapshot == null ? null : snapshot.membership());
-    requireSupported(log.lastCommittedMembership(slots.newest().hints().commit()));
+    LevelCheck levels = new LevelCheck(directory.toString(), applicationLevel);
+    levels.requireSupported(found, snapshots.newest());
+    levels.requireSupported(log.lastCommittedMembership(slots.newest().hints().commit()));
     Identity next = found.nextStart(random.nextLong());
     return reopen(lock, next, peers, slots, log, snapshots, random);
   }
@@ -329,30 +324,6 @@ public final class SegmentedStorage implements StorageProvider {
             .shape();
     return ExpectedLogBounds.membershipAt(
         Long.MAX_VALUE, record == null ? owner.list() : record, newest, log);
-  }
-
-  /**
-   * Refuses a committed level that this node does not support. An uncommitted raise must not
-   * prevent the start, because a later leader may overwrite it.
-   */
-  private void requireSupported(@Nullable MembershipAt committed) throws StorageException {
-    if (committed == null) {
-      return;
-    }
-    GroupSettings settings = committed.membership().settings();
-    String group = directory + ": the group, at index " + committed.id().index() + ",";
-    if (settings.featureLevel() > Membership.FEATURE_LEVEL) {
-      throw new StorageException(new NewerFormatException(group, settings.featureLevel()));
-    }
-    if (settings.applicationLevel() > applicationLevel) {
-      throw new StorageException(
-          group
-              + " needs application level "
-              + settings.applicationLevel()
-              + ", and this application has level "
-              + applicationLevel
-              + ": start a newer version; see docs/operations/upgrade.md");
-    }
   }
 
   private LogDirectory logFiles() {

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * stored as records in the shared log.
  */
 final class SharedGroupStorage implements RaftStorage {
+  private static final GuardedLogger LOG = GuardedLogger.of(SharedGroupStorage.class);
+
   private final SharedLog directory;
   private final GroupCommitWriter writer;
   private final LatestMetadataRecords metadata;
@@ -45,12 +48,17 @@ final class SharedGroupStorage implements RaftStorage {
   private volatile Identity identity;
   private volatile RoomListener freeSpaceListener = shortage -> {};
   private volatile Consumer<IOException> failureListener = cause -> {};
+
+  /** The last failure reported, kept for a listener that registers later. */
+  private volatile @Nullable IOException failure;
+
   private volatile long durableTerm;
   private volatile long lastBlock;
   private long baseIndex;
   private boolean closed;
 
-  SharedGroupStorage(SharedLog directory, Identity identity, GroupLogIndex log) throws IOException {
+  SharedGroupStorage(SharedLog directory, Identity identity, GroupLogIndex log, LevelCheck levels)
+      throws IOException {
     this.directory = directory;
     this.writer = directory.commitWriter;
     this.metadata = directory.contents.metadata;
@@ -61,7 +69,9 @@ final class SharedGroupStorage implements RaftStorage {
     this.snapshots = directory.snapshots(owner);
     this.recoveredBallot = MetadataCodec.ballot(metadata.get(owner, RecordKind.BALLOT));
     this.durableTerm = recoveredBallot.term();
-    reconcile();
+    SnapshotMeta newest = snapshots.newest();
+    levels.requireSupported(identity, newest);
+    reconcile(newest);
     this.shape = log.shape();
     this.baseIndex = shape.before().index();
   }
@@ -70,8 +80,7 @@ final class SharedGroupStorage implements RaftStorage {
    * Reconciles the log with the newest snapshot, and waits for writes still pending from an earlier
    * instance of this group.
    */
-  private void reconcile() throws IOException {
-    SnapshotMeta newest = snapshots.newest();
+  private void reconcile(@Nullable SnapshotMeta newest) throws IOException {
     // A term is durable before any snapshot of that term (durability O2).
     if (newest != null && newest.last().term() > recoveredBallot.term()) {
       throw new StorageException(
@@ -117,17 +126,18 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   /**
-   * Stops this replica if it was copied together with {@code copy}. Called under the fence lock.
+   * Rejects further writes if this replica was copied together with {@code copy}. Called under the
+   * fence lock.
+   *
+   * @return whether the caller must report the failure; {@code copy} halts by itself
    */
-  void onFenced(Incarnation copy, String reason) {
+  boolean markFenced(Incarnation copy, String reason, IOException cause) {
     if (owner.high() != copy.high() || identity.fenced()) {
-      return;
+      return false;
     }
     identity = identity.fencedBecause(reason);
-    IOException cause = poison.by(new StorageException("the host directory is fenced: " + reason));
-    if (!owner.equals(copy)) { // The replica that asked for the fence halts by itself.
-      failed(cause);
-    }
+    poison.by(cause);
+    return !owner.equals(copy);
   }
 
   private void requireOpen() throws StorageException {
@@ -336,10 +346,19 @@ final class SharedGroupStorage implements RaftStorage {
   @Override
   public void onFailure(Consumer<IOException> listener) {
     failureListener = listener;
+    IOException earlier = failure != null ? failure : writer.failure();
+    if (earlier != null) {
+      listener.accept(earlier);
+    }
   }
 
   void failed(IOException cause) {
-    failureListener.accept(cause);
+    failure = cause;
+    try {
+      failureListener.accept(cause);
+    } catch (RuntimeException e) { // the other groups must still be notified
+      LOG.warn(e, "a storage failure listener threw", "group", identity.group());
+    }
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
-
-  /** A second lock file, which keeps other processes out after someone has deleted LOCK. */
-  public static final String OWNER_FILE = "owner";
 
   /**
    * The dependencies of a shared log.
@@ -114,7 +112,7 @@ public final class SharedLog implements AutoCloseable {
       // Refuse a wrong directory before writing to it. The check is repeated under the lock.
       readManifest(disk, directory, cluster, node);
       disk.createDirectories(directory.resolve(SegmentFiles.LOG));
-      Closeable lock = lock(disk, directory, "node " + node);
+      Closeable lock = DirectoryLock.acquire(disk, directory, "node " + node);
       SharedLog log = null;
       try {
         SharedLogManifest found = readManifest(disk, directory, cluster, node);
@@ -158,21 +156,6 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private static Closeable lock(Disk disk, Path directory, String holder) throws IOException {
-    Closeable first = disk.lock(directory.resolve("LOCK"), holder);
-    try {
-      Closeable second = disk.lock(directory.resolve(OWNER_FILE), holder);
-      return () -> {
-        try (first) {
-          second.close();
-        }
-      };
-    } catch (IOException | RuntimeException e) {
-      first.close();
-      throw e;
-    }
-  }
-
   /** Reads and checks the identity file; returns null if the directory is new. */
   private static @Nullable SharedLogManifest readManifest(
       Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
@@ -198,11 +181,23 @@ public final class SharedLog implements AutoCloseable {
         identities.fence(copy.high(), reason, commitWriter);
       } finally {
         // Running replicas must stop even if the fence could not be written.
-        opened().forEach(storage -> storage.onFenced(copy, reason));
+        stopFencedReplicas(copy, reason);
       }
     } finally {
       fenceLock.writeLock().unlock();
     }
+  }
+
+  /** Blocks the writes of every affected replica before any listener runs. */
+  private void stopFencedReplicas(Incarnation copy, String reason) {
+    IOException cause = new StorageException("the host directory is fenced: " + reason);
+    List<SharedGroupStorage> toNotify = new ArrayList<>();
+    for (SharedGroupStorage storage : opened()) {
+      if (storage.markFenced(copy, reason, cause)) {
+        toNotify.add(storage);
+      }
+    }
+    toNotify.forEach(storage -> storage.failed(cause));
   }
 
   /** Returns the IDs of all stored groups, open or not. */
@@ -212,7 +207,17 @@ public final class SharedLog implements AutoCloseable {
 
   /** Returns the storage provider for a group, which need not exist yet. */
   public StorageProvider storageProvider(GroupId group) {
-    return new SharedStorageProvider(this, group);
+    return new SharedStorageProvider(this, group, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Makes a shared log's provider refuse a group whose snapshot or bootstrap record needs a higher
+   * application level. Returns any other provider unchanged.
+   */
+  public static StorageProvider withApplicationLevel(StorageProvider provider, int level) {
+    return provider instanceof SharedStorageProvider shared
+        ? new SharedStorageProvider(shared.directory(), shared.group(), level)
+        : provider;
   }
 
   /** Returns whether the provider is backed by a shared log. */

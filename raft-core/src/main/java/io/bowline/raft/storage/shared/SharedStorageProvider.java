@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Creates or opens one group's storage in a host directory. */
-record SharedStorageProvider(SharedLog directory, GroupId group) implements StorageProvider {
+record SharedStorageProvider(SharedLog directory, GroupId group, int applicationLevel)
+    implements StorageProvider {
   /** Creates or looks up the group's log index. */
   private interface IndexSupplier {
     GroupLogIndex open() throws StorageException;
@@ -99,19 +100,25 @@ record SharedStorageProvider(SharedLog directory, GroupId group) implements Stor
     Identity.requireSame(toString(), "group", group.value(), id.value());
     Identity.requireSame(toString(), "node", manifest.node().value(), node.value());
     directory.acquire(group);
+    boolean opened = false;
     directory.fenceLock.readLock().lock();
     try {
       GroupLogIndex log = opening.open();
       Identity identity = identity(log);
       identity.requireNotFenced(toString());
-      SharedGroupStorage storage = new SharedGroupStorage(directory, identity, log);
+      SharedGroupStorage storage =
+          new SharedGroupStorage(
+              directory, identity, log, new LevelCheck(toString(), applicationLevel));
       directory.opened(group, storage);
+      opened = true;
       return storage;
     } catch (IOException e) {
-      directory.release(group);
       throw StorageException.of(this + " cannot be opened", e);
     } finally {
       directory.fenceLock.readLock().unlock();
+      if (!opened) {
+        directory.release(group);
+      }
     }
   }
 

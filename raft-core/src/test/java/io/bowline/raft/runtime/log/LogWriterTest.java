@@ -37,14 +37,17 @@ class LogWriterTest {
   private LogWriter writer = writer();
 
   private LogWriter writer() {
-    return new LogWriter(
-        storage(),
-        environment(),
-        executor::add,
-        IDLE,
-        RecordedMetrics.reportingTo(new RecordedMetrics()),
-        new Recorder(),
-        (reason, cause) -> events.add("crashed " + cause));
+    LogWriter created =
+        new LogWriter(
+            storage(),
+            environment(),
+            executor::add,
+            IDLE,
+            RecordedMetrics.reportingTo(new RecordedMetrics()),
+            new Recorder(),
+            (reason, cause) -> events.add("crashed " + cause));
+    created.watchDiskSpace();
+    return created;
   }
 
   @AfterEach

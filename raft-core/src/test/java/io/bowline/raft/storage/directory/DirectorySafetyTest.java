@@ -92,7 +92,10 @@ class DirectorySafetyTest {
       assertThat(out.readLine()).startsWith("open ");
       assertThatThrownBy(this::resume).hasMessageContaining("is held by node n1");
       for (List<String> removed :
-          List.of(List.of("LOCK"), List.of("LOCK", "ballot"), List.of("LOCK", "ballot.copy"))) {
+          List.of(
+              List.of("LOCK", "owner"),
+              List.of("LOCK", "owner", "ballot"),
+              List.of("LOCK", "owner", "ballot.copy"))) {
         Path away = Files.createDirectories(temp.resolve("away"));
         for (String name : removed) {
           Files.move(directory.resolve(name), away.resolve(name));

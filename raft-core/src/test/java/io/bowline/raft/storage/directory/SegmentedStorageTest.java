@@ -3,7 +3,11 @@ package io.bowline.raft.storage.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
@@ -21,7 +25,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +72,38 @@ class SegmentedStorageTest {
     List<@Nullable IOException> results = new ArrayList<>();
     storage.saveBallot(new Ballot(term, StorageFixture.SELF), results::add);
     assertThat(results).containsExactly((IOException) null);
+  }
+
+  @Test
+  void uncheckedExceptionDuringBootstrapClosesTheLog() {
+    Set<DiskFile> openFiles = new HashSet<>();
+    var broken =
+        new ForwardingDisk(new CrashDisk()) {
+          @Override
+          public void syncDirectory(Path path) throws IOException {
+            if (exists(StorageFixture.IDENTITY)) {
+              assertThat(openFiles).isNotEmpty();
+              throw new IllegalStateException("broken disk");
+            }
+            super.syncDirectory(path);
+          }
+
+          @Override
+          protected DiskFile wrap(DiskFile file) {
+            openFiles.add(file);
+            return new ForwardingDiskFile(file) {
+              @Override
+              public void close() throws IOException {
+                openFiles.remove(file);
+                super.close();
+              }
+            };
+          }
+        };
+
+    assertThatThrownBy(() -> StorageFixture.bootstrap(broken, StorageFixture.SMALL))
+        .hasMessage("broken disk");
+    assertThat(openFiles).isEmpty();
   }
 
   @Test

@@ -39,6 +39,24 @@ class HostFenceTest extends SharedLogTestBase {
     }
   }
 
+  @Test
+  void allReplicasAreFencedBeforeAnyListenerRunsOrThrows() throws IOException {
+    SharedLog log = open(temp);
+    List<RaftStorage> running = List.of(createReplica(log, B), createReplica(log, C));
+    List<Boolean> allFenced = new ArrayList<>();
+    for (RaftStorage storage : running) {
+      storage.onFailure(
+          cause -> {
+            allFenced.add(running.stream().allMatch(one -> one.identity().fenced()));
+            throw new IllegalStateException("broken listener");
+          });
+    }
+
+    createReplica(log, A).fence("restored copy");
+
+    assertThat(allFenced).containsExactly(true, true);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void replacementDoesNotInheritTheFencedPrefix(boolean restart) throws IOException {

@@ -195,7 +195,7 @@ class LogCommandTest {
   private void copy(Path target) throws IOException {
     try (Stream<Path> files = Files.walk(temp)) {
       for (Path file : files.toList()) {
-        if (!file.endsWith("LOCK")) {
+        if (!file.endsWith("LOCK") && !file.endsWith("owner")) {
           Files.copy(file, target.resolve(temp.relativize(file).toString()));
         }
       }

@@ -127,6 +127,29 @@ class ReplicaLifecycleTest {
   }
 
   @Test
+  void lateDestroyIsRefusedAfterAJoinThatChangedNothing() {
+    succeeds(join());
+    var late = stalled.start(this::destroy);
+    simulation.run(Duration.ofSeconds(3));
+    succeeds(join());
+    stalled.release();
+
+    assertThat(problem(late)).startsWith("stale request");
+    assertThat(target.hasReplica()).isTrue();
+  }
+
+  @Test
+  void lateJoinIsRefusedAfterADestroyThatChangedNothing() {
+    var late = stalled.start(this::join);
+    simulation.run(Duration.ofSeconds(3));
+    succeeds(destroy());
+    stalled.release();
+
+    assertThat(problem(late)).startsWith("stale request");
+    assertThat(target.hasReplica()).isFalse();
+  }
+
+  @Test
   void replayedMessagesChangeNothing() {
     List<HostMessage> joinMessages = messagesOf(this::join);
     List<HostMessage> destroyMessages = messagesOf(this::destroy);

@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.GroupFactory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
@@ -28,8 +29,8 @@ import java.util.stream.IntStream;
 
 /**
  * A server process with many groups: {@code NUMBER DIRECTORY GROUPS shared|own balanced|left
- * ADDRESS...}. With {@code own}, each group has its own log and fsyncs; {@code left} disables
- * leader balancing.
+ * bootstrap|resume ADDRESS...}. With {@code own}, each group has its own log and fsyncs; {@code
+ * left} disables leader balancing.
  */
 final class GroupsNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
@@ -49,7 +50,7 @@ final class GroupsNode {
   }
 
   public static void main(String[] args) throws Exception {
-    List<String> addresses = List.of(args).subList(5, args.length);
+    List<String> addresses = List.of(args).subList(6, args.length);
     Member[] members =
         IntStream.range(0, addresses.size())
             .mapToObj(i -> Member.voter(NodeId.of("n" + (i + 1)), addresses.get(i)))
@@ -67,25 +68,32 @@ final class GroupsNode {
       Map<GroupId, Membership> groups = new TreeMap<>();
       IntStream.range(0, Integer.parseInt(args[2]))
           .forEach(number -> groups.put(group(number), Membership.of(members)));
-      node.open(Path.of(args[1]), groups, args[3].equals("shared"));
+      node.open(Path.of(args[1]), groups, args[3].equals("shared"), args[5].equals("resume"));
       ParentLink.serve(node::handleCommand);
     }
   }
 
-  private void open(Path data, Map<GroupId, Membership> groups, boolean isShared)
+  private void open(Path data, Map<GroupId, Membership> groups, boolean isShared, boolean resume)
       throws RaftException {
     if (isShared) {
+      GroupFactory factory = (on, group) -> groupBuilder(group);
+      StorageOptions options = StorageOptions.defaults();
+      var opening =
+          resume
+              ? host.resumeDirectory(data, options, factory).resumeAll(count -> {})
+              : host.directory(data, options, factory).bootstrapOrResumeAll(groups, count -> {});
       var unused =
-          host.directory(data, StorageOptions.defaults(), (on, group) -> groupBuilder(group))
-              .bootstrapOrResumeAll(groups, count -> {})
-              .thenAccept(
-                  outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
+          opening.thenAccept(
+              outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
     }
     for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
-      groupBuilder(group.getKey())
-          .directory(data.resolve(group.getKey().value()))
-          .bootstrapOrResume(group.getValue());
+      var builder = groupBuilder(group.getKey()).directory(data.resolve(group.getKey().value()));
+      if (resume) {
+        builder.resume();
+      } else {
+        builder.bootstrapOrResume(group.getValue());
+      }
     }
   }
 

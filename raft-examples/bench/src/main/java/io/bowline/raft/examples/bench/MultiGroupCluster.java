@@ -47,7 +47,8 @@ final class MultiGroupCluster implements AutoCloseable {
                           cluster.data(number).toString(),
                           "" + groups,
                           isShared ? "shared" : "own",
-                          isBalanced ? "balanced" : "left"));
+                          isBalanced ? "balanced" : "left",
+                          cluster.wasStarted(number) ? "resume" : "bootstrap"));
               arguments.addAll(cluster.addresses());
               return LocalCluster.java(
                   Stream.concat(Stream.of("-Xmx1g"), jvm.stream()).toList(),

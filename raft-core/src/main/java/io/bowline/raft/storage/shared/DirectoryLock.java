@@ -1,0 +1,33 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Locks a data directory with two files, so that deleting one admits no second writer. */
+public final class DirectoryLock {
+  /** The lock file that every release uses. */
+  public static final String LOCK = "LOCK";
+
+  /** The second lock file, which older releases ignore. */
+  public static final String OWNER = "owner";
+
+  private DirectoryLock() {}
+
+  /** Takes both locks or neither. Closing the result releases them. */
+  public static Closeable acquire(Disk disk, Path directory, String holder) throws IOException {
+    Closeable first = disk.lock(directory.resolve(LOCK), holder);
+    try {
+      Closeable second = disk.lock(directory.resolve(OWNER), holder);
+      return () -> {
+        try (first) {
+          second.close();
+        }
+      };
+    } catch (IOException | RuntimeException e) {
+      first.close();
+      throw e;
+    }
+  }
+}
