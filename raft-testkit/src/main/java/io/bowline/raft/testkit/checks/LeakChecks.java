@@ -24,6 +24,9 @@ public record LeakChecks(
   private static final int ELEMENTS_PER_PEER = 8;
   private static final long BASE_BYTES = 64 << 10;
 
+  /** The term index keeps two longs per term, in arrays that double in size. */
+  private static final long BYTES_PER_TERM = 32;
+
   /**
    * Allowed size of a log's write buffer, which grows with the amount of data written per fsync.
    */
