@@ -67,7 +67,8 @@ public final class FileDisk implements Disk {
       }
       syncDirectory(parent);
     } else if (Files.isReadable(parent)) {
-      syncDirectory(parent); // the process that created it may have crashed before this fsync
+      // The directory exists, but its creator may have crashed before making it durable.
+      syncDirectory(parent);
     }
   }
 
@@ -115,7 +116,8 @@ public final class FileDisk implements Disk {
    * Opens a file without following links. New files are owner-only, because they hold user data.
    */
   static FileChannel channel(Path file, OpenOption... options) throws IOException {
-    requireNoLink(file); // only for a clear message; NOFOLLOW_LINKS enforces the rule
+    // NOFOLLOW_LINKS also rejects links, but this check gives a clearer error.
+    requireNoLink(file);
     Set<OpenOption> all = new HashSet<>(List.of(options));
     all.add(LinkOption.NOFOLLOW_LINKS);
     return OpenRetry.open(

@@ -175,7 +175,7 @@ public record Member(
     return id.equals(peer.id()) && peer.incarnation().equals(incarnation);
   }
 
-  /** Returns a copy with the given incarnation. */
+  /** Returns a copy with the given incarnation (the ID of the member's data directory). */
   public Member named(Incarnation newIncarnation) {
     return new Member(
         id, newIncarnation, address, role, priority, featureLevel, applicationLevel, attributes);

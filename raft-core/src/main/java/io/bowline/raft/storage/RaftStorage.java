@@ -41,7 +41,10 @@ public interface RaftStorage extends AutoCloseable {
    */
   void saveFounding(Founding next) throws StorageException;
 
-  /** Returns the latest boot ID of each peer passed to {@link #remember} (identity 11). */
+  /**
+   * Returns the latest boot ID (start counter and nonce) of each peer passed to {@link #remember}.
+   * The handshake uses them to detect a peer restored from an old copy (identity 11).
+   */
   Map<Incarnation, StartPair> remembered();
 
   /**

@@ -31,7 +31,10 @@ final class DirectoryCreator {
   private final String command;
   private final List<Path> subdirectories;
 
-  /** Stored in the identity and compared by later releases, so the text must not change. */
+  /**
+   * The reason that blocks startup while the directory is incomplete. It is stored in the identity
+   * file and compared by later releases, so the text must not change.
+   */
   private final String fence;
 
   DirectoryCreator(Disk disk, Path directory, String command) {
@@ -47,7 +50,8 @@ final class DirectoryCreator {
   /** Runs the writer under the directory lock, and removes its files if it fails. */
   @SuppressWarnings("try") // the lock is held but never referenced
   <T> T create(ContentWriter<T> writer) throws IOException {
-    requireEmpty(); // before the lock file is created
+    // Check before locking too, so that a refused directory does not get a lock file.
+    requireEmpty();
     disk.createDirectories(directory);
     // Only LOCK: after a failure, an older release would not restore next to a leftover owner file.
     try (Closeable lock = disk.lock(directory.resolve(DirectoryLock.LOCK), command)) {
@@ -59,7 +63,8 @@ final class DirectoryCreator {
         try {
           clear();
         } catch (IOException cleanupFailure) {
-          e.addSuppressed(cleanupFailure); // the directory is either fenced or complete
+          // A failed cleanup is safe: the directory is either complete or marked as unusable.
+          e.addSuppressed(cleanupFailure);
         }
         throw e;
       }
@@ -105,7 +110,10 @@ final class DirectoryCreator {
     }
   }
 
-  /** Fences the identity first and deletes it last, because it identifies the other files. */
+  /**
+   * Deletes the directory's data. The identity file is fenced first, so that no node starts on the
+   * remains, and deleted last, so that a retry recognizes them.
+   */
   private void clear() throws IOException {
     Identity found = readIdentity();
     if (found != null && !found.fenced()) {

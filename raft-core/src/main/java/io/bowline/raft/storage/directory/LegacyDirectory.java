@@ -106,7 +106,7 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
   }
 
   private static Membership decodeMembership(ByteBuffer in) {
-    in.getShort(); // format, always 1
+    in.getShort(); // Skip the format field, which is always 1.
     int count = in.getShort();
     GroupSettings settings =
         new GroupSettings(in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getInt());

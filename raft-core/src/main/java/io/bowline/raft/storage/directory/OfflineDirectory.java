@@ -92,8 +92,8 @@ final class OfflineDirectory implements Closeable {
   }
 
   /**
-   * Installs the new identity, fenced until {@link #end}, with this term and vote and no known
-   * peers.
+   * Writes the new identity, the term and vote, and an empty peers file. The identity stays fenced,
+   * so that no node can start, until {@link #end}.
    */
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
     replaceIdentity(
@@ -104,7 +104,10 @@ final class OfflineDirectory implements Closeable {
     disk.syncDirectory(path);
   }
 
-  /** Removes the fence. All other changes must already be durable. */
+  /**
+   * Lets nodes start on the directory again by removing the fence that {@link #begin} set. All
+   * other changes must already be durable.
+   */
   void end(Identity next) throws IOException {
     replaceIdentity(disk, path, next.unfenced());
   }

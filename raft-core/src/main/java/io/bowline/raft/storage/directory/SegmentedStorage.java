@@ -364,7 +364,8 @@ public final class SegmentedStorage implements StorageProvider {
       SnapshotFiles snapshots,
       RandomGenerator random)
       throws IOException {
-    TermVoteFile ballot = TermVoteFile.open(disk, directory, slots); // also locks the files
+    // Opening also locks the term and vote files against other processes.
+    TermVoteFile ballot = TermVoteFile.open(disk, directory, slots);
     boolean opened = false;
     try {
       Path next = directory.resolve(IdentityFile.TEMP_NAME);
@@ -374,7 +375,8 @@ public final class SegmentedStorage implements StorageProvider {
       ballot.saveBlocking(
           slots.newest().ballot(),
           LogRecoveryHints.forIntactLog(files.lastBlock(), before.commit()));
-      snapshots.settle(); // before deleting any segment that a snapshot covers
+      // Make the snapshots durable before reopening the log deletes the segments that they cover.
+      snapshots.settle();
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
       DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
@@ -400,7 +402,8 @@ public final class SegmentedStorage implements StorageProvider {
     boolean succeeded = false;
     try {
       SnapshotMeta newest = snapshots.newest();
-      if (newest != null && !log.contains(newest.last())) { // durability D-i
+      // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+      if (newest != null && !log.contains(newest.last())) {
         log.resetAfter(newest.last(), newest.replicatedTime());
       }
       succeeded = true;

@@ -42,7 +42,10 @@ final class SharedGroupStorage implements RaftStorage {
   private final Ballot recoveredBallot;
   private final LogShape shape;
 
-  /** Set when this replica is fenced or closed. Other groups are unaffected. */
+  /**
+   * Rejects this replica's writes once it is closed or fenced as a restored copy. Other groups are
+   * unaffected.
+   */
   private final Poison poison = new Poison();
 
   private volatile Identity identity;
@@ -93,7 +96,8 @@ final class SharedGroupStorage implements RaftStorage {
               + StorageException.COPIES);
     }
     snapshots.settle();
-    if (newest != null && !log.contains(newest.last())) { // durability D-i
+    // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+    if (newest != null && !log.contains(newest.last())) {
       writer.writeBlocking(reset(newest, any -> {}));
     } else if (writer.isWriting(owner)) {
       writer.writeBlocking(new PendingWrite(owner, 0, block -> {}, true, any -> {}));
@@ -217,7 +221,8 @@ final class SharedGroupStorage implements RaftStorage {
     long bytes = 0;
     for (EntryBatch batch : batches) {
       bytes += RecordKind.HEADER_BYTES + batch.byteLength();
-      if (batch.last().term() > durableTerm && writer.failure() == null) { // durability O2
+      // A term must be durable before any entry of that term is written (durability O2).
+      if (batch.last().term() > durableTerm && writer.failure() == null) {
         throw new IllegalArgumentException(
             "cannot append "
                 + batch
@@ -279,7 +284,10 @@ final class SharedGroupStorage implements RaftStorage {
     return new PendingWrite(owner, 2 * RecordKind.HEADER_BYTES + begin.length, records, true, done);
   }
 
-  /** Does not wait for the write. The entries stay on disk until a later block is durable. */
+  /**
+   * Queues a record that moves the start of the log, without waiting for the write. The dropped
+   * entries stay on disk until a later block is durable.
+   */
   @Override
   public void compact(long upTo) {
     EntryId before = log.compactable(upTo);
@@ -310,7 +318,8 @@ final class SharedGroupStorage implements RaftStorage {
         return read(extents, maxBytes);
       } catch (IOException e) {
         List<EntryExtent> now = log.extentsFrom(firstIndex, maxBytes);
-        if (now.equals(extents)) { // otherwise the cleaner moved them, so retry
+        // Retry only if the segment cleaner moved the entries during the read.
+        if (now.equals(extents)) {
           throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
         }
         extents = now;

@@ -57,8 +57,9 @@ public final class SharedLog implements AutoCloseable {
   final ReplicaIdentities identities;
 
   /**
-   * Held exclusively to fence the directory, and shared to open a replica or change its identity,
-   * so that no replica misses a fence or overwrites it.
+   * Held exclusively to fence the directory (mark its replicas as unusable copies). Held in shared
+   * mode to open a replica or change its identity, so that no replica misses the mark or overwrites
+   * it.
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
@@ -173,7 +174,10 @@ public final class SharedLog implements AutoCloseable {
     return found;
   }
 
-  /** Fences {@code copy} and every replica that was copied with it, whether open or not. */
+  /**
+   * Marks the replica {@code copy}, which was restored from an old copy of this directory, as
+   * unusable. Does the same for every replica restored with it, whether open or not.
+   */
   void fence(Incarnation copy, String reason) throws StorageException {
     fenceLock.writeLock().lock();
     try {

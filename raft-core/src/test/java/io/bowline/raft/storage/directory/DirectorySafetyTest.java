@@ -116,7 +116,8 @@ class DirectorySafetyTest {
     } finally {
       holder.destroyForcibly().waitFor();
     }
-    resume().close(); // the locks were released when the process died
+    // Opening now succeeds, because the locks were released when their holder died.
+    resume().close();
   }
 
   @Test
