@@ -354,8 +354,9 @@ final class TargetMembership {
   }
 
   /**
-   * Raises a level if every member supports it. The check uses current handshakes, because a member
-   * may have changed version since its levels were stored.
+   * Raises the group's feature or application level (its compatibility version) if every member
+   * supports the new one. The check uses current handshakes, because a member may have changed
+   * version since its levels were stored.
    */
   private void raiseLevels(GroupSettings next) {
     if (next.featureLevel() < settings.featureLevel()

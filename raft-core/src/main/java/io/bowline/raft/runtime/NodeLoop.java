@@ -94,7 +94,10 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /** Any thread. Runs an idle loop on the calling thread, if the environment allows that. */
+  /**
+   * Wakes the loop and, if it is idle and the environment allows, runs it on the calling thread.
+   * Thread-safe.
+   */
   void wakeInline() {
     if (environment.allowsInlineExecution()) {
       wakeOnCallingThread();
@@ -175,8 +178,8 @@ final class NodeLoop extends Actor {
       payload = new InputPayload.Chunk(chunk);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       if (heartbeat.leaseNanos() > 0) {
-        // A lease grant must not start before the heartbeat was sent, which may have been after
-        // this iteration began (protocol 31).
+        // Read the clock again: a lease granted to the leader must not start before its heartbeat
+        // was sent, which may have been after this iteration began (protocol 31).
         now = environment.nanoTime();
       }
       core.reportAppliedIndex(now);
@@ -215,7 +218,9 @@ final class NodeLoop extends Actor {
     if (reads.hasUnsubmitted()) {
       Refusal refusal = notRunning();
       if (refusal == null) {
-        now = environment.nanoTime(); // leases and staleness need a time after the reads arrived
+        // Read the clock again: lease and staleness checks are safe only with a time taken after
+        // the reads arrived.
+        now = environment.nanoTime();
         reads.submit(now, this::stepRead);
       } else {
         reads.refuseUnsubmitted(refusal);
@@ -276,7 +281,10 @@ final class NodeLoop extends Actor {
 
   // ---- shutdown
 
-  /** A failed write leaves the log's content unknown until a restart reads it (durability D-e). */
+  /**
+   * Halts the node, because a failed write leaves the log's content unknown until a restart reads
+   * it (durability D-e).
+   */
   private void haltAfterFailedWrite(IOException cause) {
     lifecycle.halt(
         "a write to the log failed ("
@@ -295,7 +303,10 @@ final class NodeLoop extends Actor {
         cause);
   }
 
-  /** Any thread, once. Runs the shutdown task on the Raft stage, ahead of every queued item. */
+  /**
+   * Runs the shutdown task on the Raft stage, ahead of every queued item. Call it once, from any
+   * thread.
+   */
   void requestShutdown(Runnable task) {
     shutdown = task;
     wake();

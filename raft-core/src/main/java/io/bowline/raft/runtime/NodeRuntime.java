@@ -112,7 +112,7 @@ public final class NodeRuntime {
   /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
   private final @Nullable SnapshotMeta committedAtStart;
 
-  /** The last ticket given to a batch of proposals or reads. Owned by the Raft stage. */
+  /** The last request ID given to a batch of proposals or reads. Owned by the Raft stage. */
   private long lastTicket;
 
   /**
@@ -133,7 +133,7 @@ public final class NodeRuntime {
     Membership initial = initialMembership(storage.identity());
     boolean tracing = setup.tracer() != null;
 
-    // Reporting.
+    // Create the components that report events and status.
     this.observer =
         new NodeObserver(
             group,
@@ -167,7 +167,7 @@ public final class NodeRuntime {
         new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
     this.snapshotThrottle = new SnapshotThrottle(environment, config.snapshotBytesPerSecond());
 
-    // Log stage.
+    // Create the log stage, which writes to disk.
     this.writer =
         new LogWriter(
             storage,
@@ -178,7 +178,7 @@ public final class NodeRuntime {
             mailbox,
             this::halt);
 
-    // Apply stage.
+    // Create the apply stage, which runs the state machine.
     this.state =
         new ReplicatedState(
             environment,
@@ -209,8 +209,8 @@ public final class NodeRuntime {
             this::halt);
     this.committedAtStart = state.committedAtStartup(storage);
 
-    // Raft stage: requests. The core refuses proposals and reads with the same effect, so both
-    // draw their tickets from one sequence.
+    // Create the request trackers. The core refuses proposals and reads with the same effect, so
+    // both draw their tickets (request IDs) from one sequence.
     LongSupplier tickets = () -> ++lastTicket;
     CompletionBatch outcomes = new CompletionBatch(admission);
     DeadlineTimer deadlines =
@@ -224,7 +224,7 @@ public final class NodeRuntime {
         new AdminRequests(
             environment, request -> mailbox.put(new Mailbox.Admin(request)), mailbox::post);
 
-    // Raft stage: health, lifecycle and handshakes.
+    // Create the components for health, lifecycle and handshakes.
     this.health =
         new HealthMonitor(
             setup.core().electionTimeoutNanos(),
@@ -276,7 +276,7 @@ public final class NodeRuntime {
             lifecycle,
             observer);
 
-    // Raft stage: effects and the loop.
+    // Create the components that execute the core's effects, and the event loop.
     this.transfer =
         new SnapshotTransfer(
             self,
@@ -476,14 +476,20 @@ public final class NodeRuntime {
 
   // ---- actions that involve more than one stage
 
-  /** Apply stage. Wakes the Raft stage only if it is waiting for the apply index to advance. */
+  /**
+   * Called by the apply stage after progress. Wakes the Raft stage only if it is waiting for the
+   * applied index to advance.
+   */
   private void onApplied() {
     if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
       loop.wake();
     }
   }
 
-  /** Apply stage. Only a peer can replace lost state, so a sole member halts (durability P6). */
+  /**
+   * Called by the apply stage when the state machine can no longer be rebuilt locally, or can be
+   * again. Only a peer can replace lost state, so a sole member halts (durability P6).
+   */
   private void onStateLost(boolean lost) {
     mailbox.post(new Input.StateLost(lost));
     if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
@@ -554,7 +560,10 @@ public final class NodeRuntime {
     return peers.membership();
   }
 
-  /** The group's application level as of the last applied entry. */
+  /**
+   * The application level (the version of the user's commands that the group has enabled) as of the
+   * last applied entry.
+   */
   public int applicationLevel() {
     return levels.application();
   }
@@ -574,7 +583,10 @@ public final class NodeRuntime {
     return storage.bytesFrom(index);
   }
 
-  /** Events, and the status that the core does not track. */
+  /**
+   * The source of this node's events, and of status that the core does not track, such as health
+   * and free disk space.
+   */
   public NodeObserver observer() {
     return observer;
   }
@@ -676,7 +688,10 @@ public final class NodeRuntime {
     lifecycle.halt(reason, cause);
   }
 
-  /** Raft stage, once. The log is closed even if an earlier step throws. */
+  /**
+   * Stops all stages, and closes the log even if an earlier step throws. Runs once, on the Raft
+   * stage.
+   */
   private void stopStages(NodeLifecycle.StopReason reason) {
     try {
       handshake.stop();

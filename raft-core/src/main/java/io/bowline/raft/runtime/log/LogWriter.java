@@ -124,7 +124,11 @@ public final class LogWriter extends Actor {
     storage.onFailure(this::onSharedStorageFailed);
   }
 
-  /** Any thread. A fence is reported as such, because repairing the disk would not help. */
+  /**
+   * Handles a failure of the log that several groups share, on any thread. If the directory was
+   * fenced (marked as permanently unusable), halts with that reason instead of a write error,
+   * because repairing the disk would not help.
+   */
   private void onSharedStorageFailed(IOException cause) {
     String fence = storage.identity().fence();
     if (fence == null) {
@@ -180,8 +184,8 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * Sets the commit index hint for the next block header. It must be locally durable (durability
-   * O5).
+   * Sets the commit index to record with the next log write, as a hint for recovery. It must be
+   * locally durable (durability O5).
    */
   public void setCommitIndex(long index) {
     commitIndex = index;
