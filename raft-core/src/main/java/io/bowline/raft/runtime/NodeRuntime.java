@@ -417,9 +417,16 @@ public final class NodeRuntime {
   /** Why the node accepts no requests at all, or null if it accepts them. */
   private @Nullable Refusal unavailable() {
     Refusal refusal = lifecycle.refusal();
-    return refusal != null || bootstrapId() != null
-        ? refusal
-        : new Refusal.NotFounded(bootstrapStatus().text());
+    return refusal != null || bootstrapId() != null ? refusal : notBootstrapped(bootstrapStatus());
+  }
+
+  /**
+   * Returns the refusal for a request that found no {@link #bootstrapId}. The status can already be
+   * complete, because it is published before the core starts.
+   */
+  public static Refusal notBootstrapped(FoundingStatus status) {
+    return new Refusal.NotFounded(
+        status.state() == Founding.State.COMPLETE ? "the node is still starting" : status.text());
   }
 
   private @Nullable Refusal afterOffer(
