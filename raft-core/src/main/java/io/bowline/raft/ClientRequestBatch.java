@@ -62,7 +62,8 @@ final class ClientRequestBatch<C, R> {
 
   /**
    * Answers client handshakes and executes the other requests. A request is refused unless an
-   * earlier handshake on its connection confirmed the group's current bootstrap ID.
+   * earlier handshake on its connection confirmed the group's current bootstrap ID, which
+   * distinguishes this group from an earlier one with the same name.
    */
   void process(List<ClientRequest> batch, Greetings greetings) {
     FoundingId bootstrapId = runtime.bootstrapId();
@@ -92,7 +93,9 @@ final class ClientRequestBatch<C, R> {
                 : new Refusal.OtherFounding(confirmedId, bootstrapId));
       }
     }
-    execute(accepted, greetings.name()); // even if empty, to warm up this code before a failover
+    // Call this even with no requests, so that its classes are loaded before a failover needs
+    // them.
+    execute(accepted, greetings.name());
   }
 
   private void handleHandshake(

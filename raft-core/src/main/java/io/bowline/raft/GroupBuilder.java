@@ -381,7 +381,7 @@ public final class GroupBuilder<C, R> {
             environment.log(GroupBuilder.class));
       }
       return node;
-    } catch (RuntimeException | Error e) { // release everything that was opened
+    } catch (RuntimeException | Error e) { // startup failed, so close the node or its storage
       if (node != null) {
         var unused = node.beginClose(Duration.ZERO);
       }

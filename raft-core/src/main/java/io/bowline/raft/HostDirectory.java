@@ -212,7 +212,10 @@ public final class HostDirectory {
     return groups().contains(group);
   }
 
-  /** The incarnation of the group's replica, or null if this directory has none. Does no I/O. */
+  /**
+   * Returns the incarnation (the unique storage ID) of the group's replica, or null if this
+   * directory has no such replica. Does no I/O.
+   */
   @Nullable Incarnation incarnation(GroupId group) {
     try {
       return place(group).owner().incarnation();

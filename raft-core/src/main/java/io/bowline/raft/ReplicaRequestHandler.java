@@ -124,7 +124,8 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
   private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
     boolean destroys = guarded.request() instanceof HostMessage.DestroyReplica;
     if (isNoOp(guarded.request(), current)) {
-      // The request creates and erases nothing. It may be a retry after a lost answer.
+      // The replica is already in the requested state, so the request is harmless even if it is
+      // stale. It may be a retry after a lost answer.
       return null;
     }
     Verdict verdict = guard.check(guarded);
@@ -139,8 +140,9 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
     if (verdict == Verdict.CHANGED || namesAnother) {
       return "stale request: the host " + change;
     }
-    // A host that has never destroyed a replica has none to revive, so a create may wait for it to
-    // start.
+    // If staleness cannot be determined, refuse. The exception is a create on a host that has
+    // never destroyed a replica: it cannot bring back a destroyed one, so it is safe even if it
+    // was sent before the host started.
     if (verdict == Verdict.UNKNOWN
         && (destroys || directories.stream().anyMatch(HostDirectory::hasEverDestroyed))) {
       return "stale request: the host has restarted or changed many groups, and may have " + change;

@@ -29,7 +29,10 @@ final class SendQueue {
   /** Queries that any member can serve. They need not wait until the leader is found. */
   private final ArrayDeque<PendingCall> anyMemberQueries = new ArrayDeque<>();
 
-  /** Commands without a sequence number, waiting for a session or for capacity in its window. */
+  /**
+   * Commands without a sequence number. They wait for a session to open, or for its oldest
+   * unanswered command to complete.
+   */
   private final ArrayDeque<PendingCall> unsequenced = new ArrayDeque<>();
 
   /** The batch that is being put together. */
@@ -140,9 +143,10 @@ final class SendQueue {
       if (call == null) {
         break;
       }
+      // Skip a command that is moving to a new session, because it is also in the unsequenced
+      // queue and will be sent from there.
       boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
-      if (!call.isCompleted()
-          && !renumbered) { // a renumbered command is also queued as unsequenced
+      if (!call.isCompleted() && !renumbered) {
         sending.add(call);
         bytes += call.payload.length();
       }

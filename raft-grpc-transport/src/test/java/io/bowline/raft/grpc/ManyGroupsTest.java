@@ -214,7 +214,8 @@ class ManyGroupsTest {
   }
 
   private void assertGroupsDoNotLeak(int groups) throws Exception {
-    Map<String, Long> baseline = LiveResourceCounts.of(GROUP_CLASSES); // Left by other tests.
+    // Exclude objects that other tests left behind.
+    Map<String, Long> baseline = LiveResourceCounts.of(GROUP_CLASSES);
     runGroupLifecycle(GroupId.of("first")); // Warm up the resources that hosts create only once.
     int threads = LiveResourceCounts.threads();
     long files = LiveResourceCounts.files();
@@ -230,7 +231,7 @@ class ManyGroupsTest {
     assertThat(LiveResourceCounts.filesUnder(directory)).isZero();
     assertThat(LiveResourceCounts.files()).isLessThanOrEqualTo(files + 8);
     assertThat(LiveResourceCounts.threads())
-        .isLessThanOrEqualTo(threads + 16); // Stage pools may grow.
+        .isLessThanOrEqualTo(threads + 16); // The hosts' thread pools may grow a little.
     assertNoHealthEntry("g0");
   }
 
