@@ -68,7 +68,7 @@ final class ClientRequestBatch<C, R> {
   void process(List<ClientRequest> batch, Greetings greetings) {
     FoundingId bootstrapId = runtime.bootstrapId();
     if (bootstrapId == null) {
-      Refusal notYet = new Refusal.NotFounded(runtime.bootstrapStatus().text());
+      Refusal notYet = NodeRuntime.notBootstrapped(runtime.bootstrapStatus());
       batch.forEach(request -> refuse(request.id(), notYet));
       return;
     }
