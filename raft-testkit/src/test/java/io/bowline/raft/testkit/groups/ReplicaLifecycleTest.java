@@ -55,7 +55,10 @@ class ReplicaLifecycleTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final NodeId TARGET = Names.id(1);
 
-  /** A replica that has only joined has no bootstrap ID yet, so it matches any. */
+  /**
+   * An arbitrary bootstrap ID for destroy requests. A replica that is still waiting to be added has
+   * no such ID, so it accepts any.
+   */
   private static final FoundingId ANY_ID = new FoundingId(1, 2);
 
   private final Simulation simulation = new Simulation(1, null);

@@ -71,7 +71,8 @@ class RecordCodecTest {
             .build();
     byte[] bytes = messages.encode(new Message.AppendEntries(N1, 1, 1, EntryId.ZERO, batch, 0));
 
-    bytes[bytes.length - 10] ^= 1; // The last eight bytes are the commit index.
+    // Corrupt a byte of the entries, which end just before the eight-byte commit index.
+    bytes[bytes.length - 10] ^= 1;
 
     assertThatThrownBy(() -> messages.decode(bytes)).hasMessageContaining("checksum");
   }
