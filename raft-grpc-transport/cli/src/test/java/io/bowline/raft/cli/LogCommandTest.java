@@ -113,7 +113,10 @@ class LogCommandTest {
         .startsWith("{\"node\":\"n1\"");
   }
 
-  /** After a crash, no later block confirms that the last write was fsynced. */
+  /**
+   * The dump must include the last write before a crash, although nothing later in the log confirms
+   * that this write was fsynced.
+   */
   @Test
   void dumpAfterCrashShowsRecoveredLog() throws IOException {
     Path copy = temp.resolveSibling(temp.getFileName() + "-copy");

@@ -52,7 +52,10 @@ public final class Regression {
     return text.toString();
   }
 
-  /** {@code ELECTION_SAFETY} becomes {@code electionSafetyHolds}. */
+  /**
+   * Derives the test method's name from the failed check: {@code ELECTION_SAFETY} becomes {@code
+   * electionSafetyHolds}.
+   */
   private static String name(CampaignFailure failure) {
     StringBuilder name = new StringBuilder();
     for (String word : failure.check().toLowerCase(Locale.ROOT).split("_", -1)) {

@@ -287,7 +287,8 @@ public final class RunPicture implements RunObserver {
           arrow.from,
           arrow.to,
           arrow.type,
-          arrow.end < 0 ? "null" : JsonArrayBuilder.micros(arrow.end), // null: still in flight
+          // A message that is still in flight has no arrival time.
+          arrow.end < 0 ? "null" : JsonArrayBuilder.micros(arrow.end),
           lost == null ? "0" : JsonArrayBuilder.quote(lost),
           JsonArrayBuilder.quote(arrow.text));
     }

@@ -44,8 +44,8 @@ class LinearizabilityCheckerTest {
   }
 
   /**
-   * If hinted operations counted against the limit on consecutive unknown outcomes, the search
-   * would first try every shorter sequence.
+   * Unanswered operations with a position hint must not count against the search's limit on
+   * consecutive unanswered operations, or it would first try every shorter sequence.
    */
   @Test
   void hintedUnknownOperationsNeedFewSteps() {
@@ -55,7 +55,8 @@ class LinearizabilityCheckerTest {
       addUnknown(1, Call.of("write", "w" + i));
     }
     history.add(new Operation<>(0, Call.of("read"), "v40", 2, 3, 41));
-    addCompleted(4, 5, "v40", Call.of("read")); // Has no hint, so the search must run.
+    // This read has no position hint, which forces a search instead of the one-pass check.
+    addCompleted(4, 5, "v40", Call.of("read"));
 
     Verdict<Call, String> verdict = verdict(Models.register(""));
 
@@ -275,7 +276,9 @@ class LinearizabilityCheckerTest {
       addUnknown(i, Call.of("add", Integer.toString(1 << i)));
     }
     addUnknown(
-        20, Call.of("add", Integer.toString(-(1 << 30)))); // a negative amount disables pruning
+        // A negative amount disables the counter model's pruning, which makes the search
+        // expensive.
+        20, Call.of("add", Integer.toString(-(1 << 30))));
     addCompleted(50, 51, "-5", Call.of("get"));
     Path file = folder.resolve("kept").resolve("hard.history");
 
