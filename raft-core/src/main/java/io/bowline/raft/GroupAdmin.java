@@ -7,7 +7,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.RemoteGroupRequests;
+import io.bowline.raft.multigroup.ReplicaRequestSender;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;
@@ -35,11 +35,11 @@ import java.util.function.LongFunction;
  * RaftAdmin#within}.
  */
 public final class GroupAdmin {
-  private final RemoteGroupRequests requests;
+  private final ReplicaRequestSender requests;
   private final NodeEnvironment environment;
   private final long timeoutNanos;
 
-  GroupAdmin(RemoteGroupRequests requests, NodeEnvironment environment, Duration within) {
+  GroupAdmin(ReplicaRequestSender requests, NodeEnvironment environment, Duration within) {
     this.requests = requests;
     this.environment = environment;
     this.timeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(within), TimeUnit.DAYS.toNanos(365));

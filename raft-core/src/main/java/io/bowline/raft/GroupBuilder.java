@@ -407,11 +407,11 @@ public final class GroupBuilder<C, R> {
     NodeSetup setup =
         new NodeSetup(
             group,
-            RaftConfigConverter.toCoreConfig(
+            InternalConfigFactory.toCoreConfig(
                 config,
                 opened.identity(),
                 host.services.quiesceAfterNanos(config.electionTimeout(), usesSharedLog)),
-            RaftConfigConverter.toRuntimeConfig(config, snapshots),
+            InternalConfigFactory.toRuntimeConfig(config, snapshots),
             opened,
             host.transport(),
             environment,

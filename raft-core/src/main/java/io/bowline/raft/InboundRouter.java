@@ -9,7 +9,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.multigroup.HostMessageCodec;
-import io.bowline.raft.multigroup.HostServices;
+import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;
@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class InboundRouter implements TransportHandler {
   private final NodeId self;
   private final Map<GroupId, RaftNode<?, ?>> groups;
-  private final HostServices services;
+  private final MultiGroupServices services;
 
-  InboundRouter(NodeId self, Map<GroupId, RaftNode<?, ?>> groups, HostServices services) {
+  InboundRouter(NodeId self, Map<GroupId, RaftNode<?, ?>> groups, MultiGroupServices services) {
     this.self = self;
     this.groups = groups;
     this.services = services;

@@ -37,7 +37,7 @@ final class LocalProposal<R> extends Proposal {
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
     runtime.tracer().finishTrace(this, null);
     if (reply != null) {
-      outcome.complete(LocalOutcomes.committed(runtime, index, (R) reply));
+      outcome.complete(LocalOutcomeFactory.committed(runtime, index, (R) reply));
       return;
     }
     if (encoded == null) {
@@ -55,13 +55,13 @@ final class LocalProposal<R> extends Proposal {
                   + e));
       return;
     }
-    outcome.complete(LocalOutcomes.committed(runtime, index, decoded));
+    outcome.complete(LocalOutcomeFactory.committed(runtime, index, decoded));
   }
 
   @Override
   protected void refused(Refusal refusal) {
     runtime.tracer().finishTrace(this, refusal);
-    outcome.complete(LocalOutcomes.refused(runtime, refusal));
+    outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 
   @Override

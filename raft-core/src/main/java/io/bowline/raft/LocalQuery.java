@@ -35,7 +35,7 @@ final class LocalQuery<C, R> extends Query {
     try {
       R answer = adapter.query(query);
       return new Answer(
-          () -> outcome.complete(LocalOutcomes.committed(runtime, lastApplied, answer)), 0);
+          () -> outcome.complete(LocalOutcomeFactory.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {
       Refusal why = StateMachineAdapter.queryFailure(e);
       return new Answer(() -> refused(why), 0);
@@ -44,6 +44,6 @@ final class LocalQuery<C, R> extends Query {
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(LocalOutcomes.refused(runtime, refusal));
+    outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 }

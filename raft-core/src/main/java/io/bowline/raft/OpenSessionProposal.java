@@ -34,12 +34,12 @@ final class OpenSessionProposal<S> extends Proposal {
 
   @Override
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
-    outcome.complete(LocalOutcomes.committed(runtime, index, newSession.apply(index)));
+    outcome.complete(LocalOutcomeFactory.committed(runtime, index, newSession.apply(index)));
   }
 
   @Override
   protected void refused(Refusal refusal) {
-    outcome.complete(LocalOutcomes.refused(runtime, refusal));
+    outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 
   @Override

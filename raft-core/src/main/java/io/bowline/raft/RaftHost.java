@@ -10,7 +10,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.Tracer;
-import io.bowline.raft.multigroup.HostServices;
+import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -48,7 +48,7 @@ public final class RaftHost implements AutoCloseable {
   private final int maxMessageBytes;
   final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
-  final HostServices services;
+  final MultiGroupServices services;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
@@ -68,7 +68,7 @@ public final class RaftHost implements AutoCloseable {
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
     this.services =
-        new HostServices(
+        new MultiGroupServices(
             node,
             environment,
             transport,
@@ -423,7 +423,8 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "set a node ID that is unique in the cluster");
       problems.given("transport", transport, "set a transport, such as GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
-      HostServices.check(problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
+      MultiGroupServices.check(
+          problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
       problems.unless(
           environment == null || (callbackExecutor == null && disk == null),
           "environment=%s has its own executor and disk: do not also set "

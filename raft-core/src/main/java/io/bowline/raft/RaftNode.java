@@ -102,7 +102,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
       bytes = adapter.encodeCommand(command);
     } catch (Exception | Error thrown) {
       return CompletableFuture.completedFuture(
-          LocalOutcomes.refused(runtime, StateMachineAdapter.encodeFailure(thrown)));
+          LocalOutcomeFactory.refused(runtime, StateMachineAdapter.encodeFailure(thrown)));
     } finally {
       UserCodeGuard.clearInterrupt(interrupted); // clear any interrupt that the codec set
     }
@@ -174,7 +174,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
     StackSpaceProbe.require();
-    LocalWatch watch = new LocalWatch(runtime, index, Objects.requireNonNull(reach), deadline());
+    LocalAppliedIndexWatch watch =
+        new LocalAppliedIndexWatch(runtime, index, Objects.requireNonNull(reach), deadline());
     Refusal refusal =
         index < 0
             ? new Refusal.Invalid("index=" + index + " is negative. Use the index of an outcome")
@@ -313,7 +314,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     runtime.status(
         core ->
             status.complete(
-                new StatusAssembler(runtime, core, host.environment().nanoTime(), config)
+                new NodeStatusAssembler(runtime, core, host.environment().nanoTime(), config)
                     .status()));
     return status;
   }

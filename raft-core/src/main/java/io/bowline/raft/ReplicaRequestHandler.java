@@ -5,11 +5,11 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessageSender;
-import io.bowline.raft.multigroup.HostServices;
+import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.multigroup.OpenGroups;
-import io.bowline.raft.multigroup.RemoteGroupRequests;
 import io.bowline.raft.multigroup.ReplicaRequestGuard;
 import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.multigroup.ReplicaRequestSender;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives requests to create or destroy a replica on this host, refuses the stale ones, and passes
- * the others to a host directory. {@link RemoteGroupRequests} is the sending side.
+ * the others to a host directory. {@link ReplicaRequestSender} is the sending side.
  *
  * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
  * are one atomic step. Answers are sent outside the lock, because the transport is user code.
  */
-final class ReplicaRequestHandler implements HostServices.RequestHandler {
+final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private static final int MAX_PROBLEM_LENGTH = 2_000;
 
   private final NodeId self;
@@ -48,7 +48,7 @@ final class ReplicaRequestHandler implements HostServices.RequestHandler {
   /** Handles a request from an older release, which carries nothing that could show it is stale. */
   @Override
   public void onPlainRequest(NodeId from, HostMessage.Request request) {
-    if (!RemoteGroupRequests.isCompatibilityCopy(request)) {
+    if (!ReplicaRequestSender.isCompatibilityCopy(request)) {
       handle(from, request, null);
     }
   }

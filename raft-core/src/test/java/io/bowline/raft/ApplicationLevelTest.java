@@ -112,7 +112,7 @@ class ApplicationLevelTest {
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .storage(StorageFixture.on(disk, StorageFixture.SMALL))
-        .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
+        .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
         .applicationLevel(level);
   }
 
@@ -124,8 +124,8 @@ class ApplicationLevelTest {
   }
 
   private static void commit(RaftNode<String, Long> node, String command) {
-    eventually().until(() -> OneNode.outcome(node.read("")) instanceof Outcome.Committed);
-    OneNode.committed(node.propose(command));
+    eventually().until(() -> SingleNodeFixture.outcome(node.read("")) instanceof Outcome.Committed);
+    SingleNodeFixture.committed(node.propose(command));
   }
 
   /**
@@ -170,7 +170,7 @@ class ApplicationLevelTest {
   }
 
   @Test
-  void oldVersionIsRefusedWhenTheLogRecordsTheCommitOfTheRaise() throws RaftException {
+  void oldApplicationCannotOpenLogWithCommittedLevelIncrease() throws RaftException {
     bootstrapAndRaiseLevel(new RecordingMachine(), false);
 
     assertOldVersionIsRefusedWithoutWriting(new RecordingMachine());
@@ -179,7 +179,7 @@ class ApplicationLevelTest {
   }
 
   @Test
-  void oldVersionHaltsBeforeReplayingTheLevelRaise() throws RaftException {
+  void oldApplicationHaltsWhenReplayReachesAnUnsupportedLevel() throws RaftException {
     try (RaftNode<String, Long> node = group(new RecordingMachine(), 1).bootstrap(SINGLE_MEMBER)) {
       commit(node, "a");
     }
@@ -205,7 +205,7 @@ class ApplicationLevelTest {
   }
 
   @Test
-  void oldVersionIsRefusedWhenSnapshotHasHigherLevel() throws RaftException {
+  void oldApplicationCannotOpenSnapshotWrittenAtAHigherLevel() throws RaftException {
     bootstrapAndRaiseLevel(new RecordingMachine(), true);
 
     assertOldVersionIsRefusedWithoutWriting(new RecordingMachine());
@@ -214,7 +214,7 @@ class ApplicationLevelTest {
   }
 
   @Test
-  void oldVersionIsRefusedWhenDurableStateHasHigherLevel() throws RaftException {
+  void oldApplicationCannotOpenDurableStateWrittenAtAHigherLevel() throws RaftException {
     Durable machine = new Durable();
     bootstrapAndRaiseLevel(machine, false);
 

@@ -20,7 +20,7 @@ class CallerStackOverflowTest {
   @Test
   @Timeout(60)
   void nodeKeepsServingAfterCallerStackOverflow() throws Exception {
-    try (OneNode one = new OneNode(OneNode.config().build())) {
+    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       for (int i = 0; i < CALLERS; i++) {
         AtomicInteger left = new AtomicInteger(CALLS);
         Thread caller =
@@ -28,8 +28,10 @@ class CallerStackOverflowTest {
         caller.setUncaughtExceptionHandler((thread, overflow) -> {});
         caller.start();
         caller.join();
-        assertThat(OneNode.outcome(one.node.propose("x"))).isInstanceOf(Outcome.Committed.class);
-        assertThat(OneNode.outcome(one.node.read("x"))).isInstanceOf(Outcome.Committed.class);
+        assertThat(SingleNodeFixture.outcome(one.node.propose("x")))
+            .isInstanceOf(Outcome.Committed.class);
+        assertThat(SingleNodeFixture.outcome(one.node.read("x")))
+            .isInstanceOf(Outcome.Committed.class);
       }
       assertThat(one.halted()).isEmpty();
     }

@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
 import static io.bowline.raft.Polling.await;
-import static io.bowline.raft.ThreeMembers.BOOTSTRAP;
+import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.DiskFile;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 class CatchUpReadFailureTest {
   @TempDir Path root;
   private final AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
-  private ThreeMembers members = new ThreeMembers(Path.of("."));
+  private RestartableClusterFixture members = new RestartableClusterFixture(Path.of("."));
 
   @BeforeEach
   void setUp() throws Exception {
-    members = new ThreeMembers(root);
+    members = new RestartableClusterFixture(root);
     members.disk = id -> new ThrowingDisk();
     members.config =
         id ->

@@ -29,12 +29,12 @@ class ChangingMembersTest {
   private static final NodeId N4 = NodeId.of("n4");
 
   @TempDir Path root;
-  private ThreeMembers members = new ThreeMembers(Path.of("."));
+  private RestartableClusterFixture members = new RestartableClusterFixture(Path.of("."));
 
   @BeforeEach
   void setUp() throws Exception {
-    members = new ThreeMembers(root);
-    members.openAll(ThreeMembers.BOOTSTRAP);
+    members = new RestartableClusterFixture(root);
+    members.openAll(RestartableClusterFixture.BOOTSTRAP);
     members.leader();
     await().until(() -> members.tryCommit("first"));
   }
@@ -131,7 +131,7 @@ class ChangingMembersTest {
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
     // an empty directory, as after a lost disk
-    members.open(lost, "empty", ThreeMembers.BOOTSTRAP);
+    members.open(lost, "empty", RestartableClusterFixture.BOOTSTRAP);
     assertThat(members.applied(lost)).isEmpty();
 
     await().until(() -> statusAtLeader(id).trouble().orElse("").contains("another incarnation"));
@@ -225,7 +225,7 @@ class ChangingMembersTest {
     assertThat(assertDone(members.leader().admin().add(id, address)).members()).hasSize(3);
     assertIdTaken(members.leader().admin().add(id, "local:9"));
 
-    members.open(lost, "empty", ThreeMembers.BOOTSTRAP);
+    members.open(lost, "empty", RestartableClusterFixture.BOOTSTRAP);
 
     await().untilAsserted(() -> assertIdTaken(members.leader().admin().add(id, address)));
   }

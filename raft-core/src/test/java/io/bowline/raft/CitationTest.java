@@ -121,7 +121,7 @@ class CitationTest {
   }
 
   @Test
-  void eachRuleThatIsCitedHasAHeading() throws IOException {
+  void everyCitedDesignRuleHasAHeadingInTheDesignDocs() throws IOException {
     Set<String> rules = rules();
     List<String> without = new ArrayList<>();
 
@@ -140,7 +140,7 @@ class CitationTest {
 
   /** Rule numbers are ambiguous without their page. */
   @Test
-  void noRuleIsCitedWithoutItsPage() throws IOException {
+  void everyDesignRuleCitationNamesItsDocumentationPage() throws IOException {
     List<String> bare = new ArrayList<>();
 
     texts()
@@ -172,7 +172,7 @@ class CitationTest {
   }
 
   @Test
-  void citationsAreFoundInListsAndOverLines() {
+  void citationParserHandlesListsOfRulesAndLineBreaks() {
     String text = " * (durability\n   * D-h, O4 and F0): see identity 2 to\n // 4, not 5 others";
 
     assertThat(cited(text))
@@ -181,7 +181,7 @@ class CitationTest {
   }
 
   @Test
-  void eachPageThatIsNamedExists() throws IOException {
+  void everyReferencedDocumentationPageExists() throws IOException {
     List<String> missing = new ArrayList<>();
 
     texts()

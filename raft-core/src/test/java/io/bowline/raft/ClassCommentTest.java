@@ -67,7 +67,7 @@ class ClassCommentTest {
   }
 
   @Test
-  void checkFindsNestedClassAfterOtherComments() {
+  void detectsBadCommentOnNestedClassThatFollowsOtherComments() {
     String source =
         """
         /** A list. */

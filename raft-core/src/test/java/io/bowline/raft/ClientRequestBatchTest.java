@@ -62,7 +62,7 @@ class ClientRequestBatchTest {
 
   private RaftNode<String, Long> open(String name) throws RaftException {
     RaftNode<String, Long> opened =
-        host.group(GROUP, new RegisterMachine())
+        host.group(GROUP, new RunningTotalStateMachine())
             .commands(new FailingCodec())
             .replies(Codec.int64())
             .directory(directory.resolve(name))
@@ -89,7 +89,7 @@ class ClientRequestBatchTest {
   }
 
   @Test
-  void refusesClientPinnedToAnotherBootstrapId() throws Exception {
+  void refusesClientThatExpectsADifferentGroupWithTheSameName() throws Exception {
     Client client = new Client();
 
     client.send(
@@ -117,7 +117,7 @@ class ClientRequestBatchTest {
   }
 
   @Test
-  void refusedRetryIsUnknownIfAnEarlierAttemptWasApplied() throws Exception {
+  void refusedRetryHasUnknownOutcomeIfAnEarlierAttemptWasApplied() throws Exception {
     RaftSession<String, Long> session =
         ((Outcome.Committed<RaftSession<String, Long>>) node.openSession().get()).reply();
     long applied = session.nextSequence();
@@ -195,7 +195,7 @@ class ClientRequestBatchTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"sums", "unknown"})
-  void replySinkFailureDoesNotReachTheTransport(String group) {
+  void exceptionWhileSendingAReplyDoesNotPropagateToTheTransportThread(String group) {
     Client broken = new Client();
     broken.thrown = new AssertionError("gone");
     ClientRequest ungreeted = new ClientRequest.Query(1, GroupId.of(group), TIMEOUT, bytes("sum"));
@@ -204,7 +204,7 @@ class ClientRequestBatchTest {
   }
 
   @Test
-  void failingCapacityCheckRefusesOnlyThatQuery() throws Exception {
+  void queryIsRefusedAndNodeKeepsServingWhenReplyBufferCheckThrows() throws Exception {
     Client broken =
         new Client() {
           @Override

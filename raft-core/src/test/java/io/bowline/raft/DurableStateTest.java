@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.outcome;
 import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,7 +42,8 @@ class DurableStateTest {
   private final List<AutoCloseable> opened = new ArrayList<>();
 
   /** A node and its database, both in one directory. */
-  private record RunningNode(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {
+  private record RunningNode(
+      RaftHost host, DatabaseBackedStateMachine machine, RaftNode<String, Long> node) {
     void close() {
       host.close();
       machine.close();
@@ -58,7 +59,8 @@ class DurableStateTest {
   private RunningNode openWithoutWaiting(Path directory, boolean isNew, Runnable crashPoint)
       throws Exception {
     Files.createDirectories(directory);
-    StoredMachine machine = new StoredMachine(directory.resolve(STATE), crashPoint);
+    DatabaseBackedStateMachine machine =
+        new DatabaseBackedStateMachine(directory.resolve(STATE), crashPoint);
     opened.add(machine);
     RaftHost host =
         RaftHost.builder()
@@ -71,7 +73,7 @@ class DurableStateTest {
         host.group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
+            .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
             .directory(directory.resolve("n1"))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(SnapshotConfig.defaults().withEveryLogBytes(20_000));
@@ -158,7 +160,7 @@ class DurableStateTest {
       assertThat(count - 1).isBetween(acknowledged.get(i), commands.size());
       List<String> all = new ArrayList<>(commands.subList(0, count - 1));
       all.add("begins");
-      assertThat(again.machine().sum()).isEqualTo(StoredMachine.sum(all));
+      assertThat(again.machine().sum()).isEqualTo(DatabaseBackedStateMachine.sum(all));
       again.close();
     }
   }

@@ -71,7 +71,7 @@ class EvolvingACodecTest {
         .replies(Codec.int64())
         .directory(root.resolve(id.value()))
         .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
-        .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build());
+        .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build());
   }
 
   private RaftNode<Add, Long> restartWithNewVersion(NodeId id) throws RaftException {
@@ -85,13 +85,15 @@ class EvolvingACodecTest {
 
   private static void awaitServing(RaftNode<Add, Long> node) {
     eventually()
-        .until(() -> OneNode.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
+        .until(
+            () ->
+                SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
   /** Adds the items and returns one reply for each command that was needed. */
   private static List<Long> add(RaftNode<Add, Long> node, String item, int count) {
     return Stock.commandsFor(node, item, count).stream()
-        .map(add -> OneNode.committed(node.propose(add)))
+        .map(add -> SingleNodeFixture.committed(node.propose(add)))
         .toList();
   }
 
@@ -132,8 +134,8 @@ class EvolvingACodecTest {
     awaitCaughtUp(upgraded, learner);
     RaftNode<Add, Long> replayed = restartWithNewVersion(N1);
     awaitServing(replayed);
-    assertThat(OneNode.committed(replayed.read(new Add("Pear", 1)))).isEqualTo(3);
-    assertThat(OneNode.committed(replayed.read(new Add("pear", 1)))).isEqualTo(6);
+    assertThat(SingleNodeFixture.committed(replayed.read(new Add("Pear", 1)))).isEqualTo(3);
+    assertThat(SingleNodeFixture.committed(replayed.read(new Add("pear", 1)))).isEqualTo(6);
   }
 
   @Test

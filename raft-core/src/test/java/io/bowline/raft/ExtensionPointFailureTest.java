@@ -161,7 +161,7 @@ class ExtensionPointFailureTest {
   }
 
   @Test
-  void tableCoversEveryExtensionPointMethod() {
+  void everyExtensionPointMethodHasAFailureTestCase() {
     Set<String> allMethods = new TreeSet<>();
     for (Class<?> type :
         List.of(

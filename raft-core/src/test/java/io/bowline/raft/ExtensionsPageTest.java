@@ -114,7 +114,7 @@ class ExtensionsPageTest {
   }
 
   @Test
-  void everyExtensionPointNamesAnExistingTest() throws IOException {
+  void everyDocumentedExtensionPointRefersToAnExistingTest() throws IOException {
     Map<String, String> sources = sources();
     for (Map.Entry<String, String> row : table("Extension point").entrySet()) {
       assertThat(checkNamedTests(row.getValue(), sources))
@@ -183,7 +183,7 @@ class ExtensionsPageTest {
   }
 
   @Test
-  void documentedRequestResultsMatchTests() throws IOException {
+  void documentedOutcomesOfFailedRequestsMatchThoseThatTestsExpect() throws IOException {
     List<String> wanted = new ArrayList<>();
     StateMachineFailureTest.TABLE.forEach(
         (point, ends) -> {
@@ -196,7 +196,7 @@ class ExtensionsPageTest {
   }
 
   @Test
-  void documentedMethodFailureEffectsMatchTests() throws IOException {
+  void documentedEffectsOfFailingUserCodeMatchThoseThatTestsExpect() throws IOException {
     Map<String, Set<String>> methods = new TreeMap<>();
     Map<String, String> effects = new TreeMap<>();
     ExtensionPointFailureTest.ROWS.forEach(

@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.config;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,12 +83,12 @@ class FairAdmissionTest {
   }
 
   @Test
-  void lightClientIsRefusedAtMostOnceDuringFloods() throws Exception {
+  void lowTrafficClientIsRefusedAtMostOnceWhileAnotherFloodsTheNode() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
     Semaphore stopped = new Semaphore(0);
     Semaphore resume = new Semaphore(0);
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook(
           "apply stop",
           () -> {

@@ -67,13 +67,13 @@ class FlightRecordingTest {
                 .transport(network.transport("local:1"))
                 .open()) {
       RaftNode<String, Long> node =
-          host.group(GroupId.of("recorded"), new SummingMachine())
+          host.group(GroupId.of("recorded"), new InMemoryChecksumStateMachine())
               .commands(Codec.utf8())
               .replies(Codec.int64())
               .directory(directory.resolve("n1"))
               .bootstrap(Membership.of(Member.voter(self, "local:1")));
       await().until(node::isLeader);
-      OneNode.committed(node.propose("one"));
+      SingleNodeFixture.committed(node.propose("one"));
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
     }
   }

@@ -1,12 +1,12 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.GoldenDataHost.GROUP;
+import static io.bowline.raft.GoldenDataHost.JOINED_GROUP;
 import static io.bowline.raft.GoldenDataWriter.CLOSED_SESSION;
 import static io.bowline.raft.GoldenDataWriter.LOG_SESSION;
 import static io.bowline.raft.GoldenDataWriter.SETTINGS;
 import static io.bowline.raft.GoldenDataWriter.SNAPSHOT_SESSION;
 import static io.bowline.raft.GoldenDataWriter.header;
-import static io.bowline.raft.GoldenHost.GROUP;
-import static io.bowline.raft.GoldenHost.JOINED_GROUP;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -50,18 +50,18 @@ class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");
 
   private final LoopbackNetwork network = new LoopbackNetwork();
-  private final GoldenHost n1;
+  private final GoldenDataHost n1;
   private final String release;
   @TempDir Path data;
 
   GoldenDataTest(String release) throws RaftException {
     this.release = release;
-    this.n1 = new GoldenHost(network, "n1");
+    this.n1 = new GoldenDataHost(network, "n1");
   }
 
   @BeforeEach
   void extract() throws IOException {
-    ReleasedData.extract(release, data);
+    GoldenDataArchives.extract(release, data);
   }
 
   @AfterEach
@@ -71,77 +71,78 @@ class GoldenDataTest {
   }
 
   @Test
-  void groupDirectoryReadsAsItDidInTheRelease() throws IOException {
+  void singleGroupDirectoryFromEarlierReleaseIsReadWithTheSameContents() throws IOException {
     StorageProvider storage =
         new SegmentedStorage(
-            new FileDisk(), data.resolve("group"), GoldenHost.OPTIONS, Runnable::run);
-    assertThat(GoldenHost.describe(storage, GROUP))
+            new FileDisk(), data.resolve("group"), GoldenDataHost.OPTIONS, Runnable::run);
+    assertThat(GoldenDataHost.describe(storage, GROUP))
         .containsExactlyElementsOf(Files.readAllLines(data.resolve("group.txt")));
   }
 
   @Test
-  void hostDirectoryReadsAsItDidInTheRelease() throws Exception {
+  void multiGroupDirectoryFromEarlierReleaseIsReadWithTheSameContents() throws Exception {
     HostDirectory directory = n1.hostDirectory(data.resolve("host"));
     assertThat(directory.groups()).containsExactlyInAnyOrder(GROUP, JOINED_GROUP);
     for (GroupId group : directory.groups()) {
-      assertThat(GoldenHost.describe(directory.place(group), group))
+      assertThat(GoldenDataHost.describe(directory.place(group), group))
           .containsExactlyElementsOf(Files.readAllLines(data.resolve("host-" + group + ".txt")));
     }
   }
 
   @Test
-  void groupDirectoryResumes() throws Exception {
+  void nodeStartsOnSingleGroupDirectoryFromEarlierRelease() throws Exception {
     assertWholeState(
-        n1.group(GROUP, new JournalMachine()).directory(data.resolve("group")).resume());
+        n1.group(GROUP, new ConcatenatingStateMachine()).directory(data.resolve("group")).resume());
   }
 
   @Test
-  void hostDirectoryResumes() throws Exception {
+  void hostStartsOnMultiGroupDirectoryFromEarlierRelease() throws Exception {
     HostDirectory directory = n1.hostDirectory(data.resolve("host"));
     assertWholeState(
-        n1.group(GROUP, new JournalMachine()).storage(directory.place(GROUP)).resume());
+        n1.group(GROUP, new ConcatenatingStateMachine()).storage(directory.place(GROUP)).resume());
     RaftNode<String, String> joined =
-        n1.group(JOINED_GROUP, new JournalMachine())
+        n1.group(JOINED_GROUP, new ConcatenatingStateMachine())
             .storage(directory.place(JOINED_GROUP))
             .resume();
-    assertThat(GoldenHost.read(joined)).isEqualTo("abz");
+    assertThat(GoldenDataHost.read(joined)).isEqualTo("abz");
   }
 
   @Test
-  void durableStateResumesFromItsRecords() throws Exception {
-    JournalMachine machine = JournalMachine.Durable.load(data.resolve("durable-state.txt"));
+  void nodeStartsOnStateMachineDataPersistedByEarlierRelease() throws Exception {
+    ConcatenatingStateMachine machine =
+        ConcatenatingStateMachine.Durable.load(data.resolve("durable-state.txt"));
     assertWholeState(n1.group(GROUP, machine).directory(data.resolve("group")).resume());
   }
 
   @Test
-  void backupRestores() throws Exception {
+  void backupFromEarlierReleaseCanBeRestored() throws Exception {
     Path restored = restoreBackup();
     RaftNode<String, String> node =
-        n1.group(GROUP, new JournalMachine()).directory(restored).resume();
-    assertThat(GoldenHost.read(node)).isEqualTo("ab");
+        n1.group(GROUP, new ConcatenatingStateMachine()).directory(restored).resume();
+    assertThat(GoldenDataHost.read(node)).isEqualTo("ab");
     assertThat(node.applicationLevel()).isEqualTo(2);
   }
 
   @Test
-  void newerHostDirectoryIsRefusedUnchanged() throws IOException {
+  void hostDirectoryInANewerFormatIsRejectedAndNotModified() throws IOException {
     Path identity = data.resolve("host/identity");
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(identity)).order(ByteOrder.LITTLE_ENDIAN);
     int end = bytes.limit() - Integer.BYTES;
     bytes.putInt(8, 99).putInt(end, Fields.checksum(bytes, 0, end, new CRC32C()));
     Files.write(identity, bytes.array());
-    Map<Path, ByteBuffer> before = ReleasedData.contents(data);
+    Map<Path, ByteBuffer> before = GoldenDataArchives.contents(data);
 
     assertThatThrownBy(() -> n1.hostDirectory(data.resolve("host")))
         .hasRootCauseInstanceOf(NewerFormatException.class);
 
     Files.deleteIfExists(data.resolve("host/LOCK"));
-    assertThat(ReleasedData.contents(data)).isEqualTo(before);
+    assertThat(GoldenDataArchives.contents(data)).isEqualTo(before);
   }
 
   private Path restoreBackup() throws IOException {
     Path restored = data.resolve("restored");
     Restoration.Wish wish =
-        new Restoration.Wish(GoldenHost.CLUSTER, GROUP, N1, "n1:1", GroupSettings.defaults());
+        new Restoration.Wish(GoldenDataHost.CLUSTER, GROUP, N1, "n1:1", GroupSettings.defaults());
     try (InputStream backup = Files.newInputStream(data.resolve("backup"))) {
       Restoration.restore(backup, new FileDisk(), restored, wish, new SplittableRandom(1));
     }
@@ -149,7 +150,7 @@ class GoldenDataTest {
   }
 
   private void assertWholeState(RaftNode<String, String> node) {
-    assertThat(GoldenHost.read(node)).isEqualTo("abcde");
+    assertThat(GoldenDataHost.read(node)).isEqualTo("abcde");
 
     Membership membership = node.status().join().membership();
     assertThat(membership.describe()).containsExactly("n1 VOTER n1:1", "n3 LEARNER n3:1");

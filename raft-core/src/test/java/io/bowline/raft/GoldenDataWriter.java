@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.GoldenHost.GROUP;
-import static io.bowline.raft.GoldenHost.JOINED_GROUP;
-import static io.bowline.raft.GoldenHost.TIMEOUT_NANOS;
+import static io.bowline.raft.GoldenDataHost.GROUP;
+import static io.bowline.raft.GoldenDataHost.JOINED_GROUP;
+import static io.bowline.raft.GoldenDataHost.TIMEOUT_NANOS;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,53 +72,55 @@ final class GoldenDataWriter {
   }
 
   private void writeGroupDirectory() throws Exception {
-    JournalMachine.Durable machine = new JournalMachine.Durable();
-    try (GoldenHost n1 = new GoldenHost(network, "n1");
+    ConcatenatingStateMachine.Durable machine = new ConcatenatingStateMachine.Durable();
+    try (GoldenDataHost n1 = new GoldenDataHost(network, "n1");
         OutputStream backup = Files.newOutputStream(output.resolve("backup"))) {
       writeHistory(n1, n1.group(GROUP, machine).directory(output.resolve("group")), backup);
     }
     machine.save(output.resolve("durable-state.txt"));
     StorageProvider copy =
-        new SegmentedStorage(new FileDisk(), copy("group"), GoldenHost.OPTIONS, Runnable::run);
-    Files.write(output.resolve("group.txt"), GoldenHost.describe(copy, GROUP));
+        new SegmentedStorage(new FileDisk(), copy("group"), GoldenDataHost.OPTIONS, Runnable::run);
+    Files.write(output.resolve("group.txt"), GoldenDataHost.describe(copy, GROUP));
   }
 
   private void writeHostDirectory() throws Exception {
-    try (GoldenHost n1 = new GoldenHost(network, "n1")) {
+    try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
       HostDirectory directory = n1.hostDirectory(output.resolve("host"));
       SnapshotConfig deflate =
           SnapshotConfig.defaults().withCompression(SnapshotCompression.deflate(6));
       writeHistory(
           n1,
-          n1.group(GROUP, new JournalMachine()).storage(directory.place(GROUP)).snapshots(deflate),
+          n1.group(GROUP, new ConcatenatingStateMachine())
+              .storage(directory.place(GROUP))
+              .snapshots(deflate),
           OutputStream.nullOutputStream());
       joinFromSnapshot(n1, directory);
 
       GroupId destroyed = GroupId.of("destroyed");
       RaftNode<String, String> node =
-          n1.group(destroyed, new JournalMachine())
+          n1.group(destroyed, new ConcatenatingStateMachine())
               .storage(directory.place(destroyed))
               .bootstrap(alone("n1"));
-      GoldenHost.read(node);
+      GoldenDataHost.read(node);
       FoundingId id = requireNonNull(node.status().join().founding().founding());
       assertThat(directory.destroy(destroyed, id, node.status().join().incarnation()).join())
           .isEmpty();
     }
-    try (GoldenHost n1 = new GoldenHost(network, "n1")) {
+    try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
       HostDirectory copy = n1.hostDirectory(copy("host"));
       for (GroupId group : copy.groups()) {
         Files.write(
             output.resolve("host-" + group + ".txt"),
-            GoldenHost.describe(copy.place(group), group));
+            GoldenDataHost.describe(copy.place(group), group));
       }
     }
   }
 
   /** Commits "ab" before the snapshot and backup, and "cde" after them and a restart. */
-  private void writeHistory(GoldenHost n1, GroupBuilder<String, String> group, OutputStream backup)
-      throws Exception {
+  private void writeHistory(
+      GoldenDataHost n1, GroupBuilder<String, String> group, OutputStream backup) throws Exception {
     try (RaftNode<String, String> node = group.bootstrap(alone("n1"))) {
-      GoldenHost.read(node);
+      GoldenDataHost.read(node);
       commit(node, "a");
       commitInNewSession(n1, node, SNAPSHOT_SESSION, "b");
       addLearner(node, "n2");
@@ -127,7 +129,7 @@ final class GoldenDataWriter {
       node.admin().backup(backup).join();
     }
     try (RaftNode<String, String> node = group.resume()) {
-      GoldenHost.read(node);
+      GoldenDataHost.read(node);
       addLearner(node, "n3");
       requireDone(node.admin().removeLearner(NodeId.of("n2")));
       requireDone(node.admin().set(SETTINGS));
@@ -145,21 +147,22 @@ final class GoldenDataWriter {
   }
 
   /** Makes n1 install a snapshot and take over a group through joint consensus. */
-  private void joinFromSnapshot(GoldenHost n1, HostDirectory directory) throws Exception {
+  private void joinFromSnapshot(GoldenDataHost n1, HostDirectory directory) throws Exception {
     Path restored = scratch.resolve("n4");
     try (InputStream backup = Files.newInputStream(output.resolve("backup"))) {
       Restoration.Wish wish =
-          new Restoration.Wish(GoldenHost.CLUSTER, JOINED_GROUP, NodeId.of("n4"), "n4:1", SETTINGS);
+          new Restoration.Wish(
+              GoldenDataHost.CLUSTER, JOINED_GROUP, NodeId.of("n4"), "n4:1", SETTINGS);
       Restoration.restore(backup, new FileDisk(), restored, wish, new SplittableRandom(4));
     }
-    try (GoldenHost n4 = new GoldenHost(network, "n4")) {
+    try (GoldenDataHost n4 = new GoldenDataHost(network, "n4")) {
       RaftNode<String, String> leader =
-          n4.group(JOINED_GROUP, new JournalMachine()).directory(restored).resume();
+          n4.group(JOINED_GROUP, new ConcatenatingStateMachine()).directory(restored).resume();
       RaftNode<String, String> joiner =
-          n1.group(JOINED_GROUP, new JournalMachine())
+          n1.group(JOINED_GROUP, new ConcatenatingStateMachine())
               .storage(directory.place(JOINED_GROUP))
               .join();
-      GoldenHost.read(leader);
+      GoldenDataHost.read(leader);
       // Do not check the outcome: n4 removes itself and may step down before it learns the result.
       leader.admin().forced().replace(NodeId.of("n4"), NodeId.of("n1"), "n1:1").join();
       Polling.await().until(joiner::isLeader);
@@ -168,9 +171,12 @@ final class GoldenDataWriter {
   }
 
   private void addLearner(RaftNode<String, String> leader, String id) throws RaftException {
-    try (GoldenHost learner = new GoldenHost(network, id)) {
+    try (GoldenDataHost learner = new GoldenDataHost(network, id)) {
       RaftNode<String, String> node =
-          learner.group(GROUP, new JournalMachine()).directory(scratch.resolve(id)).join();
+          learner
+              .group(GROUP, new ConcatenatingStateMachine())
+              .directory(scratch.resolve(id))
+              .join();
       requireDone(leader.admin().addLearner(NodeId.of(id), id + ":1"));
       long last = leader.status().join().lastIndex();
       Polling.await().until(() -> node.status().join().lastApplied() >= last);
@@ -178,7 +184,7 @@ final class GoldenDataWriter {
   }
 
   private static void commitInNewSession(
-      GoldenHost host, RaftNode<String, String> node, long session, String command) {
+      GoldenDataHost host, RaftNode<String, String> node, long session, String command) {
     while (node.status().join().lastIndex() < session - 1) {
       commit(node, "");
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(60)
 class HealthReportingTest {
-  private static final long ELECTION_TIMEOUT_MILLIS = ThreeHosts.ELECTION_TIMEOUT.toMillis();
+  private static final long ELECTION_TIMEOUT_MILLIS = ThreeNodeFixture.ELECTION_TIMEOUT.toMillis();
 
   /** Extra milliseconds allowed for thread scheduling delays. */
   private static final long SLACK = 1_000;
@@ -31,13 +31,13 @@ class HealthReportingTest {
   private final Map<NodeId, Boolean> serves = new ConcurrentHashMap<>();
   private volatile boolean blocked;
 
-  private ThreeHosts open() throws RaftException {
-    ThreeHosts three =
-        new ThreeHosts(
+  private ThreeNodeFixture open() throws RaftException {
+    ThreeNodeFixture three =
+        new ThreeNodeFixture(
             directory,
             (id, host) -> host.disk(disks.computeIfAbsent(id, any -> new BreakableDisk())),
             (id, event) -> onEvent(id, event));
-    for (NodeId id : ThreeHosts.IDS) {
+    for (NodeId id : ThreeNodeFixture.IDS) {
       three.machine(id).setHook("apply block", () -> block());
       awaitServing(id, true, 20_000);
     }
@@ -78,16 +78,16 @@ class HealthReportingTest {
     System.out.println(trouble + " cleared after " + millis + " ms");
   }
 
-  private static NodeId pickNode(ThreeHosts three, boolean leads) {
+  private static NodeId pickNode(ThreeNodeFixture three, boolean leads) {
     return leads ? three.leader() : three.follower();
   }
 
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyWhileApplyIsStuck(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
-      ThreeHosts.IDS.stream()
+      ThreeNodeFixture.IDS.stream()
           .filter(other -> !other.equals(id))
           .forEach(other -> three.machine(other).removeHook("apply block"));
       blocked = true;
@@ -102,7 +102,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyWhileIsolated(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       three.network.isolate(id);
 
@@ -114,18 +114,18 @@ class HealthReportingTest {
 
   @Test
   void allNodesAreUnhealthyWithoutQuorum() throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId left = three.leader();
-      for (NodeId id : ThreeHosts.IDS) {
+      for (NodeId id : ThreeNodeFixture.IDS) {
         if (!id.equals(left)) {
           three.network.isolate(id);
         }
       }
-      for (NodeId id : ThreeHosts.IDS) {
+      for (NodeId id : ThreeNodeFixture.IDS) {
         awaitUnhealthy(id, "no_leader of " + id, 2 * ELECTION_TIMEOUT_MILLIS);
       }
       three.network.heal();
-      for (NodeId id : ThreeHosts.IDS) {
+      for (NodeId id : ThreeNodeFixture.IDS) {
         awaitRecovered(id, "no_leader of " + id);
       }
     }
@@ -134,7 +134,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyWhileDiskStalls(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.STALLS;
       var unused = three.node(three.leader()).propose("x");
@@ -148,7 +148,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyWhileDiskIsFull(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.FULL;
       three.commit("x".repeat(45_000)); // triggers allocation of a new segment, which fails
@@ -162,7 +162,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyAfterFsyncFails(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.FAILS;
       var unused = three.node(three.leader()).propose("x");
@@ -177,7 +177,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyAfterApplyThrows(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       three.machine(id).setHook("StateMachine.apply", HealthReportingTest::fail);
       var unused = three.node(three.leader()).propose("x");
@@ -194,7 +194,7 @@ class HealthReportingTest {
   @ParameterizedTest(name = "leads: {0}")
   @ValueSource(booleans = {true, false})
   void nodeIsUnhealthyAfterClose(boolean leads) throws Exception {
-    try (ThreeHosts three = open()) {
+    try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       three.close(id);
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A host must serve neither from an unmounted disk nor from a restored copy. */
 class HostDirectoryGuardsTest {
   private static final GroupFactory FACTORY =
-      (host, group) -> host.group(group, new HookedMachine());
+      (host, group) -> host.group(group, new StateMachineWithHooks());
 
   @TempDir Path mountPoint;
 
@@ -80,12 +80,12 @@ class HostDirectoryGuardsTest {
   }
 
   @Test
-  void fenceHaltsOtherGroupsWithItsReason() throws Exception {
+  void markingOneGroupAsARestoredCopyHaltsOtherGroupsInTheDirectory() throws Exception {
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
       HostDirectory directory = host.directory(mountPoint, StorageFixture.SMALL, FACTORY);
       GroupId other = GroupId.of("other");
-      HookedMachine machine = new HookedMachine();
+      StateMachineWithHooks machine = new StateMachineWithHooks();
       CompletableFuture<String> haltReason = new CompletableFuture<>();
       host.group(other, machine)
           .commands(machine.commands())
@@ -254,7 +254,7 @@ class HostDirectoryGuardsTest {
   }
 
   private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-    HookedMachine machine = new HookedMachine();
+    StateMachineWithHooks machine = new StateMachineWithHooks();
     return host.group(group, machine).commands(machine.commands()).replies(machine.replies());
   }
 

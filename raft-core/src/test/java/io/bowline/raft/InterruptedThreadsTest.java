@@ -24,7 +24,7 @@ class InterruptedThreadsTest {
     Thread.currentThread().interrupt();
   }
 
-  private static void addInterruptHooks(HookedMachine machine) {
+  private static void addInterruptHooks(StateMachineWithHooks machine) {
     machine.setHook("apply x", InterruptedThreadsTest::interrupt);
     machine.setHook("query y", InterruptedThreadsTest::interrupt);
     machine.setHook("commands.decode", InterruptedThreadsTest::interrupt);
@@ -32,9 +32,9 @@ class InterruptedThreadsTest {
 
   @Test
   void interruptsFromUserCodeDoNotCloseTheLog(@TempDir Path directory) throws Exception {
-    try (ThreeHosts three =
-        new ThreeHosts(directory, (id, host) -> host.callbackExecutor(Runnable::run))) {
-      ThreeHosts.IDS.forEach(id -> addInterruptHooks(three.machine(id)));
+    try (ThreeNodeFixture three =
+        new ThreeNodeFixture(directory, (id, host) -> host.callbackExecutor(Runnable::run))) {
+      ThreeNodeFixture.IDS.forEach(id -> addInterruptHooks(three.machine(id)));
       NodeId restarted = three.follower();
       RaftNode<String, Long> leader = three.node(three.leader());
       List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -48,7 +48,7 @@ class InterruptedThreadsTest {
       }
       Thread.interrupted();
       three.close(restarted);
-      HookedMachine machine = new HookedMachine();
+      StateMachineWithHooks machine = new StateMachineWithHooks();
       addInterruptHooks(machine);
       three.open(restarted, machine);
       three.commit("x");

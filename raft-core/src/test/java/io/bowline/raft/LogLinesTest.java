@@ -20,11 +20,11 @@ import org.junit.jupiter.api.io.TempDir;
 class LogLinesTest {
   @TempDir Path directory;
   private final LogCapture log = new LogCapture();
-  private ThreeHosts hosts;
+  private ThreeNodeFixture hosts;
 
   @BeforeEach
   void open() throws RaftException {
-    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts = new ThreeNodeFixture(directory, (id, host) -> {});
     hosts.commit("first");
     hosts.assertConverged();
   }
@@ -56,7 +56,7 @@ class LogLinesTest {
     NodeId id = hosts.follower();
 
     hosts.close(id);
-    hosts.open(id, new HookedMachine());
+    hosts.open(id, new StateMachineWithHooks());
 
     List<String> lines = log.lines("node " + id + ", group g, term ");
     assertThat(lines)
@@ -72,12 +72,12 @@ class LogLinesTest {
   }
 
   @Test
-  void leaderlessNodeLogsUnreachableAndExcludedPeers() throws Exception {
+  void nodeWithoutLeaderLogsWhichPeersAreUnreachableOrLostTheirDisk() throws Exception {
     NodeId lost = NodeId.of("n3");
     hosts.close(lost);
     hosts.close(NodeId.of("n2"));
     Files.move(directory.resolve("n3"), directory.resolve("lost"));
-    hosts.open(lost, new HookedMachine());
+    hosts.open(lost, new StateMachineWithHooks());
 
     assertThat(log.awaitLine("no leader for"))
         .startsWith("WARN node n1, group g, term ")
@@ -120,7 +120,7 @@ class LogLinesTest {
     hosts.commit("bad");
     log.awaitLine("node halted");
 
-    assertThat(OneNode.refused(hosts.node(id).propose("next")))
+    assertThat(SingleNodeFixture.refused(hosts.node(id).propose("next")))
         .isInstanceOfSatisfying(
             Refusal.Closed.class,
             closed ->

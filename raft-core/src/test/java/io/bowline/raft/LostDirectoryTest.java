@@ -3,9 +3,9 @@ package io.bowline.raft;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
 import static io.bowline.raft.Polling.await;
-import static io.bowline.raft.ThreeMembers.BOOTSTRAP;
-import static io.bowline.raft.ThreeMembers.INITIAL_MEMBERS;
-import static io.bowline.raft.ThreeMembers.RESUME;
+import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
+import static io.bowline.raft.RestartableClusterFixture.INITIAL_MEMBERS;
+import static io.bowline.raft.RestartableClusterFixture.RESUME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
@@ -29,18 +29,18 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class LostDirectoryTest {
-  private static final ThreeMembers.OpenMode BOOTSTRAP_OR_RESUME =
+  private static final RestartableClusterFixture.OpenMode BOOTSTRAP_OR_RESUME =
       group -> group.bootstrapOrResume(INITIAL_MEMBERS);
 
   /** Three times the longest randomized election timeout. */
   private static final Duration OBSERVATION_TIME = Duration.ofMillis(900);
 
   @TempDir Path root;
-  private ThreeMembers members = new ThreeMembers(Path.of("."));
+  private RestartableClusterFixture members = new RestartableClusterFixture(Path.of("."));
 
   @BeforeEach
   void setUp() {
-    members = new ThreeMembers(root);
+    members = new RestartableClusterFixture(root);
   }
 
   @AfterEach

@@ -80,7 +80,7 @@ class MigrationTest {
 
   @BeforeEach
   void extract() throws IOException {
-    ReleasedData.extract("0dfb439", old);
+    GoldenDataArchives.extract("0dfb439", old);
   }
 
   @AfterEach
@@ -91,15 +91,16 @@ class MigrationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"n1 n2 n3", "n2 n3", "n3 n1", "n2-deposed n1"})
-  void anyMajorityServesTheSameCountsAndStaysUnchanged(String directories) throws Exception {
-    Map<Path, ByteBuffer> before = ReleasedData.contents(old);
+  void migratingFromAnyMajorityPreservesStateAndLeavesOldFilesUnchanged(String directories)
+      throws Exception {
+    Map<Path, ByteBuffer> before = GoldenDataArchives.contents(old);
     write(plan(directories), new FileDisk(), target);
 
     Counters counters = new Counters();
     awaitCurrent(group(directories.substring(0, 2), counters, target).resume());
 
     assertThat(counters.counts).isEqualTo(COUNTS);
-    assertThat(ReleasedData.contents(old)).isEqualTo(before);
+    assertThat(GoldenDataArchives.contents(old)).isEqualTo(before);
   }
 
   @Test
@@ -143,7 +144,7 @@ class MigrationTest {
 
   @Test
   @SuppressWarnings("try") // the lock is held but never referenced
-  void runningMemberIsRefused() throws IOException {
+  void refusesToMigrateDirectoryOfARunningMember() throws IOException {
     try (Closeable lock = new FileDisk().lock(old.resolve("n2/LOCK"), "node")) {
       assertThatThrownBy(() -> plan("n1 n2")).hasMessageContaining("stop the node");
     }
@@ -160,7 +161,7 @@ class MigrationTest {
   }
 
   @Test
-  void tornTailIsIgnored() throws IOException {
+  void ignoresPartiallyWrittenDataAtTheEndOfTheOldLog() throws IOException {
     EntryId last = plan("n3 n1").lastEntry();
     flipByte("n3/" + LAST_SEGMENT, lastBlock(read("n3/" + LAST_SEGMENT)) + 8);
     assertThat(plan("n3 n1").lastEntry()).isEqualTo(last);
@@ -200,12 +201,12 @@ class MigrationTest {
   }
 
   @Test
-  void nodeOnAnOldDirectoryNamesTheCommandAndChangesNothing() throws Exception {
-    Map<Path, ByteBuffer> before = ReleasedData.contents(old);
+  void openingOldFormatDirectorySuggestsMigrateCommandAndChangesNothing() throws Exception {
+    Map<Path, ByteBuffer> before = GoldenDataArchives.contents(old);
     assertThatThrownBy(group("n1", new Counters(), old.resolve("n1"))::resume)
         .hasMessageContaining("migrate NEW OLD...")
         .hasMessageNotContaining(StorageException.WAYS_OUT);
-    assertThat(ReleasedData.contents(old)).isEqualTo(before);
+    assertThat(GoldenDataArchives.contents(old)).isEqualTo(before);
   }
 
   private Migration plan(String directories) throws StorageException {

@@ -51,7 +51,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
   }
 
   @Test
-  void heldProposalsCommitAfterTransferIsAbandoned() {
+  void proposalsQueuedDuringTransferCommitAfterItIsAbandoned() {
     RaftNode<String, Long> old = hosts.node(hosts.leader());
     NodeId cut = hosts.follower();
     hosts.network.isolate(cut);
@@ -73,7 +73,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
 
     hosts.close(old);
 
-    assertThat(ThreeHosts.IDS)
+    assertThat(ThreeNodeFixture.IDS)
         .as("a successor is elected by the time close returns")
         .anyMatch(id -> hosts.node(id).isLeader());
     assertThat(calls).noneMatch(call -> awaitResult(call) instanceof Outcome.Unknown);
@@ -106,7 +106,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
     hosts.close(old);
 
     assertThat(Duration.ofNanos(System.nanoTime() - begin))
-        .isGreaterThanOrEqualTo(ThreeHosts.ELECTION_TIMEOUT.dividedBy(10));
+        .isGreaterThanOrEqualTo(ThreeNodeFixture.ELECTION_TIMEOUT.dividedBy(10));
   }
 
   @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.RaftException.Reason;
-import io.bowline.raft.ThreeMembers.OpenMode;
+import io.bowline.raft.RestartableClusterFixture.OpenMode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.storage.Identity;
@@ -20,14 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests bootstrap, join and resume on directories that were created in each possible way. */
 class OpenModesTest {
   private static final OpenMode BOOTSTRAP_OR_RESUME =
-      group -> group.bootstrapOrResume(ThreeMembers.INITIAL_MEMBERS);
+      group -> group.bootstrapOrResume(RestartableClusterFixture.INITIAL_MEMBERS);
 
   @TempDir Path root;
-  private ThreeMembers members = new ThreeMembers(Path.of("."));
+  private RestartableClusterFixture members = new RestartableClusterFixture(Path.of("."));
 
   @BeforeEach
   void setUp() {
-    members = new ThreeMembers(root);
+    members = new RestartableClusterFixture(root);
   }
 
   @AfterEach
@@ -49,15 +49,15 @@ class OpenModesTest {
 
   @Test
   void resumeRefusesMissingDirectory() {
-    assertRefused(ThreeMembers.RESUME, Reason.NO_DIRECTORY, "is not mounted");
+    assertRefused(RestartableClusterFixture.RESUME, Reason.NO_DIRECTORY, "is not mounted");
   }
 
   @Test
   void bootstrappedDirectoryCanOnlyBeResumed() throws Exception {
-    Identity made = openAndReadIdentity(ThreeMembers.BOOTSTRAP);
+    Identity made = openAndReadIdentity(RestartableClusterFixture.BOOTSTRAP);
 
     assertRefused(
-        ThreeMembers.BOOTSTRAP,
+        RestartableClusterFixture.BOOTSTRAP,
         Reason.MADE_BY_BOOTSTRAP,
         "made by bootstrap, bootstrap not complete");
     assertRefused(GroupBuilder::join, Reason.MADE_BY_BOOTSTRAP, "tools renew");
@@ -73,22 +73,26 @@ class OpenModesTest {
   void joinedDirectoryOpensInEveryModeExceptBootstrap() throws Exception {
     Identity made = openAndReadIdentity(GroupBuilder::join);
 
-    assertRefused(ThreeMembers.BOOTSTRAP, Reason.MADE_BY_JOIN, "made by join, waiting to be added");
+    assertRefused(
+        RestartableClusterFixture.BOOTSTRAP,
+        Reason.MADE_BY_JOIN,
+        "made by join, waiting to be added");
 
     openAndReadIdentity(GroupBuilder::join);
-    openAndReadIdentity(ThreeMembers.RESUME);
+    openAndReadIdentity(RestartableClusterFixture.RESUME);
     Identity resumed = openAndReadIdentity(BOOTSTRAP_OR_RESUME);
     assertThat(resumed.incarnation()).isEqualTo(made.incarnation());
     assertThat(resumed.founding()).isEqualTo(Founding.JOINING);
   }
 
   @Test
-  void renewedDirectoryOpensLikeAJoinedOne() throws Exception {
-    openAndReadIdentity(ThreeMembers.BOOTSTRAP);
+  void directoryGivenANewIdentityByRenewOpensLikeOneCreatedByJoin() throws Exception {
+    openAndReadIdentity(RestartableClusterFixture.BOOTSTRAP);
     Identity renewed =
         Renewal.renew(new FileDisk(), members.directory("n1"), new SplittableRandom(1)).identity();
 
-    assertRefused(ThreeMembers.BOOTSTRAP, Reason.MADE_BY_JOIN, "made by join or renew");
+    assertRefused(
+        RestartableClusterFixture.BOOTSTRAP, Reason.MADE_BY_JOIN, "made by join or renew");
 
     openAndReadIdentity(BOOTSTRAP_OR_RESUME);
     assertThat(openAndReadIdentity(GroupBuilder::join).incarnation())

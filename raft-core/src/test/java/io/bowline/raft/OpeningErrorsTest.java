@@ -54,7 +54,7 @@ class OpeningErrorsTest {
   }
 
   private GroupBuilder<String, Long> group() {
-    return host.group(GroupId.of("sums"), new RegisterMachine())
+    return host.group(GroupId.of("sums"), new RunningTotalStateMachine())
         .commands(Codec.utf8())
         .replies(Codec.int64());
   }
@@ -71,7 +71,8 @@ class OpeningErrorsTest {
 
   @Test
   void groupBuilderReportsAllMissingSettings() {
-    GroupBuilder<String, Long> empty = host.group(GroupId.of("sums"), new RegisterMachine());
+    GroupBuilder<String, Long> empty =
+        host.group(GroupId.of("sums"), new RunningTotalStateMachine());
 
     assertThatThrownBy(() -> empty.bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
@@ -143,7 +144,7 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void aDuplicateIdIsRefused() {
+  void rejectsDuplicateMemberId() {
     assertThatThrownBy(
             () ->
                 Membership.of(
@@ -186,7 +187,7 @@ class OpeningErrorsTest {
   }
 
   @Test
-  void aCommandOverTheLimitThrows() throws Exception {
+  void proposingCommandOverTheSizeLimitThrows() throws Exception {
     RaftNode<String, Long> node =
         group()
             .directory(directory.resolve("a"))
@@ -207,9 +208,9 @@ class OpeningErrorsTest {
             .bootstrap(SINGLE_MEMBER);
     await().until(node::isLeader);
 
-    RaftSession<String, Long> session = OneNode.committed(node.openSession());
+    RaftSession<String, Long> session = SingleNodeFixture.committed(node.openSession());
     for (var call : List.of(node.propose("bad"), session.propose("bad"))) {
-      assertThat(OneNode.refused(call))
+      assertThat(SingleNodeFixture.refused(call))
           .isInstanceOf(Refusal.Invalid.class)
           .asString()
           .contains("no bad ones");

@@ -1,10 +1,10 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.config;
-import static io.bowline.raft.OneNode.outcome;
-import static io.bowline.raft.OneNode.refused;
 import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.config;
+import static io.bowline.raft.SingleNodeFixture.outcome;
+import static io.bowline.raft.SingleNodeFixture.refused;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,7 +72,7 @@ class OverloadTest {
   void proposalsCountAgainstLimitUntilApplied() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> stuck = one.node.propose("stop");
       reached.await();
@@ -87,7 +87,7 @@ class OverloadTest {
                       .isEqualTo(new Refusal.Overloaded("maxPendingProposals", 100, 100)));
       release.countDown();
       assertThat(committed(stuck)).isEqualTo(2);
-      calls.subList(0, 99).forEach(OneNode::committed);
+      calls.subList(0, 99).forEach(SingleNodeFixture::committed);
       assertThat(committed(one.node.propose("again"))).isEqualTo(102);
     }
   }
@@ -100,7 +100,7 @@ class OverloadTest {
             .maxCommandBytes(8 << 10)
             .maxUncommittedBytes(64 << 10)
             .build();
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
       reached.await();
@@ -126,7 +126,7 @@ class OverloadTest {
             .maxCommandBytes(8 << 10)
             .maxUncommittedBytes(64 << 10)
             .build();
-    try (OneNode one = new OneNode(config, directory, disk)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config, directory, disk)) {
       stalls.set(true);
       CompletableFuture<?> unused = one.node.propose("x");
       reached.await();
@@ -146,7 +146,7 @@ class OverloadTest {
   void readsCountAgainstLimitUntilAnswered() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxWaitingReads(100).build();
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
       reached.await();
@@ -159,7 +159,7 @@ class OverloadTest {
                   assertThat(refused(call))
                       .isEqualTo(new Refusal.Overloaded("maxWaitingReads", 100, 100)));
       release.countDown();
-      calls.subList(0, 100).forEach(OneNode::committed);
+      calls.subList(0, 100).forEach(SingleNodeFixture::committed);
       assertThat(committed(one.node.read("q"))).isEqualTo(2);
     }
   }
@@ -168,7 +168,7 @@ class OverloadTest {
   void proposalsCountAgainstLimitWhileCallbacksBlock() throws Exception {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(40).build();
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       // Apply waits until the callbacks are attached; otherwise this thread would run them.
       CountDownLatch chained = new CountDownLatch(1);
       one.machine.setHook("StateMachine.apply", () -> assertThat(awaitLatch(chained)).isTrue());
@@ -186,7 +186,7 @@ class OverloadTest {
 
   @Test
   void requestsTimeOutWhileApplyIsBlocked() throws Exception {
-    try (OneNode one = new OneNode(config().build())) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config().build())) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
       reached.await(); // otherwise the read could finish before apply blocks
@@ -207,7 +207,7 @@ class OverloadTest {
 
   @Test
   void requestsTimeOutWhileQueryIsBlocked() throws Exception {
-    try (OneNode one = new OneNode(config().build())) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config().build())) {
       one.machine.setHook("query stop", this::block);
       CompletableFuture<Outcome<Long>> asked = one.node.read("stop");
       reached.await();
@@ -223,7 +223,7 @@ class OverloadTest {
   @Test
   void proposalCompletesWhenNodeClosesDuringApply() throws Exception {
     RaftConfig config = config().proposalTimeout(Duration.ofMinutes(1)).build();
-    try (OneNode one = new OneNode(config)) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
       reached.await();
@@ -237,7 +237,7 @@ class OverloadTest {
 
   @Test
   void refusesProposalsThatSlowStateMachineCannotApplyInTime() throws Exception {
-    try (OneNode one = new OneNode(config().build())) {
+    try (SingleNodeFixture one = new SingleNodeFixture(config().build())) {
       one.machine.setHook("StateMachine.apply", () -> LockSupport.parkNanos(1_000_000));
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       long end = System.nanoTime() + 2_000_000_000L;
@@ -246,7 +246,7 @@ class OverloadTest {
         LockSupport.parkNanos(10_000_000);
       }
 
-      List<Outcome<Long>> outcomes = calls.stream().map(OneNode::outcome).toList();
+      List<Outcome<Long>> outcomes = calls.stream().map(SingleNodeFixture::outcome).toList();
 
       assertThat(outcomes.stream().filter(o -> o instanceof Outcome.Committed).count())
           .isGreaterThan(20);

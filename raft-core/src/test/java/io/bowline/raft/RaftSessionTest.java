@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.outcome;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,12 +16,15 @@ import org.junit.jupiter.api.Timeout;
 class RaftSessionTest {
   @Test
   @Timeout(60)
-  void refusedRetryIsUnknownWhileFirstAttemptIsInFlight() throws Exception {
+  void refusedRetryHasUnknownOutcomeWhileFirstAttemptIsInFlight() throws Exception {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
     RaftConfig config =
-        OneNode.config().proposalTimeout(Duration.ofSeconds(10)).maxPendingProposals(1).build();
-    try (OneNode one = new OneNode(config)) {
+        SingleNodeFixture.config()
+            .proposalTimeout(Duration.ofSeconds(10))
+            .maxPendingProposals(1)
+            .build();
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       RaftSession<String, Long> session = committed(one.node.openSession());
       long sequence = session.nextSequence();
       one.machine.setHook(

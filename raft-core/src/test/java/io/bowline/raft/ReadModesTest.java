@@ -75,13 +75,15 @@ class ReadModesTest extends ThreeHostsTestBase {
     assertThat(ahead).as("the waiting read did not block the later reads").isNotDone();
     assertThat(refusal(node.read("", ReadMode.anyMember())))
         .isInstanceOf(Refusal.Unconfirmed.class);
-    assertThat(refusal(node.read("", ReadMode.atMostOld(ThreeHosts.ELECTION_TIMEOUT.dividedBy(2)))))
+    assertThat(
+            refusal(
+                node.read("", ReadMode.atMostOld(ThreeNodeFixture.ELECTION_TIMEOUT.dividedBy(2)))))
         .isInstanceOf(Refusal.Unconfirmed.class);
     assertThat(refusal(ahead)).isEqualTo(new Refusal.NotYet(after.index(), before.index()));
   }
 
   @Test
-  void leaseReadRequiresLeaseBound() {
+  void leaseReadIsRefusedUntilLeasesAreEnabledInGroupSettings() {
     RaftNode<String, Long> leader = hosts.node(hosts.leader());
     assertThat(refusal(leader.read("", ReadMode.lease())).toString()).contains("leaseBound=0");
     GroupSettings usual = GroupSettings.defaults();
@@ -110,7 +112,7 @@ class ReadModesTest extends ThreeHostsTestBase {
   }
 
   @Test
-  void aWatchWaitsForAMajorityOrForAllVoters() {
+  void watchCompletesOnceAMajorityOrAllVotersHaveAppliedTheIndex() {
     RaftNode<String, Long> leader = hosts.node(hosts.leader());
     NodeId late = hosts.follower();
     hosts.network.isolate(late);

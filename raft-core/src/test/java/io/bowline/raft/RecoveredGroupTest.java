@@ -1,11 +1,11 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.outcome;
 import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.ThreeMembers.OpenMode;
+import io.bowline.raft.RestartableClusterFixture.OpenMode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -49,7 +49,8 @@ class RecoveredGroupTest {
   private final Map<String, RunningNode> running = new ConcurrentHashMap<>();
   private final SplittableRandom random = new SplittableRandom(19);
 
-  private record RunningNode(RaftHost host, StoredMachine machine, RaftNode<String, Long> node) {}
+  private record RunningNode(
+      RaftHost host, DatabaseBackedStateMachine machine, RaftNode<String, Long> node) {}
 
   private static ConditionFactory eventually() {
     return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
@@ -58,7 +59,8 @@ class RecoveredGroupTest {
   /** Opens a node with the named Raft directory and state machine database. */
   private void open(String id, String directory, String store, OpenMode opening)
       throws RaftException {
-    StoredMachine machine = new StoredMachine(root.resolve(store + ".mv"), () -> {});
+    DatabaseBackedStateMachine machine =
+        new DatabaseBackedStateMachine(root.resolve(store + ".mv"), () -> {});
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
@@ -70,7 +72,7 @@ class RecoveredGroupTest {
           host.group(GroupId.of("g"), machine)
               .commands(Codec.utf8())
               .replies(Codec.int64())
-              .config(ThreeMembers.CONFIG)
+              .config(RestartableClusterFixture.CONFIG)
               .directory(root.resolve(directory))
               .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10));
       running.put(id, new RunningNode(host, machine, opening.open(group)));
@@ -138,7 +140,7 @@ class RecoveredGroupTest {
 
   private void bootstrapAll() throws RaftException {
     for (String id : ALL) {
-      open(id, id, id, ThreeMembers.BOOTSTRAP);
+      open(id, id, id, RestartableClusterFixture.BOOTSTRAP);
     }
     commit("first");
   }
@@ -164,7 +166,11 @@ class RecoveredGroupTest {
     closeAll();
 
     recover("n3");
-    open("n3", "n3", "n3", group -> group.bootstrapOrResume(ThreeMembers.INITIAL_MEMBERS));
+    open(
+        "n3",
+        "n3",
+        "n3",
+        group -> group.bootstrapOrResume(RestartableClusterFixture.INITIAL_MEMBERS));
 
     commit("alone");
     assertThat(member("n3").machine().sum()).isEqualTo(before * 31 + "alone".hashCode());
@@ -190,19 +196,19 @@ class RecoveredGroupTest {
     closeAll();
     recover("n3");
 
-    assertThatThrownBy(() -> open("n3", "n3", "n1", ThreeMembers.RESUME))
+    assertThatThrownBy(() -> open("n3", "n3", "n1", RestartableClusterFixture.RESUME))
         .hasMessageContaining("holds state with bootstrap ID");
   }
 
   @Test
-  void oldReplicaCannotJoinRecoveredGroupEvenIfRenewed() throws Exception {
+  void replicaFromBeforeRecoveryCannotJoinEvenWithANewIdentity() throws Exception {
     bootstrapAll();
     long before = awaitAgreement();
     closeAll();
     recover("n3");
     Renewal.renew(new FileDisk(), root.resolve("n2"), random);
     for (String id : ALL) {
-      open(id, id, id, ThreeMembers.RESUME);
+      open(id, id, id, RestartableClusterFixture.RESUME);
     }
     commit("alone");
 
@@ -215,7 +221,7 @@ class RecoveredGroupTest {
   }
 
   @Test
-  void removedMemberRejoinsWithItsDataAfterRenewal() throws Exception {
+  void removedMemberRejoinsWithItsDataAfterGettingANewIdentity() throws Exception {
     bootstrapAll();
     awaitAgreement();
     String gone = member("n1").node().isLeader() ? "n2" : "n1";

@@ -25,15 +25,15 @@ class RequestsDuringBootstrapTest {
   @Test
   @Timeout(60)
   void memberRefusesProposalsUntilPeersCompleteBootstrap(@TempDir Path directory) throws Exception {
-    try (ThreeMembers three = new ThreeMembers(directory)) {
-      RaftNode<String, Long> first = three.open("n1", ThreeMembers.BOOTSTRAP);
+    try (RestartableClusterFixture three = new RestartableClusterFixture(directory)) {
+      RaftNode<String, Long> first = three.open("n1", RestartableClusterFixture.BOOTSTRAP);
       for (int i = 0; i < 20; i++) {
         assertThat(first.status().orTimeout(20, SECONDS).join().lastIndex()).isZero();
         assertThat(outcome(first.propose("x"))).isInstanceOf(Outcome.NotCommitted.class);
       }
 
-      three.open("n2", ThreeMembers.BOOTSTRAP);
-      three.open("n3", ThreeMembers.BOOTSTRAP);
+      three.open("n2", RestartableClusterFixture.BOOTSTRAP);
+      three.open("n3", RestartableClusterFixture.BOOTSTRAP);
 
       await().until(() -> first.status().join().commitIndex() > 0);
       assertThat(three.halted).isEmpty();

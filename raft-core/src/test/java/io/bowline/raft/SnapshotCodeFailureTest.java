@@ -233,7 +233,8 @@ class SnapshotCodeFailureTest {
   @Test
   void unreadableStateRecordsPreventOpening() throws Exception {
     failingMethod = "DurableState.stored";
-    try (StoredMachine stored = new StoredMachine(directory.resolve("db"), () -> {})) {
+    try (DatabaseBackedStateMachine stored =
+        new DatabaseBackedStateMachine(directory.resolve("db"), () -> {})) {
       StateMachine<String, Long> machine = faulty(stored, StateMachine.class, DurableState.class);
 
       assertThatThrownBy(() -> group(machine).bootstrap(SINGLE_MEMBER))

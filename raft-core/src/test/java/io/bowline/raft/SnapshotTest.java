@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.outcome;
 import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +43,7 @@ class SnapshotTest {
   @TempDir private Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<String> halted = new CopyOnWriteArrayList<>();
-  private SummingMachine machine = new SummingMachine();
+  private InMemoryChecksumStateMachine machine = new InMemoryChecksumStateMachine();
   private @Nullable RaftHost host;
 
   private RaftNode<String, Long> open(boolean first) throws Exception {
@@ -59,7 +59,7 @@ class SnapshotTest {
 
   private RaftNode<String, Long> openWithoutWaiting(boolean first, SnapshotCompression compression)
       throws Exception {
-    machine = new SummingMachine();
+    machine = new InMemoryChecksumStateMachine();
     RaftHost opened =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
@@ -72,7 +72,7 @@ class SnapshotTest {
             .group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(OneNode.config().proposalTimeout(Duration.ofSeconds(10)).build())
+            .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
             .directory(root.resolve("n1"))
             .listener(
                 new RaftListener() {
@@ -115,7 +115,7 @@ class SnapshotTest {
     for (int i = 0; i < count; i++) {
       calls.add(node.propose("command " + i + " " + "x".repeat(200)));
     }
-    calls.forEach(OneNode::committed);
+    calls.forEach(SingleNodeFixture::committed);
     return count;
   }
 

@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.outcome;
 import static io.bowline.raft.Polling.await;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.ClusterId;
@@ -44,13 +44,13 @@ class SnapshotTransferTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final Map<String, RaftHost> hosts = new LinkedHashMap<>();
   private final Map<String, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
-  private final Map<String, SummingMachine> machines = new LinkedHashMap<>();
+  private final Map<String, InMemoryChecksumStateMachine> machines = new LinkedHashMap<>();
 
   /** For each listed node, how many more snapshot replies it may send before they are dropped. */
   private final Map<String, AtomicInteger> remainingReplies = new ConcurrentHashMap<>();
 
   private void open(String id, boolean first) throws Exception {
-    SummingMachine machine = new SummingMachine();
+    InMemoryChecksumStateMachine machine = new InMemoryChecksumStateMachine();
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
@@ -61,14 +61,15 @@ class SnapshotTransferTest {
         host.group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(ThreeMembers.CONFIG)
+            .config(RestartableClusterFixture.CONFIG)
             .directory(root.resolve(id))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(
                 new SnapshotConfig(LOG_BYTES, 64 << 20, LOG_BYTES, SnapshotCompression.NONE));
     hosts.put(id, host);
     machines.put(id, machine);
-    nodes.put(id, first ? group.bootstrap(ThreeMembers.INITIAL_MEMBERS) : group.resume());
+    nodes.put(
+        id, first ? group.bootstrap(RestartableClusterFixture.INITIAL_MEMBERS) : group.resume());
   }
 
   private Transport droppingSnapshotReplies(String id, Transport delegate) {
@@ -91,7 +92,7 @@ class SnapshotTransferTest {
     return Objects.requireNonNull(nodes.get(id));
   }
 
-  private SummingMachine machine(String id) {
+  private InMemoryChecksumStateMachine machine(String id) {
     return Objects.requireNonNull(machines.get(id));
   }
 

@@ -50,7 +50,7 @@ class StageWakeupTest {
   }
 
   @Test
-  void eachWriteWakesRaftStageTwice() throws Exception {
+  void eachWriteWakesRaftLoopOnlyForTheProposalAndItsFsync() throws Exception {
     NodeEnvironment real = NodeEnvironment.real("n1", null, new FileDisk());
     CountingEnvironment counting = new CountingEnvironment(real);
     try (OneNodeGroups groups = new OneNodeGroups(directory)) {

@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.OneNode.committed;
-import static io.bowline.raft.OneNode.outcome;
+import static io.bowline.raft.SingleNodeFixture.committed;
+import static io.bowline.raft.SingleNodeFixture.outcome;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -152,7 +152,7 @@ class StateMachineFailureTest {
   }
 
   @Test
-  void tableCoversEveryStateMachineAndCodecMethod() {
+  void everyStateMachineAndCodecMethodHasAFailureTestCase() {
     TreeSet<String> points = new TreeSet<>();
     methods(StateMachine.class).forEach(name -> points.add("StateMachine." + name));
     methods(Codec.class).forEach(name -> points.add("commands." + name));
@@ -166,7 +166,7 @@ class StateMachineFailureTest {
    * Uses a short election timeout, which is safe because a single node has no competing candidates.
    */
   private static RaftConfig quick(Duration timeout) {
-    return OneNode.config()
+    return SingleNodeFixture.config()
         .heartbeatInterval(Duration.ofMillis(10))
         .electionTimeout(Duration.ofMillis(30))
         .proposalTimeout(timeout)
@@ -200,7 +200,7 @@ class StateMachineFailureTest {
   void failureInUserCodeHasTheDocumentedResult(String point, Fault fault, Result expected)
       throws Exception {
     Duration timeout = expected == Result.CALLER_WAITS ? SHORT_TIMEOUT : TIMEOUT;
-    try (OneNode one = new OneNode(quick(timeout))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(quick(timeout))) {
       CompletableFuture<Outcome<Long>> call = call(one, point, fault);
       boolean halts = expected == Result.HALTED;
       if (halts) {
@@ -227,7 +227,7 @@ class StateMachineFailureTest {
     return point.equals("StateMachine.query") ? Result.IN_TIME : Result.UNKNOWN;
   }
 
-  private CompletableFuture<Outcome<Long>> call(OneNode one, String point, Fault fault) {
+  private CompletableFuture<Outcome<Long>> call(SingleNodeFixture one, String point, Fault fault) {
     AtomicBoolean done = new AtomicBoolean();
     Runnable hook =
         () -> {
@@ -253,7 +253,8 @@ class StateMachineFailureTest {
    * attached, because a completed future would run it on the attaching thread. The test waits on a
    * separate future, because a thread that waits on a future may run its callbacks.
    */
-  private static CompletableFuture<Outcome<Long>> proposeWithCallback(OneNode one, Runnable hook) {
+  private static CompletableFuture<Outcome<Long>> proposeWithCallback(
+      SingleNodeFixture one, Runnable hook) {
     CompletableFuture<Void> chained = new CompletableFuture<>();
     CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
     one.machine.setHook("apply x", chained::join);
@@ -284,7 +285,7 @@ class StateMachineFailureTest {
 
   /** Proposes a session command twice, because only a retry decodes the cached reply. */
   private static CompletableFuture<Outcome<Long>> duplicate(
-      OneNode one, String point, Runnable hook) {
+      SingleNodeFixture one, String point, Runnable hook) {
     RaftSession<String, Long> session = committed(one.node.openSession());
     long sequence = session.nextSequence();
     one.machine.setHook(point, hook);
@@ -348,15 +349,15 @@ class StateMachineFailureTest {
 
   @Test
   void applyMayReturnRightAfterReplyingToLastCommand() throws Exception {
-    try (OneNode one = new OneNode(quick(TIMEOUT))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
       assertThat(committed(one.node.propose("the last"))).isPositive();
       assertThat(committed(one.node.propose("one more"))).isPositive();
     }
   }
 
   @Test
-  void secondReplyHaltsNodeBeforeAcknowledgingTheCommand() throws Exception {
-    try (OneNode one = new OneNode(quick(TIMEOUT))) {
+  void replyingTwiceToOneCommandHaltsNodeWithoutAcknowledgingIt() throws Exception {
+    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       calls.add(one.node.propose("twice"));
 
@@ -368,7 +369,7 @@ class StateMachineFailureTest {
 
   @Test
   void undecodableLogEntryHaltsNodeWithRunbookLink() throws Exception {
-    try (OneNode one = new OneNode(quick(TIMEOUT))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
       AtomicBoolean tried = new AtomicBoolean();
       one.machine.setHook(
           "commands.decode",

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.io.TempDir;
  * A base class that gives each test a three-node group in which every node has applied one command.
  */
 abstract class ThreeHostsTestBase {
-  ThreeHosts hosts;
+  ThreeNodeFixture hosts;
 
   @BeforeEach
   void open(@TempDir Path directory) throws RaftException {
-    hosts = new ThreeHosts(directory, (id, host) -> {});
+    hosts = new ThreeNodeFixture(directory, (id, host) -> {});
     hosts.commit("first");
     hosts.assertConverged();
   }

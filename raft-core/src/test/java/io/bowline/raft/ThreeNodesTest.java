@@ -78,7 +78,7 @@ class ThreeNodesTest {
     hosts.put(id, host);
     nodes.put(
         id,
-        host.group(GROUP, new RegisterMachine())
+        host.group(GROUP, new RunningTotalStateMachine())
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .directory(directory.resolve(id.value()))

@@ -2,9 +2,9 @@ package io.bowline.raft;
 
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.Polling.await;
-import static io.bowline.raft.ThreeMembers.BOOTSTRAP;
-import static io.bowline.raft.ThreeMembers.CONFIG;
-import static io.bowline.raft.ThreeMembers.RESUME;
+import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
+import static io.bowline.raft.RestartableClusterFixture.CONFIG;
+import static io.bowline.raft.RestartableClusterFixture.RESUME;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -104,7 +104,7 @@ class TransportFailureTest {
       Set.of("Transport.sendHostMessage", "Transport.supportsHostMessages");
 
   @TempDir Path root;
-  private ThreeMembers members = new ThreeMembers(Path.of("."));
+  private RestartableClusterFixture members = new RestartableClusterFixture(Path.of("."));
   private final CountDownLatch release = new CountDownLatch(1);
   private final IdentityHashMap<GroupLink, GroupLink> links = new IdentityHashMap<>();
   private final AtomicInteger injections = new AtomicInteger();
@@ -114,7 +114,7 @@ class TransportFailureTest {
 
   @BeforeEach
   void setUp() {
-    members = new ThreeMembers(root);
+    members = new RestartableClusterFixture(root);
     members.transportWrapper =
         (id, delegate) -> id.equals("n1") ? faulty(Transport.class, delegate) : delegate;
     members.hostBuilder = // leader balancing makes n1 send host messages
@@ -151,7 +151,7 @@ class TransportFailureTest {
   }
 
   @Test
-  void tableCoversEveryTransportMethod() {
+  void everyTransportMethodHasAFailureTestCase() {
     Set<String> allMethods = methods(Transport.class);
     allMethods.addAll(methods(GroupLink.class));
 
@@ -258,7 +258,8 @@ class TransportFailureTest {
 
   /** Bootstraps an unrelated group that has the same node IDs. */
   private void bootstrapUnrelatedGroup() throws Exception {
-    try (ThreeMembers another = new ThreeMembers(root.resolve("another"))) {
+    try (RestartableClusterFixture another =
+        new RestartableClusterFixture(root.resolve("another"))) {
       another.openAll(BOOTSTRAP);
       committed(another.leader().propose("first"));
     }
@@ -363,7 +364,7 @@ class TransportFailureTest {
   @Tag("long")
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("linkAccessors")
-  void failingLinkAccessorAtWorstHaltsNodeWithTheCause(String row, Fault injected)
+  void nodeKeepsRunningOrHaltsWithTheCauseWhenAConnectionGetterFails(String row, Fault injected)
       throws Exception {
     startGroup();
     members.close("n1");

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientLoop {
   /** An event that the loop applies to the request dispatchers. */
   interface Event {
-    void applyTo(DispatcherSelector dispatchers);
+    void applyTo(RequestDispatcherSelector dispatchers);
   }
 
   private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
@@ -26,7 +26,7 @@ final class ClientLoop {
   private static final int MAX_INLINE_ITERATIONS = 16;
 
   private final ClientEnvironment environment;
-  private final DispatcherSelector dispatchers;
+  private final RequestDispatcherSelector dispatchers;
   private final CompletionDispatcher completions;
   private final ConcurrentLinkedQueue<Event> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
@@ -56,7 +56,7 @@ final class ClientLoop {
     this.onTermination = onTermination;
     this.completions = new CompletionDispatcher(callbacks, this::signal);
     this.dispatchers =
-        new DispatcherSelector(limits, transport, this, environment, budget, counters);
+        new RequestDispatcherSelector(limits, transport, this, environment, budget, counters);
   }
 
   /**

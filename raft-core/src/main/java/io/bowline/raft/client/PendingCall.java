@@ -77,7 +77,7 @@ abstract class PendingCall implements ClientLoop.Event {
   }
 
   @Override
-  public void applyTo(DispatcherSelector dispatchers) {
+  public void applyTo(RequestDispatcherSelector dispatchers) {
     dispatchers.of(this).accept(this);
   }
 

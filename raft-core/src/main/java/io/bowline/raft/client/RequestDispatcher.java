@@ -104,7 +104,7 @@ final class RequestDispatcher {
       queue.retryOverdue(current);
     }
     if (session == null && opening == null && queue.needsSession()) {
-      opening = new InternalCall(PendingCall.Kind.OPEN_SESSION);
+      opening = new HandshakeOrSessionCall(PendingCall.Kind.OPEN_SESSION);
       opening.newSessionKey = SessionKey.draw(random);
       queue.addFirst(opening);
     }
@@ -121,7 +121,8 @@ final class RequestDispatcher {
   }
 
   private void sendHandshake(NodeConnection link) {
-    queue.sendHandshake(link, new InternalCall(PendingCall.Kind.HANDSHAKE), pinned.bootstrapId());
+    queue.sendHandshake(
+        link, new HandshakeOrSessionCall(PendingCall.Kind.HANDSHAKE), pinned.bootstrapId());
   }
 
   long untilNextNanos() {
@@ -384,7 +385,7 @@ final class RequestDispatcher {
       router.closeAll();
       return;
     }
-    closing = new InternalCall(PendingCall.Kind.CLOSE_SESSION);
+    closing = new HandshakeOrSessionCall(PendingCall.Kind.CLOSE_SESSION);
     closing.session = open;
     queue.sendNow(link, closing);
     router.closeAllButCurrent();

@@ -122,14 +122,14 @@ final class Follower implements Role {
     }
     EntryBatch entries = message.entries();
     if (!entries.isEmpty() && !store(entries)) {
-      state.termState().verifiedIndex(message.replication(), message.prev().index());
+      state.termState().recordVerifiedIndex(message.replication(), message.prev().index());
       droppedEntries = true;
       return;
     }
     // The logs are known to match only up to the end of this message (§5.3). If it ends at 5 with
     // commit index 8, the local entries 6 to 8 may be from an old leader and must not commit.
     long last = message.prev().index() + entries.count();
-    state.termState().verifiedIndex(message.replication(), last);
+    state.termState().recordVerifiedIndex(message.replication(), last);
     commitUpTo(message.commit());
     commitUpTo(confirmedReadIndex);
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
@@ -174,7 +174,7 @@ final class Follower implements Role {
 
   /** Acknowledges that the log matches the leader's up to {@code index}. */
   private void acknowledge(long index, int replication, Peer sender) {
-    state.termState().verifiedIndex(replication, index);
+    state.termState().recordVerifiedIndex(replication, index);
     state.sendWhenDurable(
         sender,
         new Message.AppendReply(

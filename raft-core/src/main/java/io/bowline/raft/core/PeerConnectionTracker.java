@@ -21,7 +21,7 @@ final class PeerConnectionTracker {
   private @Nullable Peer lastResetPeer;
   private long resetAt;
 
-  void connectedReplica(NodeId id, @Nullable ReplicaInfo replica) {
+  void setConnectedReplica(NodeId id, @Nullable ReplicaInfo replica) {
     if (replica == null) {
       replicas.remove(id);
       lost.add(id);

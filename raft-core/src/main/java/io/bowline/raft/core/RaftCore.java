@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftCore {
   private final CoreState state;
-  private final MessageGuard guard;
+  private final PeerMessageValidator guard;
   private final LeaderRequestRouter requests;
   private final ReadIndexRequests readIndexRequests;
   private Role role;
@@ -59,7 +59,7 @@ public final class RaftCore {
       @Nullable SnapshotMeta snapshot,
       RandomGenerator random) {
     this.state = new CoreState(config, ballot, log, bootstrapRecord, snapshot, random);
-    this.guard = new MessageGuard(state);
+    this.guard = new PeerMessageValidator(state);
     this.requests = new LeaderRequestRouter(state);
     this.readIndexRequests = new ReadIndexRequests(state);
     this.role = new Follower(state, null);
@@ -167,7 +167,7 @@ public final class RaftCore {
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.ReplicaIdentified in) {
-      state.connections.connectedReplica(in.id(), in.directory());
+      state.connections.setConnectedReplica(in.id(), in.directory());
       role.onReplicaChanged();
     } else if (input instanceof Input.Removed) {
       state.members.markSelfRemoved();
@@ -241,7 +241,7 @@ public final class RaftCore {
       if (message instanceof Message.RequestVote request && !request.transfer()) {
         state.backoff.onElection();
       }
-      enterTerm(message.term(), MessageGuard.isLeaderMessage(message) ? sender : null);
+      enterTerm(message.term(), PeerMessageValidator.isLeaderMessage(message) ? sender : null);
     }
     if (message.term() < state.term()) { // reject a stale term (§5.1)
       rejectStaleTerm(message, sender);

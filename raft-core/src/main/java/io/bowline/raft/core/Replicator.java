@@ -228,7 +228,7 @@ final class Replicator {
    */
   void onStateLost(FollowerProgress peer, Message.StateLostReply reply) {
     peer.snapshot()
-        .requiredIndex(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
+        .requireIndex(reply.atLeast(), state.now() + state.config.electionTimeoutNanos());
   }
 
   void onAppendReply(FollowerProgress peer, Message.AppendReply reply) {

@@ -54,7 +54,7 @@ final class SnapshotSendState {
   // ---- snapshots requested by the follower
 
   /** Records a request for a snapshot. It expires unless the follower keeps repeating it. */
-  void requiredIndex(long atLeast, long untilNanos) {
+  void requireIndex(long atLeast, long untilNanos) {
     requiredIndex = atLeast;
     requestExpiresAt = untilNanos;
   }

@@ -114,7 +114,7 @@ final class TermState {
   /**
    * Records a match up to the index. A new replication stream starts over and may lower the value.
    */
-  void verifiedIndex(int replication, long index) {
+  void recordVerifiedIndex(int replication, long index) {
     verifiedIndex = replication == verifiedStreamId ? Math.max(verifiedIndex, index) : index;
     verifiedStreamId = replication;
   }

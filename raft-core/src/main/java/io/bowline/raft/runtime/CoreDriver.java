@@ -47,7 +47,7 @@ final class CoreDriver {
     long index = applied.getAsLong();
     if (index != reportedAppliedIndex) {
       reportedAppliedIndex = index;
-      run(new Input.Applied(index), InputPayload.NOTHING, now);
+      run(new Input.Applied(index), CoreInputPayload.NOTHING, now);
     }
   }
 
@@ -66,7 +66,7 @@ final class CoreDriver {
    *
    * @return why the proposals in the payload were refused, or null if they were not
    */
-  @Nullable Refusal step(Input input, InputPayload payload, long now) {
+  @Nullable Refusal step(Input input, CoreInputPayload payload, long now) {
     reportPeerContacts(now);
     if (input instanceof Input.Durable durable) {
       runner.onWriteDurable(
@@ -76,7 +76,7 @@ final class CoreDriver {
     for (Input answer = runner.pollImmediateResult();
         answer != null;
         answer = runner.pollImmediateResult()) {
-      run(answer, InputPayload.NOTHING, now);
+      run(answer, CoreInputPayload.NOTHING, now);
     }
     return refusal;
   }
@@ -87,11 +87,11 @@ final class CoreDriver {
    */
   private void reportPeerContacts(long now) {
     if (runner.quiescence.isQuiescent()) {
-      runner.quiescence.peerContacts().forEach(heard -> run(heard, InputPayload.NOTHING, now));
+      runner.quiescence.peerContacts().forEach(heard -> run(heard, CoreInputPayload.NOTHING, now));
     }
   }
 
-  private @Nullable Refusal run(Input input, InputPayload payload, long now) {
+  private @Nullable Refusal run(Input input, CoreInputPayload payload, long now) {
     effects.clear();
     runner.setDurableIndex(core.step(input, now, effects));
     return runner.run(effects, payload);

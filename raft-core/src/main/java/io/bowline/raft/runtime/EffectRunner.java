@@ -11,8 +11,8 @@ import io.bowline.raft.runtime.log.EntryEncoder;
 import io.bowline.raft.runtime.log.LogWriter;
 import io.bowline.raft.runtime.log.TailCache;
 import io.bowline.raft.runtime.peer.Outbox;
+import io.bowline.raft.runtime.peer.ReplicationIoResult;
 import io.bowline.raft.runtime.peer.SnapshotTransfer;
-import io.bowline.raft.runtime.peer.TransferResult;
 import io.bowline.raft.runtime.request.CommitLatencyTracker;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.ReadTracker;
@@ -77,7 +77,7 @@ final class EffectRunner {
    * @param payload the payload of the step's input
    * @return why the proposals in the payload were refused, or null if they were not
    */
-  @Nullable Refusal run(List<Effect> effects, InputPayload payload) {
+  @Nullable Refusal run(List<Effect> effects, CoreInputPayload payload) {
     Refusal refusal = null;
     for (int i = 0; i < effects.size(); i++) {
       Effect effect = effects.get(i);
@@ -90,13 +90,13 @@ final class EffectRunner {
     return refusal;
   }
 
-  private static boolean refusesPayload(Effect.Refuse refuse, InputPayload payload) {
-    return payload instanceof InputPayload.Proposed proposed
+  private static boolean refusesPayload(Effect.Refuse refuse, CoreInputPayload payload) {
+    return payload instanceof CoreInputPayload.Proposed proposed
         && proposed.ticket() == refuse.ticket();
   }
 
   /** Dispatches one effect, testing the most frequent types first. */
-  private void run(Effect effect, InputPayload payload) {
+  private void run(Effect effect, CoreInputPayload payload) {
     if (effect instanceof Effect.SendEntries request) {
       Input answer = outbox.send(request);
       if (answer != null) {
@@ -123,7 +123,7 @@ final class EffectRunner {
     } else if (effect instanceof Effect.SendSnapshot request) {
       transfer.send(request);
     } else if (effect instanceof Effect.StoreSnapshot store
-        && payload instanceof InputPayload.Chunk receivedChunk) {
+        && payload instanceof CoreInputPayload.Chunk receivedChunk) {
       transfer.store(store, receivedChunk.chunk());
     } else if (effect instanceof Effect.InstallSnapshot install) {
       tail.reset();
@@ -153,11 +153,11 @@ final class EffectRunner {
     }
   }
 
-  private EntryBatch entries(Effect.Append append, InputPayload payload) {
-    if (payload instanceof InputPayload.Received received) {
+  private EntryBatch entries(Effect.Append append, CoreInputPayload payload) {
+    if (payload instanceof CoreInputPayload.Received received) {
       return received.last(append.count());
     }
-    if (!(payload instanceof InputPayload.Proposed proposed)
+    if (!(payload instanceof CoreInputPayload.Proposed proposed)
         || proposed.proposals().size() != append.count()) {
       throw new IllegalStateException(
           "the input's payload does not contain the entries required by " + append);
@@ -185,17 +185,19 @@ final class EffectRunner {
   }
 
   /** Sends the data that was read in the background, and returns the core's input, if any. */
-  @Nullable Input complete(TransferResult result) {
-    if (result instanceof TransferResult.CoreInput ready) {
+  @Nullable Input complete(ReplicationIoResult result) {
+    if (result instanceof ReplicationIoResult.CoreInput ready) {
       return ready.input();
     }
-    if (result instanceof TransferResult.ChunkRead chunk) {
+    if (result instanceof ReplicationIoResult.ChunkRead chunk) {
       return outbox.send(chunk);
     }
-    if (result instanceof TransferResult.EntriesRead read && outbox.isCurrent(read.request())) {
+    if (result instanceof ReplicationIoResult.EntriesRead read
+        && outbox.isCurrent(read.request())) {
       return outbox.send(read.request(), read.entries());
     }
-    if (result instanceof TransferResult.ReadFailed failed && outbox.isCurrent(failed.request())) {
+    if (result instanceof ReplicationIoResult.ReadFailed failed
+        && outbox.isCurrent(failed.request())) {
       // Halt so that another node takes over: the follower could never catch up from this leader's
       // unreadable log.
       node.halt(

@@ -7,7 +7,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.log.LogWriter;
-import io.bowline.raft.runtime.peer.TransferResult;
+import io.bowline.raft.runtime.peer.ReplicationIoResult;
 import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.AdmissionControl;
 import io.bowline.raft.runtime.request.PendingRequest;
@@ -54,7 +54,7 @@ public final class Mailbox implements LogWriter.Listener {
   record CoreInput(Input input) implements Item {}
 
   /** The result of background I/O for replication. */
-  record Transfer(TransferResult result) implements Item {}
+  record Transfer(ReplicationIoResult result) implements Item {}
 
   /** A membership change or a leadership transfer. */
   record Admin(AdminRequests.Request request) implements Item {}
@@ -178,7 +178,7 @@ public final class Mailbox implements LogWriter.Listener {
     put(new CoreInput(input));
   }
 
-  void postResult(TransferResult result) {
+  void postResult(ReplicationIoResult result) {
     put(new Transfer(result));
   }
 

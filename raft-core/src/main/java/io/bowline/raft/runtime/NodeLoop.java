@@ -171,11 +171,11 @@ final class NodeLoop extends Actor {
       return;
     }
     Message message = received.message();
-    InputPayload payload = InputPayload.NOTHING;
+    CoreInputPayload payload = CoreInputPayload.NOTHING;
     if (message instanceof Message.AppendEntries append && !append.entries().isEmpty()) {
-      payload = new InputPayload.Received(append.entries());
+      payload = new CoreInputPayload.Received(append.entries());
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      payload = new InputPayload.Chunk(chunk);
+      payload = new CoreInputPayload.Chunk(chunk);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       if (heartbeat.leaseNanos() > 0) {
         // Read the clock again: a lease granted to the leader must not start before its heartbeat
@@ -209,7 +209,8 @@ final class NodeLoop extends Actor {
   private void submitProposals() {
     ProposalTracker.Batch batch = proposals.nextBatch(now);
     if (batch != null) {
-      InputPayload payload = new InputPayload.Proposed(batch.input().ticket(), batch.proposals());
+      CoreInputPayload payload =
+          new CoreInputPayload.Proposed(batch.input().ticket(), batch.proposals());
       proposals.onBatchStepped(step(batch.input(), payload));
     }
   }
@@ -250,11 +251,11 @@ final class NodeLoop extends Actor {
   }
 
   private void step(Input input) {
-    step(input, InputPayload.NOTHING);
+    step(input, CoreInputPayload.NOTHING);
   }
 
   /** Steps the core, and returns why the proposals in the payload were refused, if they were. */
-  private @Nullable Refusal step(Input input, InputPayload payload) {
+  private @Nullable Refusal step(Input input, CoreInputPayload payload) {
     return core == null || stoppedBecause != null ? notRunning() : core.step(input, payload, now);
   }
 

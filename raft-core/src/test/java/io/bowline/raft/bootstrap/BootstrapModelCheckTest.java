@@ -43,7 +43,7 @@ class BootstrapModelCheckTest {
   }
 
   @Test
-  void withoutWaitingForAllMembersOneWipeCreatesTwoGroups() {
+  void oneWipedDiskCreatesTwoGroupsIfBootstrapDoesNotWaitForAllMembers() {
     List<String> violation = explored(3, 1, 0, Without.BARRIER, false).violation;
 
     assertThat(violation)
@@ -55,7 +55,7 @@ class BootstrapModelCheckTest {
 
   @Test
   @Tag("slow")
-  void withStaleRepliesOneWipeCreatesTwoGroups() {
+  void oneWipedDiskCreatesTwoGroupsIfStaleRepliesAreAccepted() {
     List<String> violation = explored(3, 1, 0, Without.NEWEST_ANSWERS, false).violation;
 
     assertThat(violation)
@@ -71,7 +71,7 @@ class BootstrapModelCheckTest {
    */
   @Test
   @Tag("slow")
-  void withoutAllThreeRulesOneWipeLosesAcknowledgedEntries() {
+  void oneWipedDiskLosesAcknowledgedEntriesIfAllSafetyRulesAreDisabled() {
     List<String> violation = explored(3, 1, 0, Without.ALL_THREE, true).violation;
 
     assertThat(violation).contains("n1 is wiped").last().asString().contains("not all wiped");
@@ -79,7 +79,7 @@ class BootstrapModelCheckTest {
 
   @Tag("long")
   @Test
-  void waitingForAllMembersAlonePreventsDataLoss() {
+  void waitingForAllMembersPreventsDataLossEvenWithOtherRulesDisabled() {
     assertThat(explored(3, 1, 0, Without.ALL_BUT_BARRIER, true).violation).isEmpty();
   }
 }

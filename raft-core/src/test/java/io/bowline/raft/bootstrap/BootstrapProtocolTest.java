@@ -20,7 +20,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- only the first member creates records (identity 2)
 
   @Test
-  void firstMemberWritesRecordAfterAllReply() {
+  void firstListedMemberStoresInitialMembershipAfterAllPeersReply() {
     startAs(1, Founding.FRESH);
 
     replyFrom(2, fresh(2));
@@ -31,7 +31,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void otherMembersNeverCreateRecords() {
+  void onlyFirstListedMemberProposesTheInitialMembership() {
     startAs(2, Founding.FRESH);
 
     replyFrom(1, fresh(1));
@@ -41,7 +41,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void recordIsReplacedWhenAnIncarnationChanges() {
+  void proposedMembershipIsReplacedWhenAPeerGetsANewDataDirectory() {
     startAs(1, Founding.written(record(0, 7, 0)));
 
     replyFrom(2, fresh(2));
@@ -51,7 +51,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void recordUsesConfiguredAddressesAndLowestReportedLevels() {
+  void initialMembershipUsesConfiguredAddressesAndLowestVersionsThatPeersReport() {
     startAs(1, Founding.FRESH);
     DirectoryState n2 = fresh(2);
 
@@ -73,7 +73,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void recordKeepsPriorityAndAttributes() {
+  void initialMembershipKeepsConfiguredPrioritiesAndAttributes() {
     Membership list = Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")));
 
     DirectoryState own =
@@ -88,7 +88,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- other members adopt the record (identity 3)
 
   @Test
-  void memberAdoptsFirstMembersRecordThatIncludesIt() {
+  void memberAdoptsFirstListedMembersProposalIfItIsIncluded() {
     startAs(2, Founding.written(record(5, 0, 0)));
 
     replyFrom(1, written(1, RECORD));
@@ -97,7 +97,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void recordWithAnotherIncarnationIsNotAdopted() {
+  void proposedMembershipThatListsAnotherDataDirectoryIsNotAdopted() {
     startAs(2, Founding.FRESH);
 
     replyFrom(1, written(1, record(0, 4, 0)));
@@ -106,7 +106,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void recordFromOtherThanFirstMemberIsNotAdopted() {
+  void proposedMembershipIsAdoptedOnlyFromFirstListedMember() {
     startAs(2, Founding.FRESH);
 
     replyFrom(3, written(3, RECORD));
@@ -117,7 +117,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- completion requires every member (identity 4)
 
   @Test
-  void completesWhenAllMembersStoredTheSameRecord() {
+  void completesWhenAllMembersHaveStoredTheSameInitialMembership() {
     startAs(2, Founding.written(RECORD));
 
     replyFrom(1, written(1, RECORD));
@@ -128,7 +128,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void doesNotCompleteWhileAPeersRecordOrIncarnationDiffers() {
+  void doesNotCompleteWhileAPeerReportsAnotherMembershipOrDataDirectory() {
     startAs(2, Founding.written(RECORD));
 
     replyFrom(1, written(1, RECORD));
@@ -140,7 +140,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void completesWhenACompletePeersRecordIncludesIt() {
+  void completesWhenABootstrappedPeersMembershipIncludesThisReplica() {
     startAs(3, Founding.written(record(0, 9, 0)));
 
     replyFrom(2, complete(2, RECORD));
@@ -149,7 +149,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void completeReplicaIgnoresOtherRecords() {
+  void bootstrappedReplicaIgnoresOtherProposedMemberships() {
     startAs(2, Founding.complete(RECORD));
 
     replyFrom(1, written(1, record(3, 0, 0)));
@@ -186,7 +186,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void durableWriteSendsNewHellosAndDiscardsReplies() {
+  void persistingNewStateRestartsHandshakesAndDiscardsEarlierReplies() {
     startAs(2, Founding.FRESH);
     replyFrom(3, written(3, RECORD));
     replyFrom(1, written(1, RECORD));
@@ -266,7 +266,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void multiMemberBootstrapSkipsTheInitialWait() {
+  void bootstrapOfSeveralMembersDoesNotWaitToDiscoverAnExistingGroup() {
     protocol =
         new BootstrapProtocol(
             id(1), state(1, 0, Founding.FRESH, INITIAL_LIST), INITIAL_LIST, true, 0, 100);
@@ -296,7 +296,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- message admission and status
 
   @Test
-  void messagesFromIncompletePeerAreBlocked() {
+  void raftMessagesAreBlockedUntilThePeerCompletesBootstrap() {
     startAs(1, Founding.complete(RECORD));
 
     capture(protocol.onHello(link(2, "from"), fresh(2)));
@@ -306,7 +306,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
-  void messagesFlowBetweenCompleteReplicasWithSameRecord() {
+  void raftMessagesFlowBetweenReplicasBootstrappedWithTheSameMembership() {
     startAs(1, Founding.complete(RECORD));
 
     capture(protocol.onHello(link(2, "from"), complete(2, RECORD)));

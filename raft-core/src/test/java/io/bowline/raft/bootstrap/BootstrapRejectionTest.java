@@ -24,7 +24,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   // ---- different bootstrap records (identity 7)
 
   @Test
-  void replicaMissingFromCompleteRecordIsExcluded() {
+  void replicaIsExcludedIfAPeerCompletedBootstrapWithoutIt() {
     startAs(1, Founding.FRESH);
     replyFrom(3, fresh(3));
 
@@ -39,7 +39,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void helloFromUnknownNodeCanExcludeReplica() {
+  void replicaIsExcludedEvenIfAnUnlistedNodeReportsABootstrapWithoutIt() {
     startAs(1, Founding.FRESH);
 
     capture(protocol.onHello(link(9, "from"), complete(9, record(6, 0, 0))));
@@ -48,7 +48,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void excludedReplicaCompletesWithRecordThatIncludesIt() {
+  void excludedReplicaStillCompletesIfAnotherPeerBootstrappedWithIt() {
     startAs(2, Founding.FRESH);
     capture(protocol.onHello(link(9, "from"), complete(9, record(6, 6, 0))));
 
@@ -58,7 +58,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void exclusionIsReportedAfterPendingWrite() {
+  void exclusionFromGroupIsReportedOnlyAfterThePendingWriteFinishes() {
     startAs(2, Founding.FRESH);
     replyFrom(1, written(1, RECORD));
     capture(protocol.onHello(link(9, "from"), complete(9, record(6, 6, 0))));
@@ -70,7 +70,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void differentCompleteRecordIsRejectedWithBothIds() {
+  void separatelyBootstrappedPeerIsRejectedAndErrorNamesBothBootstrapIds() {
     startAs(1, Founding.complete(RECORD));
     Membership other = record(0, 1, 1);
 
@@ -147,7 +147,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   // ---- different initial lists (identity 9)
 
   @Test
-  void differentInitialListIsRejectedWithBothHashes() {
+  void peerWithDifferentInitialMembersIsRejectedAndErrorNamesBothHashes() {
     startAs(1, Founding.FRESH);
     Membership other = list(4);
 
@@ -162,7 +162,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void listHashCoversMembersButNotAddressesOrLevels() {
+  void initialMemberListHashIgnoresAddressesAndSupportedVersions() {
     Membership moved =
         new Membership(
             INITIAL_LIST.members().stream()
@@ -175,7 +175,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void completeReplicaComparesOnlyBootstrapId() {
+  void bootstrappedReplicaIgnoresDifferencesInAPeersInitialMemberList() {
     startAs(1, Founding.complete(RECORD));
 
     capture(protocol.onHello(link(2, "from"), state(2, 0, Founding.FRESH, list(4))));
@@ -186,7 +186,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
   }
 
   @Test
-  void completeRecordWithDifferentListIsRejected() {
+  void freshReplicaRejectsPeerBootstrappedWithDifferentInitialMembers() {
     startAs(1, Founding.FRESH);
 
     replyFrom(2, complete(2, record(0, 0, 0, 0)));

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests request batching, and that a failing codec, callback or executor affects only its own call.
  */
-class RaftClientCallsTest extends ClientUnderTest {
+class RaftClientCallsTest extends RaftClientTestBase {
   @Test
-  void sendsSingleRequestImmediatelyAndBatchesCallbackRequests() {
+  void sendsSingleRequestImmediatelyButBatchesThoseSubmittedFromCallbacks() {
     ScriptedConnection connection = connected();
     for (String text : List.of("1", "2", "3")) {
       outcomes.add(client.submit(text).thenCompose(done -> client.submit(text + "again")));
@@ -170,7 +170,7 @@ class RaftClientCallsTest extends ClientUnderTest {
   }
 
   @Test
-  void joiningOwnClientsFutureInCallbackThrows() {
+  void blockingOnAFutureOfTheSameClientInsideACallbackThrows() {
     ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> waits =
         client.submit("1").thenApply(done -> client.submit("2").join());

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * Tests leader discovery: following hints, rotating addresses, and avoiding nodes that are
  * unresponsive, closed or have a different bootstrap ID.
  */
-class RaftClientLeaderTest extends ClientUnderTest {
+class RaftClientLeaderTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
   private static final Refusal OTHER = new Refusal.OtherFounding(BOOTSTRAP_ID, OTHER_BOOTSTRAP_ID);
@@ -114,7 +114,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
 
   /** The nodes that redirect to the failed leader have not noticed its failure yet. */
   @Test
-  void ignoresHintToNodeThatDisconnectedTwice() {
+  void ignoresRedirectToNodeThatDisconnectedTwice() {
     ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
     leader.disconnect("reset");
@@ -160,7 +160,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void followsHintFromClosedNodeOnlyIfItWasLeader() {
+  void followsRedirectFromClosedNodeOnlyIfThatNodeWasLeader() {
     ScriptedConnection leader = connected();
     outcomes.add(client.submit("x"));
     Refusal closed = new Refusal.Closed("closing");
@@ -210,7 +210,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void sendsOneRequestUntilLeaderIsConfirmed() {
+  void sendsOneRequestAtATimeUntilTheNodeProvesToBeLeader() {
     ScriptedConnection connection = connected();
     for (int i = 0; i < 5; i++) {
       outcomes.add(client.submit("x"));
@@ -314,7 +314,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void skipsNodeWithDifferentBootstrapId() {
+  void skipsNodeOfADifferentGroupWithTheSameName() {
     ScriptedConnection connection = connected();
     nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
@@ -335,7 +335,7 @@ class RaftClientLeaderTest extends ClientUnderTest {
   }
 
   @Test
-  void failsCallsWhenAllNodesHaveDifferentBootstrapId() {
+  void failsCallsWhenAllNodesBelongToADifferentGroupWithTheSameName() {
     ScriptedConnection connection = connected();
     nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> sent = client.submit("sent");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * Tests that a client tracks membership changes and keeps its configured addresses as a last
  * resort.
  */
-class RaftClientMembersTest extends ClientUnderTest {
+class RaftClientMembersTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final Duration ELECTION_TIME = Duration.ofSeconds(2);
   private static final Duration STEP = Duration.ofMillis(5);
@@ -61,7 +61,7 @@ class RaftClientMembersTest extends ClientUnderTest {
   }
 
   @Test
-  void forgetsRemovedMemberUnlessConfigured() {
+  void forgetsAddressOfRemovedMemberUnlessTheUserConfiguredIt() {
     ScriptedConnection leader = connected();
     leader.reply(members(10, "d", "e"), members(20, "e", "f"));
 
@@ -78,7 +78,7 @@ class RaftClientMembersTest extends ClientUnderTest {
   }
 
   @Test
-  void ignoresMemberListWithDifferentBootstrapId() {
+  void ignoresMemberListFromADifferentGroupWithTheSameName() {
     ScriptedConnection leader = connected();
     leader.reply(new ClientReply.Members(new FoundingId(3, 4), 10, List.of("d")));
 
@@ -124,7 +124,7 @@ class RaftClientMembersTest extends ClientUnderTest {
   }
 
   @Test
-  void recoveredConfiguredAddressRejoinsRotation() {
+  void failedConfiguredAddressIsTriedRegularlyAgainOnceItResponds() {
     ScriptedConnection first = connected();
     first.reply(members(0, "d"));
     addressesTriedAfterLosing(first, ATTEMPT.multipliedBy(5), "a", "b", "c", "d");

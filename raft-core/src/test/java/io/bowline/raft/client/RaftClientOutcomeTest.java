@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * Tests that every call completes by its deadline, and reports a definite outcome only when it is
  * certain.
  */
-class RaftClientOutcomeTest extends ClientUnderTest {
+class RaftClientOutcomeTest extends RaftClientTestBase {
   @Test
   void lateReplyFromAbandonedNodeCompletesCall() {
     ScriptedConnection connection = connected();
@@ -36,7 +36,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void lateRefusalFromAbandonedNodeAvoidsUnknownOutcome() {
+  void lateRefusalFromTimedOutNodeMakesTheOutcomeDefinite() {
     ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
     ClientRequest.Command asked = connection.lastCommand();
@@ -67,7 +67,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void unsentCommandIsNotCommittedAtItsDeadline() {
+  void commandThatWasNeverSentTimesOutAsNotCommitted() {
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
 
     time.advance(TIMEOUT.minusNanos(1));
@@ -79,7 +79,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void commandWithoutAnAnswerIsUnknownAtItsDeadline() {
+  void unansweredCommandTimesOutWithUnknownOutcome() {
     connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
 
@@ -89,7 +89,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void commandThatWasAlwaysRefusedIsNotCommittedAtItsDeadline() {
+  void commandThatWasAlwaysRefusedTimesOutAsNotCommitted() {
     ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
     Refusal overloaded = new Refusal.Overloaded("uncommittedBytes", 10, 20);
@@ -109,7 +109,7 @@ class RaftClientOutcomeTest extends ClientUnderTest {
   }
 
   @Test
-  void queryIsNotCommittedAtItsDeadlineAlthoughItWasSent() {
+  void unansweredQueryTimesOutAsNotCommittedRatherThanUnknown() {
     connected();
     CompletableFuture<Outcome<String>> outcome = client.query("x");
 

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests routing and failover for each read mode. */
-class RaftClientReadModesTest extends ClientUnderTest {
+class RaftClientReadModesTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
   private static final ReadMode ANY = ReadMode.anyMember();
@@ -56,7 +56,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void sendsReadModeAndReturnsBootstrapId() {
+  void queryCarriesItsReadModeAndItsOutcomeIdentifiesTheGroup() {
     ScriptedConnection leader = connected();
     for (ReadMode mode :
         List.of(
@@ -74,7 +74,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void followerReadDoesNotConfirmLeader() {
+  void nodeIsNotAssumedToBeLeaderBecauseItServedAFollowerRead() {
     outcomes.add(client.query("x", ANY));
     outcomes.add(client.query("x", ANY));
     ScriptedConnection guessed = nodes.last().open();
@@ -103,7 +103,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void dispatchersShareBootstrapIdAndInFlightLimit() {
+  void leaderAndReadConnectionsShareGroupIdentityAndInFlightLimit() {
     readNear(ANY).open();
     nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
 
@@ -190,7 +190,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void closeEndsCallsAndConnectionsOfBothDispatchers() {
+  void closeEndsCallsAndConnectionsToBothLeaderAndReadNode() {
     failOverToLeader();
     time.advance(ATTEMPT.multipliedBy(2));
     CompletableFuture<Outcome<String>> read = near.query("x", ANY);
@@ -205,7 +205,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void atLeastReadRetriesWithoutBackoffAndReportsLastAppliedIndex() {
+  void minimumIndexReadRetriesWithoutBackoffAndReportsLastAppliedIndex() {
     ScriptedConnection leader = connected();
     CompletableFuture<Outcome<String>> read = client.query("x", AT_LEAST_20);
     assertThat(leader.lastRequest().timeoutNanos()).isEqualTo(ATTEMPT.toNanos() / 2);
@@ -228,7 +228,7 @@ class RaftClientReadModesTest extends ClientUnderTest {
   }
 
   @Test
-  void atLeastReadWithDifferentBootstrapIdFailsImmediately() {
+  void minimumIndexReadFailsImmediatelyIfTheIndexIsFromAnotherGroup() {
     ReadMode foreign = new ReadMode.AtLeast(OTHER_BOOTSTRAP_ID, 20);
     Refusal other = new Refusal.OtherFounding(OTHER_BOOTSTRAP_ID, BOOTSTRAP_ID);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests client sessions, which ensure that a retried command is applied at most once (thesis §6.3).
  */
-class RaftClientSessionTest extends ClientUnderTest {
+class RaftClientSessionTest extends RaftClientTestBase {
   @Test
   void firstCommandOpensASessionAndIsAnswered() {
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
@@ -56,7 +56,7 @@ class RaftClientSessionTest extends ClientUnderTest {
   }
 
   @Test
-  void retriesWithSameSequenceAfterUnknownReply() {
+  void retriesWithSameSequenceNumberWhenNodeReportsUnknownOutcome() {
     ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
     ClientRequest.Command asked = connection.lastCommand();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A client that stays connected to all members finds a new leader without connecting. */
-class RaftClientStandbyTest extends ClientUnderTest {
+class RaftClientStandbyTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
 
   private final RaftClient<String, String> ready =
@@ -48,7 +48,7 @@ class RaftClientStandbyTest extends ClientUnderTest {
   }
 
   @Test
-  void redirectUsesStandbyAndKeepsPreviousConnection() {
+  void redirectReusesIdleConnectionAndKeepsThePreviousOneOpen() {
     ScriptedConnection next = connectionTo("b").open();
     assertThat(next.handshakes).hasSize(1);
     assertThat(next.received()).isEmpty();
@@ -72,7 +72,7 @@ class RaftClientStandbyTest extends ClientUnderTest {
   }
 
   @Test
-  void failedStandbyReconnectsOnlyWhileClientIsActive() {
+  void failedStandbyConnectionIsReopenedOnlyWhileClientIsInUse() {
     connectionTo("b").open().disconnect("reset");
     ScriptedConnection silent = connectionTo("c");
     outcomes.add(ready.query("x"));
@@ -87,7 +87,7 @@ class RaftClientStandbyTest extends ClientUnderTest {
   }
 
   @Test
-  void standbyClosesWhenMemberIsRemovedOrClientCloses() {
+  void standbyConnectionClosesWhenMemberIsRemovedOrClientCloses() {
     connectionTo("b").open();
     connectionTo("c").open();
     leader.reply(new ClientReply.Members(BOOTSTRAP_ID, 2, List.of("a", "b")));

@@ -27,8 +27,8 @@ class ConflictRepairTest {
   private static final long TERM = 10_000;
   private static final Membership MEMBERS =
       Membership.of(
-          Member.voter(LEADER, "").named(ScenarioWorld.incarnationOf(LEADER)),
-          Member.voter(FOLLOWER, "").named(ScenarioWorld.incarnationOf(FOLLOWER)));
+          Member.voter(LEADER, "").named(ScenarioCoreHarness.incarnationOf(LEADER)),
+          Member.voter(FOLLOWER, "").named(ScenarioCoreHarness.incarnationOf(FOLLOWER)));
 
   /**
    * The worst case: one divergent entry per term, with odd terms on the leader and even ones on the
@@ -52,7 +52,8 @@ class ConflictRepairTest {
       toDo = new ArrayList<>();
       if (!append.entries().isEmpty()) {
         leader.step(
-            new Input.Sent(ScenarioWorld.peerOf(FOLLOWER), 1, append.entries().lastIndex(), 0),
+            new Input.Sent(
+                ScenarioCoreHarness.peerOf(FOLLOWER), 1, append.entries().lastIndex(), 0),
             1,
             toDo);
       }
@@ -79,7 +80,7 @@ class ConflictRepairTest {
                 + " maxWaitingReads=10 checkQuorum=true self="
                 + self
                 + " incarnation="
-                + ScenarioWorld.incarnationOf(self),
+                + ScenarioCoreHarness.incarnationOf(self),
             CoreConfig.class);
     LogShape shape = new LogShape(EntryId.ZERO, log.termRuns(), List.of(), 0);
     return new RaftCore(config, new Ballot(TERM - 1, null), shape, MEMBERS, () -> 0);
@@ -95,7 +96,7 @@ class ConflictRepairTest {
   }
 
   private static Input received(Message message) {
-    return new Input.Receive(message, ScenarioWorld.incarnationOf(message.from()));
+    return new Input.Receive(message, ScenarioCoreHarness.incarnationOf(message.from()));
   }
 
   /** Builds the last AppendEntries message that the effects request. */

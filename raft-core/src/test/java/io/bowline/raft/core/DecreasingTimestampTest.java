@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * would acknowledge entries that it cannot read back after a restart.
  */
 class DecreasingTimestampTest {
-  private final ScenarioWorld world =
+  private final ScenarioCoreHarness world =
       ScenarioSetup.world("n2 follower of n1 n2 n3, term 2, leader n1");
 
   private List<Effect> receiveAppend(long term, EntryId prev, EntryBatch... entries) {

@@ -44,12 +44,12 @@ class ElectionBackoffTest {
   private static RaftCore core(long quiesceAfterNanos) {
     Member[] members =
         Stream.of(SELF, OTHER, NodeId.of("n3"))
-            .map(id -> Member.voter(id, "").named(ScenarioWorld.incarnationOf(id)))
+            .map(id -> Member.voter(id, "").named(ScenarioCoreHarness.incarnationOf(id)))
             .toArray(Member[]::new);
     CoreConfig config =
         new CoreConfig(
             SELF,
-            ScenarioWorld.incarnationOf(SELF),
+            ScenarioCoreHarness.incarnationOf(SELF),
             SECOND / 10,
             SECOND,
             4_000,
@@ -79,7 +79,7 @@ class ElectionBackoffTest {
   }
 
   private void receive(Message message) {
-    step(new Input.Receive(message, ScenarioWorld.incarnationOf(OTHER)));
+    step(new Input.Receive(message, ScenarioCoreHarness.incarnationOf(OTHER)));
   }
 
   private long secondsUntilCampaign() {
@@ -117,7 +117,7 @@ class ElectionBackoffTest {
   }
 
   @Test
-  void groupWithoutQuiescenceHasNoBackoff() {
+  void electionTimeoutDoesNotBackOffWhenQuiescenceIsDisabled() {
     core = core(0);
 
     assertThat(fiveVotes(false)).containsOnly(2L);

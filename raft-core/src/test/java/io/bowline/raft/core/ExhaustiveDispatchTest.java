@@ -54,7 +54,7 @@ class ExhaustiveDispatchTest {
           boolean isSecondLeader =
               isLeaderMessage && term == 2 && !initialState.contains("candidate");
           if (!isSecondLeader) { // the scenario files cover two leaders in one term
-            ScenarioWorld world = ScenarioSetup.world(initialState);
+            ScenarioCoreHarness world = ScenarioSetup.world(initialState);
             assertThatCode(() -> world.step(world.input(line)))
                 .as(line + " at " + initialState)
                 .doesNotThrowAnyException();
@@ -69,7 +69,7 @@ class ExhaustiveDispatchTest {
     for (String name : RecordText.namesOf(Input.class).keySet()) {
       for (String initialState : INITIAL_STATES) {
         if (!name.equals("Receive")) {
-          ScenarioWorld world = ScenarioSetup.world(initialState);
+          ScenarioCoreHarness world = ScenarioSetup.world(initialState);
           Input input = RecordText.read(name + REQUIRED_FIELDS.getOrDefault(name, ""), Input.class);
           assertThatCode(() -> world.step(input))
               .as(name + " at " + initialState)

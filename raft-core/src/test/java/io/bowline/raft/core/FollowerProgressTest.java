@@ -12,7 +12,7 @@ class FollowerProgressTest {
   private static final long TIMEOUT = 300;
 
   private final FollowerProgress peer =
-      new FollowerProgress(ScenarioWorld.peerOf(NodeId.of("n2")), 1, 1, 1_000);
+      new FollowerProgress(ScenarioCoreHarness.peerOf(NodeId.of("n2")), 1, 1, 1_000);
 
   private void send(long lastIndex, long now) {
     peer.onSendRequested();
@@ -25,7 +25,7 @@ class FollowerProgressTest {
   }
 
   @Test
-  void timeoutRunsFromFirstSendOrLastProgress() {
+  void retransmitTimeoutCountsFromFirstSendOrLatestAcknowledgement() {
     peer.onMatched(0, 1_000);
     assertThat(peer.isStalled(9_000, TIMEOUT)).isFalse();
     send(1, 2_000);
@@ -39,7 +39,7 @@ class FollowerProgressTest {
   }
 
   @Test
-  void timeoutDoublesThreeTimesAndResetsOnMatchOrReconnect() {
+  void retransmitTimeoutDoublesUpToThreeTimesAndResetsOnAckOrReconnect() {
     for (long times : new long[] {1, 2, 4, 8, 8}) {
       send(1, 2_000);
       assertStallsAt(2_000 + times * TIMEOUT);
@@ -56,7 +56,7 @@ class FollowerProgressTest {
   }
 
   @Test
-  void lateReplyLowersNeitherRoundNorContactTime() {
+  void lateHeartbeatReplyDoesNotMoveAcknowledgedRoundOrContactTimeBack() {
     assertThat(peer.silentSince()).isEqualTo(1_000);
     peer.onHeartbeatReply(5, 1, 1_500, 1_600);
     peer.onHeartbeatReply(4, 1, 1_400, 1_700);

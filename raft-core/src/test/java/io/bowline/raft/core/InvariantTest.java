@@ -34,9 +34,9 @@ import org.junit.jupiter.api.TestFactory;
  */
 class InvariantTest {
   private static final Path DOCS = Path.of("../docs/design/protocol.md");
-  private static final Peer N1 = ScenarioWorld.peerOf(NodeId.of("n1"));
-  private static final Peer N2 = ScenarioWorld.peerOf(NodeId.of("n2"));
-  private static final Peer N3 = ScenarioWorld.peerOf(NodeId.of("n3"));
+  private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
+  private static final Peer N2 = ScenarioCoreHarness.peerOf(NodeId.of("n2"));
+  private static final Peer N3 = ScenarioCoreHarness.peerOf(NodeId.of("n3"));
 
   @TestFactory
   Stream<DynamicTest> everyViolationIsReported() {

@@ -12,10 +12,10 @@ class LearnerCatchUpTest {
   private static final long TIMEOUT = 100;
 
   private final FollowerProgress learner =
-      new FollowerProgress(ScenarioWorld.peerOf(NodeId.of("n4")), 1, 1, 0);
+      new FollowerProgress(ScenarioCoreHarness.peerOf(NodeId.of("n4")), 1, 1, 0);
 
   @Test
-  void learnerIsCaughtUpAfterARoundWithinTheTimeout() {
+  void learnerIsCaughtUpOnceItFinishesACatchUpRoundWithinTheTimeout() {
     learner.advanceCatchUpRound(10, 0);
     assertThat(learner.isCaughtUp(10, 10, TIMEOUT)).as("the learner has no entries").isFalse();
 
@@ -29,7 +29,7 @@ class LearnerCatchUpTest {
   }
 
   @Test
-  void learnerIsCaughtUpAfterApplyingAnIdleLog() {
+  void learnerIsCaughtUpOnceItHasAppliedALogThatIsNotGrowing() {
     learner.onMatched(10, 50);
     assertThat(learner.isCaughtUp(10, 1_000, TIMEOUT))
         .as("the learner has applied nothing")

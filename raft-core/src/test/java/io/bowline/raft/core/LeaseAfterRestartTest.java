@@ -28,26 +28,26 @@ import org.junit.jupiter.api.Test;
  */
 class LeaseAfterRestartTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final Peer SELF = ScenarioWorld.peerOf(NodeId.of("n1"));
+  private static final Peer SELF = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
   private static final EntryId COMPACTED = new EntryId(20, 1);
 
   @Test
-  void waitsForTheBoundInItsSnapshot() {
+  void withholdsVoteForTheMaximumLeaseStoredInItsSnapshot() {
     assertWithholdsVoteUntil(restart(snapshot(COMPACTED, 5 * SECOND)), 5 * SECOND);
   }
 
   @Test
-  void waitsOneMinuteWithoutASnapshot() {
+  void withholdsVoteForOneMinuteIfItsSnapshotIsLost() {
     assertWithholdsVoteUntil(restart(null), 60 * SECOND);
   }
 
   @Test
-  void waitsOneMinuteWhenItsSnapshotDoesNotReachTheLog() {
+  void withholdsVoteForOneMinuteIfThereIsAGapBetweenSnapshotAndLog() {
     assertWithholdsVoteUntil(restart(snapshot(new EntryId(10, 1), 0)), 60 * SECOND);
   }
 
   @Test
-  void waitsOnlyForTheRealBoundAfterReceivingASnapshot() {
+  void withholdsVoteOnlyForTheConfiguredLeaseAfterReceivingASnapshot() {
     CoreState state = restart(null);
     state.beginStep(SECOND, new ArrayList<>());
 
@@ -57,7 +57,7 @@ class LeaseAfterRestartTest {
   }
 
   @Test
-  void stopsWaitingWhenTheLeaderReleasesItsLease() {
+  void stopsWithholdingVoteWhenTheLeaderReleasesItsLease() {
     CoreState state = restart(null);
 
     state.leaseGrant.release();
@@ -66,7 +66,7 @@ class LeaseAfterRestartTest {
   }
 
   @Test
-  void noGroupCanConfigureALongerLeaseThanTheAssumedOne() {
+  void noGroupCanConfigureALongerLeaseThanARestartedVoterAssumes() {
     Problems problems = new Problems("settings");
 
     settings(LeaseGrant.MAX_LEASE_NANOS + 1).check(problems);

@@ -62,7 +62,7 @@ class LogProperties {
   }
 
   @Property(tries = 300)
-  void termsMatchTheModel(
+  void entryTermsMatchAReferenceModelThatStoresEveryEntry(
       @ForAll("changes") List<Change> changes, @ForAll @IntRange(max = 9) int before) {
     LogMetadata log = compactedTo(before);
 
@@ -79,7 +79,7 @@ class LogProperties {
   }
 
   @Property(tries = 300)
-  void logRoundTripsThroughTermRuns(
+  void logIsUnchangedWhenRebuiltFromItsRunLengthEncodedTerms(
       @ForAll("changes") List<Change> changes, @ForAll @IntRange(max = 9) int before) {
     LogMetadata log = compactedTo(before);
     build(changes, log);
@@ -96,7 +96,7 @@ class LogProperties {
 
   /** The logs share a prefix and then diverge. The second log may have compacted that prefix. */
   @Property(tries = 500)
-  void lastCommonEntryIsFoundFromTheRuns(
+  void lastCommonEntryOfTwoLogsIsFoundFromRunLengthEncodedTerms(
       @ForAll("changes") List<Change> common,
       @ForAll("changes") List<Change> mine,
       @ForAll("changes") List<Change> theirs,

@@ -28,7 +28,7 @@ class MembershipChangeDriverTest {
   private static final String CONNECT_N4 =
       "ReplicaIdentified id=n4 directory=ReplicaInfo{incarnation=4 featureLevel=1 applicationLevel=1}";
 
-  private ScenarioWorld world =
+  private ScenarioCoreHarness world =
       ScenarioSetup.world("n1 leader of n1 n2 n3:learner, term 2, log 1@2, match n2=1");
   private final List<Effect> effects = new ArrayList<>();
   private long round = 1;
@@ -128,7 +128,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void promotionRequiresAppliedLogAndDiskSpace() {
+  void learnerIsPromotedOnlyIfItHasAppliedTheLogAndHasDiskSpace() {
     step(PROMOTE);
     acknowledge("n3", 1);
     replyToHeartbeat("n3", "applied=0");
@@ -171,7 +171,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void wrongMembershipIndexCausesConflict() {
+  void changeBasedOnAnotherMembershipIndexIsReportedAsAConflict() {
     step(PROMOTE + " readIndex=7");
 
     assertThat(answers()).containsExactly(new Conflict(0, world.status().effective()));
@@ -182,7 +182,7 @@ class MembershipChangeDriverTest {
    * changed.
    */
   @Test
-  void satisfiedChangeCompletesAfterLeadershipIsConfirmed() {
+  void changeAlreadyInEffectSucceedsOnlyAfterLeadershipIsConfirmed() {
     step(REQUEST + "[Demote{id=n3}] readIndex=7");
     replyToHeartbeat("n2", "");
     assertStillWaiting();
@@ -195,7 +195,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void concurrentChangeIsRefusedButRetrySharesTheOutcome() {
+  void secondChangeIsRefusedButARetryOfTheRunningChangeGetsItsOutcome() {
     step(PROMOTE + " ticket=1");
     step(ADD + " ticket=2");
     assertThat(assertRefused(Reason.RUNNING)).contains("Promote[id=n3]");
@@ -252,7 +252,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void cancelledChangeResumesUnlessAnotherChangeIntervened() {
+  void retryResumesACancelledChangeUnlessAnotherChangeIntervened() {
     addLearner();
     step("CancelChange");
     assertThat(assertRefused(Reason.CANCELLED)).contains("left as a learner");
@@ -277,7 +277,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void timedOutChangeReportsUnknownAndStillCompletes() {
+  void changeThatTimesOutAfterAppendHasUnknownOutcomeAndCanStillCommit() {
     step(PROMOTE + " force=true");
     assertAppended();
     replicateTo();
@@ -310,7 +310,7 @@ class MembershipChangeDriverTest {
   }
 
   @Test
-  void deposedLeaderReportsUnknownOnlyAfterAppending() {
+  void deposedLeaderReportsUnknownOutcomeOnlyIfItHadAppendedTheChange() {
     String later = "Heartbeat from=n2 term=3 replication=1 round=1";
     step(PROMOTE);
     step(later);

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
  * 14).
  */
 class MembershipLogTest {
-  private static final Peer N1 = ScenarioWorld.peerOf(NodeId.of("n1"));
-  private static final Peer N2 = ScenarioWorld.peerOf(NodeId.of("n2"));
-  private static final Peer N3 = ScenarioWorld.peerOf(NodeId.of("n3"));
+  private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
+  private static final Peer N2 = ScenarioCoreHarness.peerOf(NodeId.of("n2"));
+  private static final Peer N3 = ScenarioCoreHarness.peerOf(NodeId.of("n3"));
 
   private static Member member(Peer peer) {
     return Member.voter(peer.id(), "").named(peer.incarnation());
@@ -43,7 +43,7 @@ class MembershipLogTest {
   }
 
   @Test
-  void onlyTheListedIncarnationIsAMember() {
+  void nodeIsAMemberOnlyWithTheListedDataDirectory() {
     Membership initial = Membership.of(member(N1), member(N2), Member.voter(N3.id(), ""));
     MembershipLog log = new MembershipLog(N1, initial, List.of());
 
@@ -54,8 +54,8 @@ class MembershipLogTest {
   }
 
   @Test
-  void startupCandidateRotatesAmongHighestPriorityVoters() {
-    Peer learner = ScenarioWorld.peerOf(NodeId.of("n4"));
+  void groupHashPicksFirstCandidateAmongHighestPriorityVoters() {
+    Peer learner = ScenarioCoreHarness.peerOf(NodeId.of("n4"));
     Membership members =
         Membership.of(
             member(N1).described(1, List.of()),
@@ -119,7 +119,7 @@ class MembershipLogTest {
   }
 
   @Test
-  void removalDoesNotAffectOtherIncarnations() {
+  void removalDoesNotAffectSameNodeIdWithAnotherDataDirectory() {
     MembershipLog log =
         new MembershipLog(N1, at(0, N1, N2, N3).membership(), List.of(without(at(1, N1, N2), N3)));
     log.committed(1);

@@ -36,7 +36,7 @@ final class RandomCluster {
 
   final Map<NodeId, TestNode> nodes = new LinkedHashMap<>();
   final RaftSafetyChecker checker;
-  final RandomSnapshots snapshots;
+  final SnapshotSimulator snapshots;
   private final RandomGenerator random;
   private final PriorityQueue<Event> events =
       new PriorityQueue<>(
@@ -71,7 +71,7 @@ final class RandomCluster {
                 .mapToObj(i -> member("n" + i, learner && i == size))
                 .toArray(Member[]::new));
     checker = new RaftSafetyChecker(initial, nodes);
-    snapshots = new RandomSnapshots(initial, checker, random);
+    snapshots = new SnapshotSimulator(initial, checker, random);
     for (Member member : initial.members()) {
       TestNode node = new TestNode(member, initial, new SplittableRandom(random.nextLong()));
       node.skew = random.nextInt(1_000_000);

@@ -80,7 +80,7 @@ class ReconfigurationPlannerProperties {
   }
 
   @Property(tries = 300)
-  void changeModifiesOnlyItsTargets(@ForAll long seed) {
+  void membershipChangeModifiesOnlyTheMembersAndFieldsThatItNames(@ForAll long seed) {
     Random random = new Random(seed);
     Membership now =
         Membership.of(

@@ -98,7 +98,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void nodeIdAppearsTwiceDuringReplacement() {
+  void oldAndNewReplicaShareANodeIdDuringReplacement() {
     change(new Describe(N2, 5, List.of("zone")));
     assertThat(refusal(new Replace(N2, N2, "n2:1"))).isEqualTo(Reason.SAME_DIRECTORY);
     connect(N2, 0xb);
@@ -181,7 +181,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void changeForWrongRoleIsRefused() {
+  void changeThatDoesNotFitTheMembersCurrentRoleIsRefused() {
     change(new AddLearner(N3, "n3:1"));
 
     assertThat(List.of(new Remove(N3), new RemoveLearner(N2), new AddLearner(N2, "n2:1")))
@@ -189,7 +189,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void changeAlreadyInEffectIsSatisfiedAndFlaggedRedundant() {
+  void changeAlreadyInEffectNeedsNoEntryAndIsReportedAsRedundant() {
     change(new AddLearner(N3, "n3:1"));
     Map<MemberChange, Reason> redundant =
         Map.of(
@@ -214,7 +214,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void removedIncarnationCannotBeAddedAgain() {
+  void removedNodeCannotBeAddedAgainWithTheSameDataDirectory() {
     change(new Remove(N2));
 
     assertThat(plan(new AddLearner(N2, "n2:1")).refused())
@@ -237,7 +237,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void lastVoterMustRemainAndFirstRefusalIsReported() {
+  void refusesToLeaveNoVoterAndReportsTheFirstOfSeveralErrors() {
     MemberChange one = new Demote(N1);
     MemberChange other = new Remove(N2);
 
@@ -258,7 +258,7 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
-  void levelRisesOnlyWithSupportOfAllMembersAndNeverDecreases() {
+  void compatibilityLevelRisesOnlyIfAllMembersSupportItAndNeverDecreases() {
     change(new AddLearner(N3, "n3:1"));
     connected.replaceAll(
         (id, was) ->

@@ -52,14 +52,14 @@ final class Scenario {
   }
 
   void run() {
-    @Nullable ScenarioWorld world = null;
+    @Nullable ScenarioCoreHarness world = null;
     for (int i = 0; i < lines.size(); i++) {
       String line = withoutComment(lines.get(i));
       rewritten.add(lines.get(i));
       if (line.startsWith("=")) {
         world = ScenarioSetup.world(line.substring(1).strip());
       } else if (line.startsWith("+")) {
-        requireStarted(world).advance(ScenarioWorld.nanos(line.substring(1).strip()));
+        requireStarted(world).advance(ScenarioCoreHarness.nanos(line.substring(1).strip()));
       } else if (line.startsWith("?")) {
         check(i, requireStarted(world), line.substring(1).strip());
       } else if (line.startsWith("<")) {
@@ -70,7 +70,7 @@ final class Scenario {
     }
   }
 
-  private static ScenarioWorld requireStarted(@Nullable ScenarioWorld world) {
+  private static ScenarioCoreHarness requireStarted(@Nullable ScenarioCoreHarness world) {
     if (world == null) {
       throw new IllegalArgumentException("a scenario must start with a '=' line");
     }
@@ -86,7 +86,7 @@ final class Scenario {
   }
 
   /** Runs one input, compares its effects, and returns the index of the last line consumed. */
-  private int step(int at, ScenarioWorld world, String text) {
+  private int step(int at, ScenarioCoreHarness world, String text) {
     Input input = world.input(text);
     inputs.add(input instanceof Input.Receive in ? in.message() : input);
     List<String> expected = new ArrayList<>();
@@ -123,7 +123,7 @@ final class Scenario {
     return line.startsWith(">") || line.startsWith("!");
   }
 
-  private List<String> actual(ScenarioWorld world, Input input) {
+  private List<String> actual(ScenarioCoreHarness world, Input input) {
     try {
       List<String> actual = new ArrayList<>();
       for (Effect effect : world.step(input)) {
@@ -136,7 +136,7 @@ final class Scenario {
   }
 
   /** Expands an expected line, which may omit default values, to its canonical form. */
-  private String normalize(ScenarioWorld world, String line) {
+  private String normalize(ScenarioCoreHarness world, String line) {
     String text = line.substring(1).strip();
     if (line.startsWith("!") || text.equals("nothing")) {
       return line.charAt(0) + " " + text;
@@ -146,10 +146,10 @@ final class Scenario {
     return "> " + RecordText.write(effect);
   }
 
-  private void check(int at, ScenarioWorld world, String text) {
+  private void check(int at, ScenarioCoreHarness world, String text) {
     String status = RecordText.write(world.status()) + " ";
     for (String part : text.contains("{") ? new String[] {text} : text.split(" ", -1)) {
-      String full = ScenarioWorld.withPeers(part);
+      String full = ScenarioCoreHarness.withPeers(part);
       // An expectation may omit a record's trailing components.
       boolean holds =
           part.contains("{")

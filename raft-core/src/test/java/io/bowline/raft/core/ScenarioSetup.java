@@ -50,7 +50,7 @@ final class ScenarioSetup {
   private final Membership members;
   private final long term;
   private final EntryBatch log;
-  private final ScenarioWorld world;
+  private final ScenarioCoreHarness world;
 
   /** Write numbers, keyed by the last index of each write. */
   private final TreeMap<Long, Long> logWrites = new TreeMap<>();
@@ -73,10 +73,10 @@ final class ScenarioSetup {
     members = members(first.group(3));
     term = number("term", 1);
     log = entries(option("log", ""));
-    world = new ScenarioWorld(core());
+    world = new ScenarioCoreHarness(core());
   }
 
-  static ScenarioWorld world(String text) {
+  static ScenarioCoreHarness world(String text) {
     ScenarioSetup setup = new ScenarioSetup(text);
     setup.reachInitialState();
     long commit = setup.world.status().commitIndex();
@@ -102,7 +102,7 @@ final class ScenarioSetup {
     Membership membership = ((Effect.MembershipChanged) read).membership();
     List<Member> named =
         membership.members().stream()
-            .map(m -> m.peer() != null ? m : m.named(ScenarioWorld.incarnationOf(m.id())))
+            .map(m -> m.peer() != null ? m : m.named(ScenarioCoreHarness.incarnationOf(m.id())))
             .toList();
     return new Membership(named, membership.settings());
   }
@@ -118,7 +118,7 @@ final class ScenarioSetup {
   }
 
   private CoreConfig config() {
-    String own = "self=" + self + " incarnation=" + ScenarioWorld.incarnationOf(self) + " ";
+    String own = "self=" + self + " incarnation=" + ScenarioCoreHarness.incarnationOf(self) + " ";
     return RecordText.read(DEFAULT_CONFIG + own + option("with", ""), CoreConfig.class);
   }
 
@@ -128,7 +128,7 @@ final class ScenarioSetup {
     Ballot ballot =
         new Ballot(
             willCampaign ? term - 1 : term,
-            voted.isEmpty() ? null : ScenarioWorld.peerOf(NodeId.of(voted)));
+            voted.isEmpty() ? null : ScenarioCoreHarness.peerOf(NodeId.of(voted)));
     return new RaftCore(config(), ballot, recovered(), members, () -> 0);
   }
 
@@ -249,7 +249,7 @@ final class ScenarioSetup {
   }
 
   private void receive(Message message) {
-    step(new Input.Receive(message, ScenarioWorld.incarnationOf(message.from())));
+    step(new Input.Receive(message, ScenarioCoreHarness.incarnationOf(message.from())));
   }
 
   /** Runs one step and immediately completes any entry sends that it requests. */

@@ -87,7 +87,7 @@ final class SlowDiskCluster {
     List<Member> members = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       NodeId id = NodeId.of("n" + i);
-      members.add(Member.voter(id, "").named(ScenarioWorld.incarnationOf(id)));
+      members.add(Member.voter(id, "").named(ScenarioCoreHarness.incarnationOf(id)));
     }
     Membership initial = Membership.of(members.toArray(new Member[0]));
     for (Member member : members) {

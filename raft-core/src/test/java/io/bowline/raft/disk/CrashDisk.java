@@ -37,7 +37,7 @@ public final class CrashDisk implements Disk {
   }
 
   /** A file sector or directory change that has not been fsynced. */
-  public record Unsynced(int inode, int sector, int countOperation) {}
+  public record Unsynced(int inode, int sector, int change) {}
 
   private static final class Inode {
     private final int id;

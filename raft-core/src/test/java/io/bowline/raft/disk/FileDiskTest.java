@@ -74,7 +74,7 @@ class FileDiskTest {
           open.write(ByteBuffer.wrap(bytes, 1 << 20, (1 << 20) + odd), 1 << 20);
           for (int i = 0; i < 60; i++) {
             int at = random.nextInt(bytes.length);
-            ReadCheck.assertRead(open, bytes, at, random.nextInt(bytes.length));
+            FileReadAssertions.assertRead(open, bytes, at, random.nextInt(bytes.length));
           }
           assertThat(open.read(ByteBuffer.allocate(1 << 20), bytes.length)).isZero();
           assertThat(open.read(ByteBuffer.allocate(1 << 20), bytes.length + 2 * PAGE)).isZero();
@@ -112,7 +112,7 @@ class FileDiskTest {
   }
 
   @Test
-  void writeUnitReflectsDirectIoSupport() throws Exception {
+  void fileAsksForAlignedWritesOnlyWhenItUsesDirectIo() throws Exception {
     try (DiskFile direct = disk.create(directory.resolve("past"));
         DiskFile cached = FileDisk.throughPageCache().create(directory.resolve("through"))) {
       assertThat(cached.writeUnit()).isEqualTo(1);

@@ -21,7 +21,7 @@ class OpenRetryTest {
   }
 
   @Test
-  void retriesWhateverTheMessage() throws IOException {
+  void retriesAFailedOpenRegardlessOfTheErrorMessage() throws IOException {
     assertThat(openAfter(2, new IOException("unrecognized"))).isEqualTo("opened");
   }
 

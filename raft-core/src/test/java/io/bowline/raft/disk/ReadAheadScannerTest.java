@@ -65,7 +65,8 @@ class ReadAheadScannerTest {
                 int reads = random.nextInt(12);
                 int at = 0;
                 for (int i = 0; i < reads; i++) {
-                  at += ReadCheck.assertRead(open, expected, at, random.nextInt(CHUNK / 2));
+                  at +=
+                      FileReadAssertions.assertRead(open, expected, at, random.nextInt(CHUNK / 2));
                   at = random.nextInt(4) > 0 ? at : random.nextInt(expected.length + 1);
                 }
               });

@@ -57,7 +57,7 @@ class LogEscapingTest {
   }
 
   @Test
-  void escapesNonAsciiControlsOnlyOnce() {
+  void escapesUnicodeControlCharactersAndEscapingAgainChangesNothing() {
     String escaped = ControlCharacters.escape(new String(new char[] {0x9B, 0x2028, 0x202E, 'é'}));
 
     assertThat(escaped).isEqualTo("\\u009b\\u2028\\u202eé");

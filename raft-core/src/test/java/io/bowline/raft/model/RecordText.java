@@ -24,7 +24,7 @@ public final class RecordText {
   /** Formats a record as one line. */
   public static String write(Object record) {
     StringBuilder out = new StringBuilder();
-    RecordShape shape = RecordShape.of(record.getClass());
+    RecordReflection shape = RecordReflection.of(record.getClass());
     out.append(shape.name());
     writeComponents(out, shape, record, " ");
     return out.toString();
@@ -37,7 +37,7 @@ public final class RecordText {
    * @throws IllegalArgumentException if the line is malformed
    */
   public static <T> T read(String line, Class<T> type) {
-    return type.cast(new RecordReader(line).record(type));
+    return type.cast(new RecordTextParser(line).record(type));
   }
 
   /**
@@ -59,9 +59,9 @@ public final class RecordText {
   // ---- writing
 
   private static void writeComponents(
-      StringBuilder out, RecordShape shape, Object record, String before) {
+      StringBuilder out, RecordReflection shape, Object record, String before) {
     String separator = before;
-    for (RecordShape.Component component : shape.components()) {
+    for (RecordReflection.Component component : shape.components()) {
       out.append(separator).append(component.name()).append('=');
       Object value = component.of(record);
       if (value instanceof Long nanos && component.isTime()) {
@@ -109,7 +109,7 @@ public final class RecordText {
     } else if (value instanceof GroupId || value instanceof ClusterId) {
       out.append(value);
     } else if (value instanceof Record) {
-      RecordShape shape = RecordShape.of(value.getClass());
+      RecordReflection shape = RecordReflection.of(value.getClass());
       out.append(shape.name());
       if (!shape.components().isEmpty()) {
         writeComponents(out.append('{'), shape, value, "");

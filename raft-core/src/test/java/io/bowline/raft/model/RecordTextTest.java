@@ -41,7 +41,7 @@ class RecordTextTest {
         "DiskSpace available=true",
         "Wake",
       })
-  void inputRoundTrips(String line) {
+  void raftCoreInputRoundTripsThroughText(String line) {
     assertThat(RecordText.write(RecordText.read(line, Input.class))).isEqualTo(line);
   }
 
@@ -59,7 +59,7 @@ class RecordTextTest {
             + " | GroupSettings{sessionLifetimeNanos=1000ms maxSessions=1 maxRepliesPerSession=2"
             + " maxReplyBytes=3 leaseBoundNanos=0 featureLevel=1 applicationLevel=2}}",
       })
-  void effectRoundTrips(String line) {
+  void raftCoreEffectRoundTripsThroughText(String line) {
     assertThat(RecordText.write(RecordText.read(line, Effect.class))).isEqualTo(line);
   }
 
@@ -71,14 +71,14 @@ class RecordTextTest {
   }
 
   @Test
-  void timesHaveUnits() {
+  void parsesATimeWithAUnitSuffixIntoNanoseconds() {
     Effect.WakeAt read = RecordText.read("WakeAt deadlineNanos=2s", Effect.WakeAt.class);
 
     assertThat(read.deadlineNanos()).isEqualTo(2_000_000_000L);
   }
 
   @Test
-  void bytesAreHex() {
+  void bytesAreRepresentedAsHexText() {
     ClientRequest asked =
         new ClientRequest.Query(1, GroupId.of("g"), 2_000_000, Payload.of(new byte[] {0, -1, 16}));
 

@@ -72,7 +72,7 @@ class HostMessageCodecTest {
   }
 
   @Test
-  void guardedRequestAndChallengeKeepTheirEncoding() {
+  void wireFormatOfReplicaRequestAndNonceChallengeIsUnchanged() {
     String nonce = "0000000000000003" + "0000000000000004";
     String incarnation = "0000000000000005" + "0000000000000006";
     String join = "06" + "0000000000000001" + "000167";

@@ -60,7 +60,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void balancesCountsWithMinimumTransfers() {
+  void evensOutLeadersPerHostWithTheFewestTransfers() {
     IntStream.range(0, 100).forEach(any -> add(0, List.of(1, 2, 3)));
 
     assertThat(balance()).isEqualTo(66);
@@ -68,7 +68,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void swapsBusyGroupWithIdleGroup() {
+  void evensOutLoadBySwappingLeadersOfABusyAndAnIdleGroup() {
     List.of(5_000, 5_000).forEach(load -> add(load, List.of(1, 2)));
     List.of(0, 0).forEach(load -> add(load, List.of(2, 1)));
 
@@ -77,7 +77,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void oneHotGroupAndSmallDifferencesMoveNothing() {
+  void plansNoTransferForASingleBusyGroupOrASmallLoadDifference() {
     add(50_000, List.of(1, 2));
     add(0, List.of(2, 1));
     List.of(1_000, 1_100).forEach(load -> add(load, List.of(3, 4)));
@@ -96,7 +96,7 @@ class LeaderBalancePlannerTest {
   }
 
   @Test
-  void terminatesBalancedForRandomPlacementsAndLoads() {
+  void reachesBalanceAndStopsForRandomLeaderPlacementsAndLoads() {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       groups.clear();

@@ -37,7 +37,7 @@ class ReplicaRequestGuardTest {
   }
 
   @Test
-  void onlyAChangeAfterTheStartOfARequestSupersedesIt() {
+  void requestIsStaleOnlyIfTheReplicaChangedAfterItWasFirstSent() {
     guard.recordChange(GROUP);
     now += 10;
 
@@ -66,7 +66,7 @@ class ReplicaRequestGuardTest {
   }
 
   @Test
-  void evictedChangeMakesOlderRequestsUnknown() {
+  void verdictIsUnknownForARequestOlderThanTheRetainedHistory() {
     now += 100;
     guard.recordChange(GROUP);
     now += 10;

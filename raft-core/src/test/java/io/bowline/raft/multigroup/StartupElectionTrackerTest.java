@@ -71,7 +71,7 @@ class StartupElectionTrackerTest {
   }
 
   @Test
-  void groupThatSoonLosesItsLeaderIsCountedAgain() {
+  void groupThatSoonLosesItsLeaderCountsAsLeaderlessAgain() {
     open(2);
     withLeader.addAll(List.of(group(0), group(1)));
     assertThat(tracker.countLeaderless(SECOND)).isZero();

@@ -120,7 +120,7 @@ class MailboxTest {
   }
 
   @Test
-  void undurableEntriesCountTowardsByteLimit() {
+  void entriesAwaitingFsyncCountTowardsTheByteLimit() {
     EntryBatch large = TailCacheTest.batch(1, 240, 1);
     assertThat(mailbox.offer(entries(large))).isTrue();
     mailbox.poll();
@@ -132,7 +132,7 @@ class MailboxTest {
   }
 
   @Test
-  void droppedMessagesAreReportedOnce() {
+  void eachDroppedMessageIsCountedOnceInTheMetrics() {
     RecordedMetrics sink = new RecordedMetrics();
     NodeMetrics metrics = RecordedMetrics.reportingTo(sink);
     tail.append(TailCacheTest.batch(1, 240, 1));
@@ -149,7 +149,7 @@ class MailboxTest {
   }
 
   @Test
-  void overwrittenEntriesNoLongerCountAsUndurable() {
+  void overwrittenEntriesNoLongerCountAsAwaitingFsync() {
     tail.append(TailCacheTest.batch(1, 240, 1));
     tail.append(TailCacheTest.batch(1, 1, 2));
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests a node's events, metrics and shutdown by running its stages manually. */
 class NodeRuntimeTest {
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final ManualNode node = ManualNode.startLeader(environment);
+  private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
 
   NodeRuntimeTest() throws StorageException {}
 
@@ -101,7 +101,7 @@ class NodeRuntimeTest {
   void messagesOverLimitAreDroppedAndCounted() {
     Message late = new Message.VoteReply(StorageFixture.OTHER.id(), 0, false);
     for (int round = 0; round < 2; round++) {
-      for (int i = 0; i < ManualNode.CONFIG.maxMailboxMessages() + 3; i++) {
+      for (int i = 0; i < ManuallySteppedNode.CONFIG.maxMailboxMessages() + 3; i++) {
         node.runtime.onMessage(late, StorageFixture.OTHER.incarnation());
       }
       environment.advance(SECOND);
@@ -111,7 +111,7 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void resetsStreamsOfSecondLeaderInSameTerm() {
+  void closesStreamsOfAPeerThatClaimsToLeadTheSameTerm() {
     node.runtime.onMessage(
         new Message.Heartbeat(StorageFixture.OTHER.id(), 1, 1, 1, 0, 0),
         StorageFixture.OTHER.incarnation());
@@ -150,7 +150,7 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void closeReportsAppendedProposalAsUnknownAndRefusesOthers() {
+  void closeGivesAppendedProposalAnUnknownOutcomeAndRefusesOtherRequests() {
     environment.paused.add(Stage.APPLY);
     node.propose(1);
     node.offerRead();
@@ -290,7 +290,8 @@ class NodeRuntimeTest {
 
   @Test
   void nodeAwaitingBootstrapWakesOncePerMinute() throws StorageException {
-    ManualNode waiting = new ManualNode(new ManualEnvironment(), StorageFixture.INITIAL);
+    ManuallySteppedNode waiting =
+        new ManuallySteppedNode(new ManualEnvironment(), StorageFixture.INITIAL);
     waiting.runtime.start();
     waiting.environment.run();
 
@@ -308,8 +309,8 @@ class NodeRuntimeTest {
    * earlier.
    */
   @Test
-  void readBeforeCoreStartsIsRefusedAndReleased() throws StorageException {
-    ManualNode fresh = new ManualNode(new ManualEnvironment());
+  void readBeforeCoreStartsIsRefusedAndFreesItsReservedCapacity() throws StorageException {
+    ManuallySteppedNode fresh = new ManuallySteppedNode(new ManualEnvironment());
 
     assertThat(fresh.runtime.mailbox().offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
     fresh.runtime.loop().wake();
@@ -320,7 +321,7 @@ class NodeRuntimeTest {
   }
 
   @Test
-  void outcomesAreDeliveredOnlyOnCallbackStage() {
+  void requestOutcomesAreDeliveredOnlyOnTheCallbackExecutor() {
     environment.paused.add(Stage.CALLBACK);
     node.propose(1);
     node.offerRead();
@@ -335,7 +336,7 @@ class NodeRuntimeTest {
 
   @Test
   void leaderReportsFollowerRoleAfterFailedWrite() throws StorageException {
-    ManualNode failing = ManualNode.startLeader(new ManualEnvironment());
+    ManuallySteppedNode failing = ManuallySteppedNode.startLeader(new ManualEnvironment());
     failing.environment.files.failFsync(1);
     failing.propose(1);
 

@@ -76,7 +76,7 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusesAnotherNodeOrCluster(Layout layout) throws IOException {
+  void refusesADirectoryOfAnotherNodeOrCluster(Layout layout) throws IOException {
     createAndClose(layout);
 
     assertThatThrownBy(() -> resume(layout, CLUSTER, NodeId.of("n9")))
@@ -87,7 +87,8 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusesTheOtherLayoutWithoutAddingFiles(Layout layout) throws IOException {
+  void singleGroupAndSharedStorageRefuseEachOthersDirectoryWithoutAddingFiles(Layout layout)
+      throws IOException {
     createAndClose(
         layout == Layout.HOST_DIRECTORY ? Layout.GROUP_DIRECTORY : Layout.HOST_DIRECTORY);
     List<Path> before = tree();
@@ -106,7 +107,7 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusesALogWithoutIdentity(Layout layout) throws IOException {
+  void refusesADirectoryWithALogButNoIdentityFile(Layout layout) throws IOException {
     createAndClose(layout);
     Files.delete(directory.resolve("identity"));
 
@@ -115,7 +116,7 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusesAnIdentityWithoutLog(Layout layout) throws IOException {
+  void refusesADirectoryWithAnIdentityFileButNoLog(Layout layout) throws IOException {
     createAndClose(layout);
     Files.move(directory.resolve("log"), temp.resolve("log"));
 
@@ -124,7 +125,8 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusesAndKeepsSnapshotsWithoutIdentity(Layout layout) throws IOException {
+  void directoryWithSnapshotsButNoIdentityFileIsRefusedAndKeepsItsSnapshots(Layout layout)
+      throws IOException {
     Snapshots.publish(Objects.requireNonNull(create(layout).snapshots()), 1, 1, 1);
     closeAll();
     Path remains = Files.createDirectory(temp.resolve("remains"));
@@ -147,7 +149,8 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void keepsSnapshotsOfAnotherDirectory(Layout layout) throws IOException {
+  void startupDoesNotDeleteSnapshotsThatBelongToAnotherDataDirectory(Layout layout)
+      throws IOException {
     createAndClose(layout);
     Path foreign = directory.resolve("snapshots/" + StorageFixture.OTHER.incarnation());
     Path snapshot = Files.createFile(Files.createDirectories(foreign).resolve("1.snapshot"));
@@ -200,7 +203,7 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void fenceStopsWritesAndSurvivesRestart(Layout layout) throws IOException {
+  void fencedStorageRejectsWritesAndCannotBeReopened(Layout layout) throws IOException {
     RaftStorage storage = create(layout);
 
     storage.fence("restored copy");
@@ -233,7 +236,8 @@ class StorageGuardsTest {
   @Tag("slow")
   @ParameterizedTest
   @EnumSource
-  void lockSurvivesABackupInItsProcessButNotAKill(Layout layout) throws Exception {
+  void lockStaysHeldWhenItsProcessCopiesTheFilesAndIsFreedWhenItIsKilled(Layout layout)
+      throws Exception {
     Process holder = startHolder(layout, "backup");
 
     assertThatThrownBy(() -> resume(layout)).hasMessageContaining("pid " + holder.pid());
@@ -293,7 +297,7 @@ class StorageGuardsTest {
   /** Fails each fsync in turn, across several segment rolls and compactions. */
   @ParameterizedTest
   @EnumSource
-  void failedFsyncIsFinalEvenIfItReportsAFullDisk(Layout layout) throws IOException {
+  void failedFsyncIsNotRetriedEvenIfItReportsAFullDisk(Layout layout) throws IOException {
     int failing = 0;
     FaultyDisk faulty;
     do {
@@ -317,7 +321,8 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void failedWriteWaitsIfTheDiskIsFullWhateverItsMessage(Layout layout) throws IOException {
+  void failedWriteOnAFullDiskWaitsForSpaceRegardlessOfTheErrorText(Layout layout)
+      throws IOException {
     FaultyDisk faulty = new FaultyDisk();
     disk = faulty;
     RaftStorage storage = create(layout);
@@ -334,7 +339,7 @@ class StorageGuardsTest {
 
   @ParameterizedTest
   @EnumSource
-  void failedWriteIsFinalIfTheDiskHasFreeSpace(Layout layout) throws IOException {
+  void failedWriteIsNotRetriedIfTheDiskHasFreeSpace(Layout layout) throws IOException {
     FaultyDisk faulty = new FaultyDisk();
     disk = faulty;
     RaftStorage storage = create(layout);

@@ -44,7 +44,7 @@ class DeferredWakeupsTest {
   }
 
   @Test
-  void otherThreadsDoNotDefer() {
+  void batchOnOneThreadDoesNotDeferWakeupsOfOtherThreads() {
     Executor another = task -> new Thread(task).start();
 
     DeferredWakeups.run(

@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.grpc.internal.admin.BackupSender;
+import io.bowline.raft.grpc.internal.admin.RestoreBackupUploader;
 import io.bowline.raft.grpc.internal.net.HostPort;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
@@ -131,7 +131,8 @@ public final class GrpcAdmin implements AutoCloseable {
         address,
         timeout,
         (channel, options) ->
-            new BackupSender().send(channel.newCall(bidiMethod, options), request, backup));
+            new RestoreBackupUploader()
+                .send(channel.newCall(bidiMethod, options), request, backup));
   }
 
   @FunctionalInterface
@@ -144,7 +145,7 @@ public final class GrpcAdmin implements AutoCloseable {
     ManagedChannel channel =
         channels.computeIfAbsent(
             address,
-            any -> GrpcChannels.open(address, InputBounds.MAX_INBOUND_BYTES, accessControl));
+            any -> GrpcChannels.open(address, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl));
     if (rootContext.isCancelled()) {
       close();
     }

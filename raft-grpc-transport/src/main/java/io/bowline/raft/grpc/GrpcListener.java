@@ -7,7 +7,7 @@ import io.bowline.raft.grpc.internal.limit.NettyAcceptor;
 import io.bowline.raft.grpc.internal.limit.NettyFrameInspector;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.net.HostPort;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.peer.InboundPeerStream;
 import io.bowline.raft.grpc.internal.peer.TransportContext;
@@ -74,7 +74,7 @@ final class GrpcListener {
             .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
             .directExecutor() // Safe on the event loop, because the callbacks only enqueue work.
-            .maxInboundMessageSize(InputBounds.MAX_INBOUND_BYTES)
+            .maxInboundMessageSize(NetworkInputChecks.MAX_INBOUND_BYTES)
             .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(GrpcChannels.KEEPALIVE_SECONDS, TimeUnit.SECONDS)

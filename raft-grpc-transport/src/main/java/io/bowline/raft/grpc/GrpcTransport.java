@@ -5,8 +5,8 @@ import io.bowline.raft.grpc.internal.admin.AdminService;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.HostPort;
-import io.bowline.raft.grpc.internal.net.InputBounds;
 import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
@@ -257,7 +257,7 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public void reset(GroupId group, Peer peer, String reason) {
-    requireStarted().reset(group, peer, InputBounds.sanitize(reason));
+    requireStarted().reset(group, peer, NetworkInputChecks.sanitize(reason));
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
@@ -98,7 +98,7 @@ public record Survey(List<Answer> answers) {
           "",
           remoteMillis - Math.max(before, Math.min(remoteMillis, System.currentTimeMillis())));
     } catch (IOException | IllegalArgumentException e) {
-      return new Answer(address, null, InputBounds.sanitize(e), 0);
+      return new Answer(address, null, NetworkInputChecks.sanitize(e), 0);
     }
   }
 

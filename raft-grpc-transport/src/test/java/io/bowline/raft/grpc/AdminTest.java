@@ -228,7 +228,7 @@ class AdminTest {
   }
 
   @Test
-  void sessionFloodEvictsOnlyTheFloodersSessions() throws Exception {
+  void clientThatOpensTooManySessionsEvictsOnlyItsOwn() throws Exception {
     RaftAdmin admin = group.nodes.get(group.leader()).admin();
     assertThat(admin.set(new GroupSettings(TimeUnit.HOURS.toNanos(1), 4, 16, 0, 1)).join())
         .isInstanceOf(MembershipOutcome.Done.class);

@@ -175,7 +175,7 @@ class BackupTest {
   }
 
   @Test
-  void brokenOrStalledSinkFailsOnlyItsBackup() throws Exception {
+  void failingOrBlockedOutputStreamFailsOnlyThatBackup() throws Exception {
     RaftNode<String, Long> node = bootstrapNode(host("n1", "127.0.0.1:0"));
     OutputStream closed = Files.newOutputStream(directory.resolve("closed"));
     closed.close();
@@ -223,7 +223,7 @@ class BackupTest {
   void backupFailsWithoutSnapshotSupport() throws Exception {
     RaftHost host = host("n1", "127.0.0.1:0");
     RaftNode<String, Long> node =
-        host.group(GROUP, new WordCount())
+        host.group(GROUP, new WordCountStateMachine())
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .directory(directory)

@@ -48,7 +48,7 @@ class CaRotationTest {
   }
 
   @Test
-  void rotationFailsNoRequestAndRevokesOldCa() throws Throwable {
+  void requestsSucceedDuringCaRotationAndOldCaIsRejectedAfterwards() throws Throwable {
     TestCertificateAuthority old = new TestCertificateAuthority("old");
     TestCertificateAuthority next = new TestCertificateAuthority("next");
     for (String holder : List.of("n1", "n2", "n3", "shop")) {

@@ -61,7 +61,7 @@ class ChangedMemberListTest {
   }
 
   private GroupBuilder<String, Long> group(RaftHost host) {
-    return host.group(GroupId.of("moved"), new WordCount())
+    return host.group(GroupId.of("moved"), new WordCountStateMachine())
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .config(RaftConfig.builder().electionTimeout(Duration.ofMillis(500)).build())
@@ -120,7 +120,7 @@ class ChangedMemberListTest {
   }
 
   @Test
-  void incompleteBootstrapRejectsDifferentMemberList() throws Exception {
+  void restartWithDifferentMemberListIsRejectedUntilBootstrapCompletes() throws Exception {
     RaftHost before = host("n1");
     group(before).bootstrap(Membership.of(member(before), NON_MEMBER));
     RaftHost now = restartOnNewPort(before);

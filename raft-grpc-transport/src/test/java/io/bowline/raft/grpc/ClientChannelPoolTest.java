@@ -104,7 +104,7 @@ class ClientChannelPoolTest {
   }
 
   @Test
-  void closingUnansweredStreamRetiresConnection() throws Exception {
+  void connectionIsNotReusedAfterAStreamClosesWithoutGettingAReply() throws Exception {
     try (TestHost node = TestHost.start("n1").serve()) {
       String address = node.transport.address();
       node.holdAnswers = true;
@@ -136,7 +136,7 @@ class ClientChannelPoolTest {
   }
 
   @Test
-  void connectsToUnreachableNodeShareOneBackoff() throws IOException {
+  void connectionAttemptsToAnUnreachableNodeShareOneBackoff() throws IOException {
     try (UnresponsiveServer node = new UnresponsiveServer(true)) {
       long began = System.nanoTime();
       connectAndFail(node.address(), 300);

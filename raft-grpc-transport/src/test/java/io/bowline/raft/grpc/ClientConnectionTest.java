@@ -140,7 +140,7 @@ class ClientConnectionTest {
   }
 
   @Test
-  void refusedConnectionReportsAddress() {
+  void errorForRefusedConnectionIncludesTheAddress() {
     String address = node.transport.address();
     node.close();
     RecordingListener listener = new RecordingListener();
@@ -153,7 +153,7 @@ class ClientConnectionTest {
   }
 
   @Test
-  void connectionTimesOutWithoutHello() throws IOException {
+  void connectionTimesOutIfTheNodeNeverAnswersTheHandshake() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       RecordingListener listener = new RecordingListener();
 
@@ -234,7 +234,7 @@ class ClientConnectionTest {
   }
 
   @Test
-  void oversizedReplyBecomesUnknownWithoutAffectingOthers() {
+  void oversizedReplyYieldsUnknownOutcomeWithoutAffectingOtherRequests() {
     node.answer = ClientConnectionTest::echo;
     clients.close();
     clients = GrpcClientTransport.builder().plaintext().maxReplyBytes(1000).build();
@@ -255,7 +255,7 @@ class ClientConnectionTest {
   }
 
   @Test
-  void unansweredRequestsAreBounded() {
+  void nodeStopsReadingWhileTooManyRequestsAreUnanswered() {
     node.holdAnswers = true;
     clients.close();
     clients = GrpcClientTransport.builder().plaintext().queueBytes(100_000).build();

@@ -51,7 +51,7 @@ class DeprecatedApiTest {
    * Creates a group on a remote host, because that sends a host-to-host message in each direction.
    */
   @Test
-  void hostsExchangeMessagesThroughOldAndNewDecorators() throws Exception {
+  void transportWrappersWorkWithEitherDeprecatedOrNewMethodNames() throws Exception {
     try (RaftHost n1 = host("n1", decorator(Transport.class, grpc(), NEW));
         RaftHost n2 = host("n2", decorator(Transport.class, grpc(), OLD))) {
       Membership members =
@@ -75,7 +75,7 @@ class DeprecatedApiTest {
   }
 
   @Test
-  void bothQuiescenceSettersSetTheSameValue() {
+  void deprecatedRestAfterSetsTheSameValueAsQuiesceAfter() {
     Duration tooLong = Duration.ofDays(2);
 
     assertThatThrownBy(RaftHost.builder().quiesceAfter(Duration.ZERO).restAfter(tooLong)::open)
@@ -85,7 +85,7 @@ class DeprecatedApiTest {
   }
 
   @Test
-  void shortConfigConstructorDefaultsMaxPendingProposals() {
+  void deprecatedRaftConfigConstructorUsesDefaultMaxPendingProposals() {
     Duration heartbeat = Duration.ofMillis(10);
     Duration election = Duration.ofSeconds(2);
     Duration proposal = Duration.ofSeconds(3);
@@ -101,7 +101,7 @@ class DeprecatedApiTest {
   }
 
   @Test
-  void formerAccessorsReturnTheRenamedComponents() {
+  void deprecatedAccessorsReturnTheValuesOfTheRenamedFields() {
     Membership members = Membership.of(Member.voter(N1, "127.0.0.1:1"));
     Identity identity =
         Identity.begun(
@@ -117,7 +117,7 @@ class DeprecatedApiTest {
   }
 
   @Test
-  void createdClientTransportIsConfinedToLoopback() {
+  void clientTransportFromDeprecatedFactoryConnectsOnlyToLoopback() {
     try (GrpcClientTransport transport = GrpcClientTransport.create()) {
       assertThat(transport.problem("127.0.0.1:4000")).isNull();
       assertThat(transport.problem("192.0.2.1:4000")).contains("not a loopback address");
@@ -125,7 +125,7 @@ class DeprecatedApiTest {
   }
 
   @Test
-  void formerMicrometerBinderRegistersMeters() {
+  void deprecatedMicrometerMetricsClassStillRegistersMeters() {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     new MicrometerMetrics(registry).node(GROUP, N1).set("bowline.term", 5);
@@ -169,6 +169,8 @@ class DeprecatedApiTest {
   }
 
   private static GroupBuilder<String, Long> group(RaftHost host, GroupId id) {
-    return host.group(id, new WordCount()).commands(Codec.utf8()).replies(Codec.int64());
+    return host.group(id, new WordCountStateMachine())
+        .commands(Codec.utf8())
+        .replies(Codec.int64());
   }
 }

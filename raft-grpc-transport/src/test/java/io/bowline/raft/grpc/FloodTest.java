@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.limit.FrameRateLimiter;
 import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
-import io.bowline.raft.grpc.internal.limit.ResourcePool;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.grpc.internal.wire.PacketCodec;
@@ -110,7 +110,7 @@ class FloodTest {
   }
 
   @Test
-  void connectionsAndStreamsWithoutHelloAreLimitedAndTimeOut() throws IOException {
+  void connectionsAndStreamsThatNeverHandshakeAreLimitedAndTimeOut() throws IOException {
     RawHttp2Connection first = floodConnection();
     RawHttp2Connection accepted = new RawHttp2Connection("127.0.0.67", node.transport.address());
     open.add(accepted);
@@ -130,7 +130,7 @@ class FloodTest {
   }
 
   @Test
-  void tooManyStreamsWithoutHelloBanAddress() throws IOException {
+  void addressIsBannedForOpeningTooManyStreamsWithoutAHandshake() throws IOException {
     RawHttp2Connection flood = floodConnection();
     flood.openClientStream();
     for (int i = 0; i < 10_000; i++) {
@@ -197,7 +197,7 @@ class FloodTest {
   }
 
   @Test
-  void openSessionFloodBansAddress() throws IOException {
+  void addressIsBannedForSendingTooManyOpenSessionRequests() throws IOException {
     RawHttp2Connection flood = floodConnection();
     ClientBatch.Builder batch = ClientBatch.newBuilder();
     for (int id = 1; id <= 250; id++) {
@@ -252,7 +252,7 @@ class FloodTest {
   }
 
   @Test
-  void bytesBeforeHelloAreLimited() throws IOException {
+  void limitsTheBytesThatACallerMaySendBeforeItsHandshake() throws IOException {
     RawHttp2Connection flood = floodConnection();
     sendPartialMessage(flood, flood.open(REQUESTS), 8);
 
@@ -262,7 +262,7 @@ class FloodTest {
   @Test
   void incompleteMessagesAreBoundedByByteBudget() throws Exception {
     RawHttp2Connection flood = floodConnection();
-    ResourcePool pool = node.transport.admission().clients;
+    ConnectionResourcePool pool = node.transport.admission().clients;
     CompletableFuture<Void> sent =
         CompletableFuture.runAsync(
             () ->
@@ -284,7 +284,7 @@ class FloodTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
-  void concurrentMessagesExceedingBudgetAllArrive(int connections) {
+  void concurrentMessagesAllArriveEvenIfTogetherTheyExceedTheMemoryBudget(int connections) {
     List<GrpcClientTransport> transports =
         Stream.generate(GrpcClientTransport::plaintext).limit(connections).toList();
     open.addAll(transports);
@@ -299,7 +299,7 @@ class FloodTest {
     List<ClientRequest> large =
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));
-    ResourcePool pool = node.transport.admission().clients;
+    ConnectionResourcePool pool = node.transport.admission().clients;
     pool.addReceived(64 << 20); // Simulate other connections holding all but 1 MiB.
 
     streams.forEach(stream -> stream.send(large));
@@ -311,7 +311,7 @@ class FloodTest {
   }
 
   @Test
-  void compressionIsRejectedAndGrpcWarningsAreRedirected() throws IOException {
+  void compressedMessagesAreRejectedAndGrpcWarningsGoToTheHostLog() throws IOException {
     RawHttp2Connection flood = floodConnection();
     flood.openClientStream();
     int zipped = flood.open(REQUESTS, "grpc-encoding", "gzip");
@@ -339,7 +339,7 @@ class FloodTest {
   }
 
   @Test
-  void helloFloodForUnknownGroupsBansAddress() throws IOException {
+  void addressIsBannedForTooManyHandshakesForUnknownGroups() throws IOException {
     RawHttp2Connection flood = floodConnection();
     int stream = flood.open(RpcMethods.PEER + "/Control");
     send(

@@ -190,7 +190,7 @@ class HostDirectoriesTest {
   }
 
   @Test
-  void statusReportsLiveMembersWithoutWakingGroup() {
+  void statusOfIdleGroupReportsLiveMembersWithoutResumingHeartbeats() {
     await()
         .during(Duration.ofMillis(1_500))
         .until(() -> leader(GOOD.get(0)).orElseThrow().status().join().mayFail().orElse(-1) == 1);

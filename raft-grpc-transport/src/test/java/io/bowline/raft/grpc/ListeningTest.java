@@ -33,7 +33,7 @@ class ListeningTest {
   }
 
   @Test
-  void addressReturnsAdvertisedAddress() throws IOException {
+  void transportReportsTheConfiguredAdvertisedAddress() throws IOException {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().plaintext().listen("0.0.0.0:0").advertise("node-1.example:0");
     try (TestHost host = TestHost.start(builder, NODE)) {

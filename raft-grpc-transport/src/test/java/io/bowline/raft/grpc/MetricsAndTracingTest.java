@@ -62,7 +62,7 @@ class MetricsAndTracingTest {
   }
 
   @Test
-  void traceSpansCallerAndLeader() throws Exception {
+  void oneTraceContainsSpansFromBothCallerAndLeader() throws Exception {
     group.leader();
     Span request =
         TELEMETRY.getOpenTelemetry().getTracer("service").spanBuilder("request").startSpan();

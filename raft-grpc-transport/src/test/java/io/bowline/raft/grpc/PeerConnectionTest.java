@@ -147,7 +147,7 @@ class PeerConnectionTest {
   }
 
   @Test
-  void inboundConnectionSkipsBackoff() throws IOException {
+  void reconnectsWithoutWaitingForBackoffWhenThePeerConnectsFirst() throws IOException {
     String address;
     try (TestHost free = TestHost.start("n3")) {
       address = free.transport.address();

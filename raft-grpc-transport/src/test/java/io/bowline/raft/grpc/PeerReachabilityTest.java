@@ -236,7 +236,7 @@ class PeerReachabilityTest {
    * addresses.
    */
   @Test
-  void newPreferredAddressPreemptsHungAttempt() throws IOException {
+  void newPeerAddressIsTriedWithoutWaitingForAHungConnectionAttempt() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     CountDownLatch answered = new CountDownLatch(1);

@@ -61,7 +61,7 @@ class QuickRestartTest {
     }
 
     private GroupBuilder<String, Long> group() {
-      return host.group(GroupId.of("quick"), new WordCount())
+      return host.group(GroupId.of("quick"), new WordCountStateMachine())
           .commands(Codec.utf8())
           .replies(Codec.int64())
           .directory(directory);

@@ -61,7 +61,7 @@ class RaftOverGrpcTest {
     }
     for (RaftHost host : hosts) {
       nodes.add(
-          host.group(GROUP, new WordCount())
+          host.group(GROUP, new WordCountStateMachine())
               .commands(Codec.utf8())
               .replies(Codec.int64())
               .directory(directory.resolve(host.node().value()))
@@ -149,7 +149,7 @@ class RaftOverGrpcTest {
 
   @Test
   @Tag("slow")
-  void callbacksReturnInMicroseconds() throws Exception {
+  void hostCallbacksOccupyTransportThreadsForOnlyMicroseconds() throws Exception {
     try (RaftClient<String, Long> client = client()) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       for (int round = 0; round < 200; round++) {

@@ -76,7 +76,7 @@ final class ThreeNodeCluster implements AutoCloseable {
   }
 
   private final class Machine implements StateMachine<String, Long> {
-    private final WordCount counts = new WordCount();
+    private final WordCountStateMachine counts = new WordCountStateMachine();
     private final NodeId self;
 
     Machine(NodeId self) {

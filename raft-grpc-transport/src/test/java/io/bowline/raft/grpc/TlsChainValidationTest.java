@@ -64,7 +64,7 @@ class TlsChainValidationTest {
 
   @ParameterizedTest
   @EnumSource
-  void startupReportsDefect(Defect defect) throws Exception {
+  void invalidCertificateChainIsReportedAtStartup(Defect defect) throws Exception {
     Tls tls = issueWith(defect).tls();
 
     assertThat(warnings.containing("will reject the certificate of node 'n1'")).hasSize(1);
@@ -72,14 +72,14 @@ class TlsChainValidationTest {
   }
 
   @Test
-  void clientDoesNotNeedServerAuth() throws Exception {
+  void clientCertificateDoesNotNeedServerAuthKeyUsage() throws Exception {
     PemFiles files = root.issueFor(KeyPurposeId.id_kp_clientAuth, directory, CLIENT).trusting(root);
 
     assertThat(files.tls().context().problems()).isEmpty();
   }
 
   @Test
-  void clientWithSeparateCaCanRenew() throws Exception {
+  void clientCanRenewCertificateIssuedByADifferentCaThanTheNodes() throws Exception {
     TestCertificateAuthority clientCa = new TestCertificateAuthority("clients");
     Tls tls = clientCa.issue(directory, CLIENT).trusting(root).tls();
 
@@ -108,7 +108,7 @@ class TlsChainValidationTest {
   }
 
   @Test
-  void expiryCoversIntermediateAndRoot() throws Exception {
+  void daysUntilExpiryAccountsForIntermediateAndRootCertificates() throws Exception {
     Tls tls = issueBy(root.subordinate("intermediate", -90, 2)).tls();
     tls.context().reload();
 
@@ -119,7 +119,7 @@ class TlsChainValidationTest {
   }
 
   @Test
-  void expiryIgnoresUnrelatedCa() throws Exception {
+  void daysUntilExpiryIgnoresCaOutsideTheCertificateChain() throws Exception {
     Tls tls = issueBy(root).trusting(root.subordinate("retired", -90, 1), root).tls();
 
     assertThat(tls.daysLeft()).isCloseTo(30, within(0.01));

@@ -31,7 +31,7 @@ class TlsFilesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"EC", "RSA", "Ed25519"})
-  void keysOfEachKindAreRead(String kind) throws Exception {
+  void loadsPrivateKeysOfEverySupportedAlgorithm(String kind) throws Exception {
     assertThat(ca.issue(directory, kind, -1, 30, N1).trusting(ca).tls().daysLeft())
         .isCloseTo(30, within(0.01));
   }
@@ -103,7 +103,7 @@ class TlsFilesTest {
   }
 
   @Test
-  void untrustedWarningsAreLimitedToTenPerMinute() {
+  void warningsTriggeredByRemoteCallersAreLimitedToTenPerMinute() {
     AtomicLong now = new AtomicLong();
     ThrottledWarnings bounded =
         new ThrottledWarnings(GuardedLogger.of(TlsFilesTest.class), now::get);

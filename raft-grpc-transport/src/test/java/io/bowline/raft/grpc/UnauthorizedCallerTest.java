@@ -115,7 +115,7 @@ class UnauthorizedCallerTest {
     "theirs, -1, 30, bowline://test/client/shop, does not chain to a trusted CA",
     "ours, -1, 30, bowline://staging/client/shop, this is cluster 'staging'"
   })
-  void invalidCertificateIsRejectedWithValidityDates(
+  void rejectionOfInvalidCertificateIncludesItsValidityDates(
       String issuer, int from, int to, String uri, String why) throws Exception {
     TestHost node = node("n1", builder -> builder);
     PemFiles held =
@@ -165,7 +165,7 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void largeMessagesArriveDespiteThrottling() throws Exception {
+  void largeMessagesArriveAlthoughTlsDecryptionIsThrottled() throws Exception {
     TestHost node = node("n1", builder -> builder);
     GrpcClientTransport client =
         clients(GrpcClientTransport.builder().tls(tls("test/client/shop")));
@@ -344,7 +344,7 @@ class UnauthorizedCallerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"secret\n", "secret\r\n", "\0secret", "secreté"})
-  void malformedTokenFailsWithoutBeingSentOrQuoted(String token) throws Exception {
+  void malformedTokenIsNeitherSentNorIncludedInTheError(String token) throws Exception {
     TestHost node = node("n1", builder -> builder.authenticator(any -> Optional.empty()));
     Tls anonymous = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
 

@@ -116,7 +116,7 @@ class UnreadRepliesTest {
   }
 
   @Test
-  void readingClientReceivesAllReplies() {
+  void clientThatKeepsReadingReceivesAllReplies() {
     try (GrpcClientTransport clients = GrpcClientTransport.plaintext();
         RaftClient<String, String> client =
             RaftClient.builder()

@@ -10,7 +10,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
@@ -153,7 +153,7 @@ public final class SimulatedCluster {
 
   /** Returns the latest committed membership, advancing time until the group has bootstrapped. */
   public Membership membership() {
-    MemberIncarnations members = cluster().protocol().members();
+    ReferenceMembershipHistory members = cluster().protocol().members();
     await("bootstrap the group", () -> members.committed() != null);
     return Objects.requireNonNull(members.committed());
   }
@@ -184,8 +184,8 @@ public final class SimulatedCluster {
 
   OperatorRequest beginChange(MemberChange... changes) {
     leader();
-    List<MemberIncarnations.Committed> history = cluster().protocol().members().history();
-    MemberIncarnations.Committed read = history.get(history.size() - 1);
+    List<ReferenceMembershipHistory.Committed> history = cluster().protocol().members().history();
+    ReferenceMembershipHistory.Committed read = history.get(history.size() - 1);
     RequestedMembershipChange change =
         new RequestedMembershipChange(
             List.of(changes), read.membership(), read.index(), false, simulation.now());

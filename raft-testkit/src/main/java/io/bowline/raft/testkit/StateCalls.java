@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit;
 
-import io.bowline.raft.testkit.checks.StateCallMark;
+import io.bowline.raft.testkit.checks.StatePersistenceCoverage;
 import java.util.Map;
 
 /**
@@ -17,10 +17,10 @@ public record StateCalls(
     long snapshots, long restores, long stores, long recoveries, long roundTrips) {
   static StateCalls of(Map<String, Long> marks) {
     return new StateCalls(
-        marks.getOrDefault(StateCallMark.SERVICE_SNAPSHOT.text(), 0L),
-        marks.getOrDefault(StateCallMark.SERVICE_RESTORE.text(), 0L),
-        marks.getOrDefault(StateCallMark.SERVICE_STORE.text(), 0L),
-        marks.getOrDefault(StateCallMark.SERVICE_RECOVERY.text(), 0L),
-        marks.getOrDefault(StateCallMark.SERVICE_ROUND_TRIP.text(), 0L));
+        marks.getOrDefault(StatePersistenceCoverage.SERVICE_SNAPSHOT.text(), 0L),
+        marks.getOrDefault(StatePersistenceCoverage.SERVICE_RESTORE.text(), 0L),
+        marks.getOrDefault(StatePersistenceCoverage.SERVICE_STORE.text(), 0L),
+        marks.getOrDefault(StatePersistenceCoverage.SERVICE_RECOVERY.text(), 0L),
+        marks.getOrDefault(StatePersistenceCoverage.SERVICE_ROUND_TRIP.text(), 0L));
   }
 }

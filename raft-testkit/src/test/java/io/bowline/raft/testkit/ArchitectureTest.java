@@ -122,12 +122,12 @@ class ArchitectureTest {
   }
 
   @Test
-  void importFindsLibraryClasses() {
+  void bytecodeScanFindsLibraryClassesSoRulesAreNotVacuous() {
     assertThat(LIBRARY).extracting(JavaClass::getName).contains("io.bowline.raft.core.RaftCore");
   }
 
   @Test
-  void onlyAdaptersUseClocksRandomnessAndIo() {
+  void onlyPlatformAdaptersUseRealClocksRandomnessAndIo() {
     noClasses()
         .that(notPlatformAdapters())
         .should()
@@ -225,7 +225,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void referenceModelsAndCoveragePointsUseNoChecker() {
+  void modelAndCoveragePackagesDoNotDependOnTheChecksPackage() {
     String checks = "io.bowline.raft.testkit.checks";
     noClasses()
         .that()

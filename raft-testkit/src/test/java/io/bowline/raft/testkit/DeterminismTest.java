@@ -28,7 +28,7 @@ class DeterminismTest {
   private static List<String> hashesInThisJvm(int seeds) {
     List<String> lines = new ArrayList<>();
     for (long seed = FIRST; seed < FIRST + seeds; seed++) {
-      lines.add(Hashes.line(seed));
+      lines.add(TraceHashPrinter.line(seed));
     }
     return lines;
   }
@@ -39,7 +39,8 @@ class DeterminismTest {
     command.add(javaHome.resolve("bin").resolve("java").toString());
     command.addAll(List.of(options));
     command.addAll(List.of("-cp", classPath()));
-    command.addAll(List.of(Hashes.class.getName(), String.valueOf(FIRST), String.valueOf(seeds)));
+    command.addAll(
+        List.of(TraceHashPrinter.class.getName(), String.valueOf(FIRST), String.valueOf(seeds)));
     Path printed = Files.createTempFile("hashes", ".txt");
     int code =
         new ProcessBuilder(command)
@@ -127,7 +128,7 @@ class DeterminismTest {
             "-Xlog:class+load",
             "-cp",
             classPath(),
-            Hashes.class.getName(),
+            TraceHashPrinter.class.getName(),
             String.valueOf(FIRST),
             "1");
     Path printed = Files.createTempFile("loaded", ".txt");

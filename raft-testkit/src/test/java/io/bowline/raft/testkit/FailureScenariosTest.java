@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class FailureScenariosTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
   private final SimulatedService<String, String> diary =
-      cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+      cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
 
   private void healAndAssertState(String expected) {
     cluster.heal();
@@ -194,7 +194,7 @@ class FailureScenariosTest {
   @Test
   void fiveNodesTolerateTwoCrashesButNotThree() {
     SimulatedCluster five = SimulatedCluster.of(5);
-    var book = five.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    var book = five.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
 
     five.crash(five.leader());
     five.crash(five.leader());
@@ -208,7 +208,7 @@ class FailureScenariosTest {
   @Test
   void singleNodeGroupRecoversAfterRestart() {
     SimulatedCluster one = SimulatedCluster.of(1);
-    var book = one.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    var book = one.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
     book.write("sun");
 
     one.restart(one.leader());

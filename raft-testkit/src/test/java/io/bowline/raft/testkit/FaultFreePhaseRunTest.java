@@ -3,7 +3,7 @@ package io.bowline.raft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.FaultFreeListener;
+import io.bowline.raft.testkit.cluster.FaultFreePhaseListener;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.RunObserver;
@@ -20,7 +20,7 @@ class FaultFreePhaseRunTest {
   /**
    * Records when each phase begins and ends, and whether the cluster was healthy at those times.
    */
-  private static final class PhaseRecorder implements FaultFreeListener {
+  private static final class PhaseRecorder implements FaultFreePhaseListener {
     private final List<Long> begun = new ArrayList<>();
     private final List<Long> ended = new ArrayList<>();
     private final Cluster cluster;
@@ -77,7 +77,7 @@ class FaultFreePhaseRunTest {
   }
 
   @Test
-  void permanentFaultResumesAfterPhase() {
+  void longLastingFaultIsSuspendedDuringFaultFreePhaseAndThenResumes() {
     SimulatedRun run = run("0s for 3600s Loss probability=0.2\n5s for 5s Calm\n");
     double[] loss = new double[2];
     run.simulation().world(7_000_000_000L, -1, "in", () -> loss[0] = lossOf(run));

@@ -40,7 +40,8 @@ class LeadershipScenariosTest {
   private NodeId leader = cluster.leader();
 
   private SimulatedService<String, String> serve() {
-    SimulatedService<String, String> served = cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    SimulatedService<String, String> served =
+        cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
     served.write("first");
     cluster.letPass(ELECTION_TIMEOUT.dividedBy(2));
     return served;

@@ -23,7 +23,7 @@ class MemberFaultTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3).withSpares(1);
 
   MemberFaultTest() {
-    cluster.serve(Diary::new, Codec.utf8(), Codec.utf8()).write("sun");
+    cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8()).write("sun");
     cluster.settle();
   }
 
@@ -34,7 +34,7 @@ class MemberFaultTest {
   }
 
   @Test
-  void leaderWithUncommittedDemotionCampaignsAndVotersAreRestored() {
+  void faultMakesLeaderSeekVotesDuringItsOwnDemotionThenRestoresAllVoters() {
     int leader = Names.slot(cluster.leader());
     List<Long> terms = new ArrayList<>();
     cluster
@@ -60,7 +60,7 @@ class MemberFaultTest {
   }
 
   @Test
-  void exodusReplacesAllVotersExceptIsolatedOne() {
+  void faultIsolatesOneVoterAndReplacesAllTheOthers() {
     assertThat(coverageAfter(new MemberFault.Exodus(1)))
         .contains(MembershipCoverage.ALL_OTHERS_REPLACED.text());
   }

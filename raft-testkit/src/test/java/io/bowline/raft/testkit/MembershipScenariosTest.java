@@ -59,7 +59,7 @@ class MembershipScenariosTest {
 
   private void startGroup(int voters) {
     cluster = SimulatedCluster.of(voters).withSpares(2);
-    diary = cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    diary = cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
     diary.write("sun");
     cluster.settle();
   }
@@ -203,7 +203,7 @@ class MembershipScenariosTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void removedNodeCanRejoinOnlyAsNewIncarnation(boolean restarts) {
+  void removedNodeCanRejoinOnlyWithANewDataDirectoryIdentity(boolean restarts) {
     startGroup(3);
     NodeId removed = cluster.followers().get(0);
     assertChangeSucceeds(new Remove(removed));
@@ -353,7 +353,7 @@ class MembershipScenariosTest {
 
   @ParameterizedTest
   @CsvSource({"1, false", "2, false", "1, true", "2, true"})
-  void twoVoterLeaderCanRestartDuringOwnRemovalOrDemotion(int step, boolean stays) {
+  void leaderOfTwoVotersCanRestartDuringItsOwnRemovalOrDemotion(int step, boolean stays) {
     startGroup(2);
     NodeId leader = cluster.leader();
     NodeId other = cluster.followers().get(0);

@@ -29,7 +29,7 @@ class OptionalApisTest {
           .importPackages("io.bowline.raft");
 
   @Test
-  void junitIsNeededByItsPackagesOnly() {
+  void onlyTheJunitIntegrationPackagesDependOnJunit() {
     noClasses()
         .that()
         .resideOutsideOfPackage(FOR_JUNIT)
@@ -40,7 +40,7 @@ class OptionalApisTest {
   }
 
   @Test
-  void jqwikIsNeededByItsPackageOnly() {
+  void onlyTheJqwikIntegrationPackageDependsOnJqwik() {
     noClasses()
         .that()
         .resideOutsideOfPackage(FOR_JQWIK)
@@ -66,7 +66,7 @@ class OptionalApisTest {
   }
 
   @Test
-  void importIncludesIntegrationPackages() {
+  void bytecodeScanIncludesTheJunitAndJqwikPackages() {
     assertThat(SHIPPED)
         .extracting(JavaClass::getName)
         .contains(

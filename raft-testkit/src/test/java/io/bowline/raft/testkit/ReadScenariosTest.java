@@ -30,7 +30,7 @@ class ReadScenariosTest {
 
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
   private final SimulatedService<String, String> diary =
-      cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+      cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
   private final NodeId leader = cluster.leader();
   private final NodeId follower = cluster.followers().get(0);
 
@@ -149,7 +149,7 @@ class ReadScenariosTest {
   }
 
   @Test
-  void restartedVoterHonoursLeaseGrant() {
+  void voterStillHonoursTheLeaderLeaseThatItGrantedBeforeRestarting() {
     enableLeases();
 
     cluster.strike(new LeadershipFault.StartInPromise(follower));

@@ -22,17 +22,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The simulator exercises a user's snapshots and durable state. Add seeds with -Dbowline.seeds. */
 class ServiceStateSimTest {
   @SimTest(seeds = 2)
-  void correctSingleKeyStorePasses(SimCluster cluster) {
+  void simulationPassesForBugFreeStoreWithOneKey(SimCluster cluster) {
     assertRoundTrips(cluster.run(SampleStore.modelled(() -> new SampleStore(Bug.NONE), 1)));
   }
 
   @SimTest(seeds = 2)
-  void correctDurableStorePasses(SimCluster cluster) {
+  void simulationPassesForBugFreeStoreThatPersistsItsOwnState(SimCluster cluster) {
     assertRoundTrips(cluster.run(SampleStore.modelled(() -> new Durable(Bug.NONE), 3)));
   }
 
   @SimTest(seeds = 2)
-  void correctStoreThatLosesUncommittedBatchesPasses(SimCluster cluster) {
+  void simulationPassesForStoreThatLosesOnlyItsOpenTransactionInACrash(SimCluster cluster) {
     assertRoundTrips(
         cluster.run(
             SampleStore.modelled(() -> new Durable(Bug.NONE), 8).recoveredBy(Durable::reopen)));
@@ -84,7 +84,7 @@ class ServiceStateSimTest {
   }
 
   @Test
-  void shortPropertyRunFindsRestoreBug() {
+  void shortPropertyBasedSimulationDetectsBugInSnapshotRestore() {
     var service = SampleStore.service(() -> new SampleStore(Bug.RESTORE_DISCARDS_STATE), 1);
     RunPlan plan = RunPlan.of(1).withNodes(3).withAreas(Set.of()).withMaxOperations(20);
 
@@ -93,7 +93,7 @@ class ServiceStateSimTest {
   }
 
   @Test
-  void settleFindsRestoreBug() {
+  void waitingForScriptedClusterToSettleDetectsBugInSnapshotRestore() {
     SimulatedCluster cluster = SimulatedCluster.of(3);
     var store =
         cluster.serve(
@@ -127,7 +127,7 @@ class ServiceStateSimTest {
   }
 
   @Test
-  void recoveryFunctionRequiresDurableState() {
+  void crashRecoveryFunctionIsRejectedUnlessStateMachineImplementsDurableState() {
     var service = SampleStore.service(() -> new SampleStore(Bug.NONE), 1).recoveredBy(old -> old);
 
     assertThatThrownBy(service::replica).hasMessageContaining("SampleStore is not a DurableState");

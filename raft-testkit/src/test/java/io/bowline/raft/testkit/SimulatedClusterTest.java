@@ -16,17 +16,17 @@ class SimulatedClusterTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
 
   private SimulatedService<String, String> diary() {
-    return cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    return cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
   }
 
   @Test
-  void seedDeterminesScenarioTiming() {
+  void timingOfScriptedScenarioDependsOnlyOnTheSeed() {
     assertThat(scenarioNanos(7)).isEqualTo(scenarioNanos(7)).isNotEqualTo(scenarioNanos(8));
   }
 
   private static long scenarioNanos(long seed) {
     SimulatedCluster seeded = SimulatedCluster.of(3, seed);
-    var diary = seeded.serve(Diary::new, Codec.utf8(), Codec.utf8());
+    var diary = seeded.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
     seeded.crash(seeded.leader());
     diary.write("rain");
     return seeded.cluster().simulation().now();
@@ -84,7 +84,7 @@ class SimulatedClusterTest {
   }
 
   @Test
-  void requiresExactlyOneServiceAndValidSize() {
+  void rejectsMissingServiceSecondServiceAndInvalidNodeCount() {
     assertThatThrownBy(cluster::leader).hasMessageContaining("call serve(...)");
     diary();
     assertThatThrownBy(this::diary).hasMessageContaining("already runs a service");

@@ -23,7 +23,7 @@ class SimulatedLogTest {
               RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3)), RunObserver.NONE, trace)
           .runOrThrow();
       SimulatedCluster scripted = SimulatedCluster.of(3);
-      scripted.serve(Diary::new, Codec.utf8(), Codec.utf8());
+      scripted.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
       scripted.crash(scripted.leader());
       scripted.heal();
       scripted.settle();

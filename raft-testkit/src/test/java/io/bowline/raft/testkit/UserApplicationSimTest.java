@@ -122,7 +122,7 @@ class UserApplicationSimTest {
   }
 
   @Test
-  void finalCheckReceivesCallsAndReplicas() {
+  void endOfRunCheckReceivesClientCallsAndReplicaStateMachines() {
     List<RunEnd<Long, Long>> ends = new ArrayList<>();
 
     RunReport report = run(service(Bank::new).endingWith(ends::add));
@@ -144,7 +144,7 @@ class UserApplicationSimTest {
   }
 
   @Test
-  void failedFinalCheckFailsRun() {
+  void simulationFailsWhenTheApplicationsEndOfRunCheckFails() {
     RunReport report =
         run(service(Bank::new).endingWith(end -> assertThat(end.acknowledged()).isEmpty()));
 
@@ -152,7 +152,7 @@ class UserApplicationSimTest {
   }
 
   @Test
-  void runRespectsOperationLimitAndLength() {
+  void simulationRespectsConfiguredOperationLimitAndDuration() {
     RunPlan plan = RunPlan.of(0xB4).withLength(Duration.ofSeconds(2)).withMaxOperations(7);
 
     RunReport report = new SimulatedRun(plan, RunObserver.NONE, service(Bank::new)).run();

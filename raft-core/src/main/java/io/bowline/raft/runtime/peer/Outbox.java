@@ -40,7 +40,7 @@ public final class Outbox {
   private final Executor background;
   private final UserCodeGuard guard;
   private final TailCache tail;
-  private final Consumer<TransferResult> raftStage;
+  private final Consumer<ReplicationIoResult> raftStage;
   private final DeferredSends deferred =
       new DeferredSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
@@ -53,7 +53,7 @@ public final class Outbox {
       RaftStorage storage,
       GuardedEnvironment environment,
       TailCache tail,
-      Consumer<TransferResult> raftStage) {
+      Consumer<ReplicationIoResult> raftStage) {
     this.group = group;
     this.self = self;
     this.transport = transport;
@@ -120,12 +120,12 @@ public final class Outbox {
    * for it.
    */
   private void readFromStorage(Effect.SendEntries request) {
-    TransferResult result = new TransferResult.CoreInput(sendFailed(request));
+    ReplicationIoResult result = new ReplicationIoResult.CoreInput(sendFailed(request));
     try {
       EntryBatch read = storage.read(request.firstIndex(), request.maxBytes());
-      result = new TransferResult.EntriesRead(request, read.isEmpty() ? null : read);
+      result = new ReplicationIoResult.EntriesRead(request, read.isEmpty() ? null : read);
     } catch (StorageException e) {
-      result = new TransferResult.ReadFailed(request, e);
+      result = new ReplicationIoResult.ReadFailed(request, e);
     } finally { // the background executor logs any other exception
       raftStage.accept(result);
     }
@@ -158,7 +158,7 @@ public final class Outbox {
    * Sends a snapshot chunk and returns the result for the core, or null if this node no longer
    * leads that term.
    */
-  public @Nullable Input send(TransferResult.ChunkRead chunkRead) {
+  public @Nullable Input send(ReplicationIoResult.ChunkRead chunkRead) {
     Effect.SendSnapshot request = chunkRead.request();
     Message.SnapshotChunk chunk = chunkRead.chunk();
     if (request.term() != leadership.term()) {

@@ -39,7 +39,7 @@ public final class SnapshotTransfer {
   private final long maxPinnedLogBytes;
   private final UserCodeGuard guard;
   private final Runnable onReceived;
-  private final Consumer<TransferResult> raftStage;
+  private final Consumer<ReplicationIoResult> raftStage;
 
   /** Set while a chunk is being stored or a received snapshot is being verified. */
   private final AtomicBoolean receiving = new AtomicBoolean();
@@ -67,7 +67,7 @@ public final class SnapshotTransfer {
       SnapshotProgress progress,
       Runnable takeSnapshot,
       Runnable onReceived,
-      Consumer<TransferResult> raftStage) {
+      Consumer<ReplicationIoResult> raftStage) {
     this.environment = nodeEnvironment;
     this.background = nodeEnvironment.executor(NodeEnvironment.Stage.BACKGROUND);
     this.stateExecutor = nodeEnvironment.executor(NodeEnvironment.Stage.STATE);
@@ -93,7 +93,7 @@ public final class SnapshotTransfer {
     Runnable reading =
         () -> {
           Message.SnapshotChunk chunk = read(request);
-          TransferResult result = new TransferResult.ChunkRead(request, chunk);
+          ReplicationIoResult result = new ReplicationIoResult.ChunkRead(request, chunk);
           long pause = chunk == null ? 0 : throttle.pauseNanos(chunk.bytes().length());
           if (pause == 0) {
             raftStage.accept(result);
@@ -108,7 +108,7 @@ public final class SnapshotTransfer {
       background.execute(reading);
     } catch (RuntimeException e) { // the core retries after a failed send
       guard.reportFailure("the background executor rejected a snapshot read; will retry", e);
-      raftStage.accept(new TransferResult.ChunkRead(request, null));
+      raftStage.accept(new ReplicationIoResult.ChunkRead(request, null));
     }
   }
 
@@ -159,7 +159,7 @@ public final class SnapshotTransfer {
       long offset = into.store(chunk, throttle);
       recordProgress(from, chunk, offset);
       raftStage.accept(
-          new TransferResult.CoreInput(
+          new ReplicationIoResult.CoreInput(
               new Input.SnapshotStored(
                   from.from(), from.term(), from.replication(), chunk.id(), offset)));
       isComplete = offset == chunk.size();
@@ -193,7 +193,7 @@ public final class SnapshotTransfer {
       SnapshotMeta verified = into.complete(chunk.id(), throttle);
       if (verified != null) {
         raftStage.accept(
-            new TransferResult.CoreInput(
+            new ReplicationIoResult.CoreInput(
                 new Input.SnapshotReceived(
                     from.from(), from.term(), from.replication(), verified)));
         onReceived.run();

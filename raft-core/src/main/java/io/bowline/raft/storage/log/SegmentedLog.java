@@ -46,7 +46,7 @@ public final class SegmentedLog {
   private final AppendValidator validator;
   private final BlockWriter writer;
   private final NextSegmentPreparer nextSegment;
-  private final FreeSpaceState freeSpace = new FreeSpaceState();
+  private final DiskFullTracker freeSpace = new DiskFullTracker();
   private final CommitSizeAverage commitSizes = new CommitSizeAverage();
   private final AtomicBoolean preparing = new AtomicBoolean();
   private @Nullable BlockedWrite blockedWrite;

@@ -94,7 +94,8 @@ class DurableStateRecordsTest {
 
   @ParameterizedTest
   @CsvSource({"9, 2", "10, 3", "11, 3", "12, 3", "13, 4", "14, 4"})
-  void acceptsStateWithinOrBeforeLog(long index, long term) throws StorageException {
+  void acceptsStoredStateWhoseLastAppliedEntryIsInTheLogOrCompacted(long index, long term)
+      throws StorageException {
     store.store(open().recordsFor(Entries.batch(index, term, 1, 1)));
 
     assertThat(persistedPrefix().last()).isEqualTo(new EntryId(index, term));

@@ -10,7 +10,7 @@ import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotOutcome.Taken;
 import io.bowline.raft.model.SnapshotWork;
-import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
@@ -29,7 +29,7 @@ class SnapshotCreatorTest {
   private static final int KILOBYTE = 1_000 - Frame.HEADER_BYTES;
 
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final ManualNode node = ManualNode.startLeader(environment);
+  private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
 
   SnapshotCreatorTest() throws StorageException {}
 
@@ -60,7 +60,7 @@ class SnapshotCreatorTest {
   }
 
   @Test
-  void intervalIsAtLeastSnapshotSize() {
+  void logMustGrowByAtLeastTheSnapshotSizeBeforeTheNextSnapshot() {
     node.machine.padding = 300_000;
     node.snapshot();
 
@@ -135,7 +135,7 @@ class SnapshotCreatorTest {
 
   @Test
   void writeAndVerificationAreThrottled() {
-    node.machine.padding = (int) ManualNode.SNAPSHOT_BYTES_PER_SECOND / 2;
+    node.machine.padding = (int) ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND / 2;
     long began = environment.nanoTime();
 
     node.snapshot();
@@ -144,7 +144,7 @@ class SnapshotCreatorTest {
   }
 
   @Test
-  void retriesFailedSnapshotAfterEighthOfInterval() {
+  void retriesFailedSnapshotAfterOneEighthOfTheSnapshotInterval() {
     kilobytesUntilNextSnapshot();
     node.machine.inWrite = SnapshotCreatorTest::throwFailure;
 
@@ -193,7 +193,7 @@ class SnapshotCreatorTest {
     node.propose(1);
     node.close();
 
-    ManualNode restarted = ManualNode.startLeader(environment);
+    ManuallySteppedNode restarted = ManuallySteppedNode.startLeader(environment);
 
     assertThat(restarted.machine.count).isEqualTo(2);
     assertThat(restarted.events).containsOnlyOnce("restored 2");
@@ -208,7 +208,7 @@ class SnapshotCreatorTest {
     node.snapshot();
     node.propose(1);
     node.close();
-    ManualNode restarted = new ManualNode(environment);
+    ManuallySteppedNode restarted = new ManuallySteppedNode(environment);
     restarted.machine.inRestore = SnapshotCreatorTest::throwFailure;
 
     restarted.runtime.start();
@@ -231,7 +231,7 @@ class SnapshotCreatorTest {
             .filter(name -> name.toString().endsWith(".snapshot"))
             .findFirst()
             .orElseThrow();
-    ManualNode restarted = new ManualNode(environment);
+    ManuallySteppedNode restarted = new ManuallySteppedNode(environment);
     restarted.machine.inRestore = () -> environment.corrupt(file, 2 * 4096);
 
     restarted.runtime.start();

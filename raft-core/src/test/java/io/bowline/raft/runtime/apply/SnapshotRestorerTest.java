@@ -92,7 +92,7 @@ public class SnapshotRestorerTest {
 
   /** A running node can receive a snapshot from its leader that needs newer software. */
   @Test
-  void snapshotWithUnsupportedLevelIsRejectedButKept() throws Exception {
+  void snapshotThatNeedsNewerSoftwareIsRejectedButNotDeleted() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);
     levels = new CompatibilityLevels(0);
 

@@ -140,7 +140,7 @@ class ActorTest {
   }
 
   @Test
-  void taskExecutedTwiceRunsOneIteration() {
+  void runsOnlyOneIterationIfTheExecutorRunsItsTaskTwice() {
     actor.waiting.add("a");
     actor.wake();
     Runnable handed = executor.remove();

@@ -33,7 +33,7 @@ class DeadlineTimerTest {
   }
 
   @Test
-  void lateCancellationDoesNotFireNextDeadlineEarly() {
+  void timerThatWasCancelledTooLateDoesNotTriggerTheNextDeadlineEarly() {
     environment.paused.add(NodeEnvironment.Stage.RAFT);
     timer.fireBy(start + 10);
     environment.advance(10);

@@ -19,7 +19,7 @@ class GuardedEnvironmentTest {
       new GuardedEnvironment(environment, StorageFixture.GROUP, StorageFixture.NODE);
 
   @Test
-  void timerIsReleasedOnceWhetherFiredOrCancelled() {
+  void timerLeavesTheOutstandingCountExactlyOnceWhetherFiredOrCancelled() {
     List<String> fired = new ArrayList<>();
     Runnable first =
         nodeEnvironment.schedule(nodeEnvironment.nanoTime() + 1, () -> fired.add("first"));
@@ -53,7 +53,7 @@ class GuardedEnvironmentTest {
   }
 
   @Test
-  void eachCallOfAMetricsSinkIsGuarded() {
+  void exceptionFromAnyMetricsSinkMethodIsCaught() {
     List<Throwable> fatal = new ArrayList<>();
     nodeEnvironment.guard().onFatal(fatal::add);
     Object sink =

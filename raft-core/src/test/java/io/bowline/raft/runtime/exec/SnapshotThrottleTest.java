@@ -28,14 +28,14 @@ class SnapshotThrottleTest {
   }
 
   @Test
-  void shortPausesAddUp() {
+  void pausesTooShortToTakeAreCarriedForward() {
     // These bytes need a pause of 3.9 ms, which is below the 5 ms minimum and is carried forward.
     assertThat(throttle.pauseNanos(4 << 10)).isZero();
     assertThat(throttle.pauseNanos(4 << 10)).isBetween(7 * MILLI, 8 * MILLI);
   }
 
   @Test
-  void idleTimeEarnsNoCredit() {
+  void idleTimeDoesNotAllowALaterBurstAboveTheRateLimit() {
     now += 60_000 * MILLI;
 
     assertThat(throttle.pauseNanos(MEBIBYTE)).isEqualTo(1_000 * MILLI);

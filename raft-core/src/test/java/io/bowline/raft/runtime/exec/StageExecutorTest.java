@@ -63,7 +63,7 @@ class StageExecutorTest {
   }
 
   @Test
-  void blockingTasksGetOwnThreadsAfterDeferredWakeups() {
+  void blockingTasksSubmittedInOneBurstGetOwnThreadsWhenTheBurstEnds() {
     awaitParked(submitProbe().join());
     CountDownLatch last = new CountDownLatch(1);
 

@@ -271,7 +271,7 @@ class HandshakeProtocolTest {
    * forever.
    */
   @Test
-  void resendsHelloAfterOutdatedAnswer() {
+  void resendsHelloIfTheAnswerPredatesThePeersCompletedBootstrap() {
     protocol.onOpened(forEntries);
     receiveBootstrappedHello();
     assertThat(forEntries.sent).hasSize(1);
@@ -301,7 +301,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void peerStaysIdentifiedUntilNewestOutboundLinkCloses() {
+  void peerCountsAsReachableUntilTheNewestOutboundConnectionCloses() {
     protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH)));
     assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
@@ -316,7 +316,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void notifiesRemovedReplicaOnCommitAndOnEachHello() {
+  void notifiesRemovedReplicaWhenRemovalCommitsAndInEachLaterHandshake() {
     receiveBootstrappedHello();
     GroupWord removed = new GroupWord.Removed(GROUP, 1, PEER_INCARNATION, 9);
 
@@ -333,7 +333,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void ignoresRemovalOfDifferentIncarnation() {
+  void ignoresRemovalNoticeMeantForAnotherDataDirectory() {
     Link control = dialled(Founding.complete(record));
 
     protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
@@ -344,7 +344,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void notifiesOutdatedMemberOnCommitAndOnEachHello() {
+  void notifiesMemberWithOldSoftwareWhenUpgradeCommitsAndInEachLaterHandshake() {
     receiveBootstrappedHello();
     GroupWord old = new GroupWord.TooOld(GROUP, 1, 1, 2);
     protocol.onMembershipCommitted(record);
@@ -359,7 +359,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void acceptsTooOldOnlyFromPeerWithSameBootstrapId() {
+  void trustsVersionTooOldNoticeOnlyFromPeerOfTheSameBootstrap() {
     for (Founding theirs : List.of(Founding.FRESH, Founding.complete(record))) {
       assertThat(tooOld).isEmpty();
       Link control = dialled(theirs);
@@ -396,7 +396,7 @@ class HandshakeProtocolTest {
 
   @ParameterizedTest
   @CsvSource({"4, 55", "5, 56"})
-  void refusesRestoredCopyInBothDirections(long counter, long nonce) {
+  void refusesPeerRestoredFromACopyOnInboundAndOutboundConnections(long counter, long nonce) {
     assertThat(connectInbound(new StartPair(5, 55)).admitted).hasSize(1);
     DirectoryState copy = peerWithBootId(new StartPair(counter, nonce));
 
@@ -409,7 +409,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void newerBootIdRestartsHandshakesInProgress() {
+  void handshakesInProgressStartOverWhenThePeerIsSeenToHaveRestarted() {
     protocol.onOpened(forEntries);
     receiveAnswer(Founding.complete(record));
     receiveBootstrappedHello();
@@ -441,7 +441,7 @@ class HandshakeProtocolTest {
   }
 
   @Test
-  void refusesConfirmOfAnswerSentBeforeBootstrap() throws Exception {
+  void refusesToFinishAHandshakeThatItAnsweredBeforeBootstrapCompleted() throws Exception {
     createProtocol(false);
     receiveBootstrappedHello();
     Link control = new Link(true, false);

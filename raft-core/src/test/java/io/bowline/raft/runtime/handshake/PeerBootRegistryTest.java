@@ -30,7 +30,7 @@ class PeerBootRegistryTest {
   }
 
   @Test
-  void bootIdSupersededDuringWriteIsIgnored() {
+  void ignoresBootIdIfThePeerRestartsAgainWhileItIsBeingStored() {
     remember(MEMBER, 1);
     remember(MEMBER, 2);
     assertThat(results).isEmpty();
@@ -54,7 +54,7 @@ class PeerBootRegistryTest {
   }
 
   @Test
-  void nonMemberBootIdIsDurableBeforeAdmission() {
+  void storesBootIdOfANonMemberBeforeAcceptingItsMessages() {
     Incarnation added = new Incarnation(0, 1);
     remember(added, 5);
     assertThat(results).isEmpty();

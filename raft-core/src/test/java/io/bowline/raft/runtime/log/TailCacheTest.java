@@ -50,7 +50,7 @@ public class TailCacheTest {
   }
 
   @Test
-  void neverEvictsUndurableEntries() {
+  void neverEvictsEntriesThatAreNotYetDurable() {
     TailCache tail = new TailCache(FRAME);
     tail.append(batch(1, 2, 1));
     tail.append(batch(3, 2, 1));

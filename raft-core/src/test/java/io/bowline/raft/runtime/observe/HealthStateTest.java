@@ -65,7 +65,7 @@ class HealthStateTest {
   }
 
   @Test
-  void reportsContradictionUntilCleared() {
+  void reportsConflictWithCommittedEntriesUntilItIsCleared() {
     health.setContradicted(true);
     assertThat(health.problem(now)).isEqualTo(Problem.CONTRADICTED);
 

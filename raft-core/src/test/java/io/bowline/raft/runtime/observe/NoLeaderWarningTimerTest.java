@@ -27,7 +27,7 @@ class NoLeaderWarningTimerTest {
   }
 
   @Test
-  void knownLeaderResetsDelay() {
+  void learningOfALeaderRestartsTheDelayBeforeTheWarning() {
     NoLeaderWarningTimer timer = new NoLeaderWarningTimer(SECOND, warnings::add);
 
     checkEachSecond(timer, true, 0, 4);

@@ -81,7 +81,7 @@ class PeerMetricsSamplerTest {
   }
 
   @Test
-  void formerLeaderPublishesZerosOnce() {
+  void resetsPeerMetricsToZeroOnceAfterLosingLeadership() {
     sampler.sampleIfDue(0, () -> leaderStatus("probe", 0));
     published.clear();
 

@@ -47,7 +47,7 @@ class SnapshotProgressTest {
   }
 
   @Test
-  void transferIsListedUntilComplete() {
+  void transferIsReportedAsInProgressUntilComplete() {
     SnapshotProgress.Operation work = progress.begin(Kind.SENDING, PEER, 7, 100);
 
     work.setTransferredBytes(40);
@@ -62,7 +62,7 @@ class SnapshotProgressTest {
   }
 
   @Test
-  void stalledTransferIsNoLongerListed() {
+  void stalledTransferIsNoLongerReportedAsInProgress() {
     progress.begin(Kind.SENDING, PEER, 7, 100).setTransferredBytes(40);
 
     tenSecondsPass();

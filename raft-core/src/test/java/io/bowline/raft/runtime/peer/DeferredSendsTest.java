@@ -58,7 +58,7 @@ class DeferredSendsTest {
   }
 
   @Test
-  void appendReplyNeverSupersedesVote() {
+  void heldVoteIsStillSentWhenAnAppendReplyFollowsIt() {
     Effect.Send vote = new Effect.Send(LEADER, new Message.VoteReply(SELF, 2, true), 3);
     deferred.send(vote);
     deferred.send(reply(2, 5, 3));
@@ -69,7 +69,7 @@ class DeferredSendsTest {
   }
 
   @Test
-  void replyIsSupersededOnlyBySuccessWithSameReplicationTermAndPeer() {
+  void heldReplyIsDroppedOnlyForALaterSuccessWithSamePeerTermAndStream() {
     Effect.Send match = reply(2, 5, 1);
     Effect.Send refusal =
         new Effect.Send(LEADER, new Message.AppendReply(SELF, 2, 1, false, 5, 5, List.of()), 1);

@@ -48,7 +48,7 @@ class PeerAddressesTest {
           null);
 
   @Test
-  void dialsProspectiveMemberUntilWithdrawn() {
+  void connectsToANodeBeingAddedUntilTheRequestIsWithdrawn() {
     peers.setProspectiveMembers(List.of(new ProspectiveMember(N4, "d:1")));
     peers.setProspectiveMembers(List.of());
 
@@ -56,7 +56,7 @@ class PeerAddressesTest {
   }
 
   @Test
-  void triesReplacementAddressFirst() {
+  void triesTheNewReplicasAddressFirstWhileAMemberIsBeingReplaced() {
     Member replacement =
         Member.voter(N4, "new:1").named(new Incarnation(0, 10)).as(Member.Role.LEARNER);
 

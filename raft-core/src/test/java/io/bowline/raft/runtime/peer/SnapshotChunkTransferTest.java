@@ -9,7 +9,7 @@ import io.bowline.raft.core.Input;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.SnapshotWork;
-import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
@@ -34,14 +34,14 @@ class SnapshotChunkTransferTest {
   /** One side of a transfer, with the results that it posts to the Raft stage. */
   private static final class Endpoint {
     final ManualEnvironment environment = new ManualEnvironment();
-    final List<TransferResult> results = new ArrayList<>();
+    final List<ReplicationIoResult> results = new ArrayList<>();
     final SnapshotFiles files;
     final SnapshotProgress progress;
     final SnapshotTransfer transfer;
     private final int baselineOpenFiles;
 
     Endpoint() throws StorageException {
-      ManualNode node = new ManualNode(environment);
+      ManuallySteppedNode node = new ManuallySteppedNode(environment);
       files = Objects.requireNonNull(node.setup.storage().snapshots());
       progress = node.runtime.snapshots();
       transfer =
@@ -49,8 +49,9 @@ class SnapshotChunkTransferTest {
               StorageFixture.NODE,
               files,
               node.setup.environment(),
-              ManualNode.CONFIG,
-              new SnapshotThrottle(node.setup.environment(), ManualNode.SNAPSHOT_BYTES_PER_SECOND),
+              ManuallySteppedNode.CONFIG,
+              new SnapshotThrottle(
+                  node.setup.environment(), ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND),
               progress,
               () -> {},
               () -> {},
@@ -78,14 +79,16 @@ class SnapshotChunkTransferTest {
   private Message.SnapshotChunk readChunk(long index, long offset) {
     leader.transfer.send(request(index, offset));
     leader.environment.advance(100 * MILLI);
-    return Objects.requireNonNull(((TransferResult.ChunkRead) leader.results.remove(0)).chunk());
+    return Objects.requireNonNull(
+        ((ReplicationIoResult.ChunkRead) leader.results.remove(0)).chunk());
   }
 
   /** Transfers one chunk and returns the offset of the next. */
   private long transferChunk(long index, long offset) {
     follower.transfer.store(FROM, readChunk(index, offset));
     follower.environment.run();
-    return ((Input.SnapshotStored) ((TransferResult.CoreInput) follower.results.remove(0)).input())
+    return ((Input.SnapshotStored)
+            ((ReplicationIoResult.CoreInput) follower.results.remove(0)).input())
         .offset();
   }
 
@@ -104,7 +107,7 @@ class SnapshotChunkTransferTest {
 
     assertThat(follower.results)
         .containsExactly(
-            new TransferResult.CoreInput(
+            new ReplicationIoResult.CoreInput(
                 new Input.SnapshotReceived(StorageFixture.SELF, 3, 1, Snapshots.meta(5))));
     assertThat(follower.progress.inProgress()).isEmpty();
     assertThat(follower.openSnapshots()).isZero();
@@ -155,16 +158,18 @@ class SnapshotChunkTransferTest {
   }
 
   @Test
-  void transferPinsLogUpToLimit() throws StorageException {
+  void transferBlocksLogCompactionUntilRetainedBytesExceedTheLimit() throws StorageException {
     readChunk(5, 0);
     Snapshots.publish(leader.files, 9, 0, 10);
     Snapshots.publish(leader.files, 12, 0, 10);
 
-    assertThat(leader.transfer.compactableIndex(leader.files, index -> ManualNode.MAX_PINNED_BYTES))
+    assertThat(
+            leader.transfer.compactableIndex(
+                leader.files, index -> ManuallySteppedNode.MAX_PINNED_BYTES))
         .isEqualTo(5);
     assertThat(
             leader.transfer.compactableIndex(
-                leader.files, index -> ManualNode.MAX_PINNED_BYTES + 1))
+                leader.files, index -> ManuallySteppedNode.MAX_PINNED_BYTES + 1))
         .isEqualTo(9);
     assertThat(leader.openSnapshots()).isZero();
     assertThat(leader.progress.inProgress()).isEmpty();
@@ -186,7 +191,7 @@ class SnapshotChunkTransferTest {
     leader.transfer.send(request(5, 0));
     follower.transfer.store(FROM, first);
     assertThat(leader.results.remove(0))
-        .isEqualTo(new TransferResult.ChunkRead(request(5, 0), null));
+        .isEqualTo(new ReplicationIoResult.ChunkRead(request(5, 0), null));
 
     List.of(leader, follower).forEach(end -> end.environment.rejecting.clear());
 
@@ -202,7 +207,7 @@ class SnapshotChunkTransferTest {
     leader.environment.run();
 
     assertThat(leader.results)
-        .containsExactly(new TransferResult.ChunkRead(request(5, 4096), null));
+        .containsExactly(new ReplicationIoResult.ChunkRead(request(5, 4096), null));
     assertThat(leader.files.kept()).isEmpty();
     assertThat(leader.openSnapshots()).isZero();
   }

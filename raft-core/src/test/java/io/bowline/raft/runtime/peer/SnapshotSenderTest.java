@@ -149,7 +149,7 @@ class SnapshotSenderTest {
   }
 
   @Test
-  void peerWithoutProgressGetsNewestSnapshot() throws IOException {
+  void peerThatHasStoredNoChunkYetIsSwitchedToTheNewestSnapshot() throws IOException {
     Snapshots.publish(files, 5, 0, 100);
     requireChunk(null, 0, 1);
     Snapshots.publish(files, 10, 0, 100);

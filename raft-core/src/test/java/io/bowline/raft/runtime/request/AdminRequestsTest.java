@@ -14,7 +14,7 @@ import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -33,7 +33,7 @@ class AdminRequestsTest {
   private static final MemberChange ADD = new MemberChange.AddVoter(NEW.id(), "n2:1");
 
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final ManualNode node = ManualNode.startLeader(environment);
+  private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
   private final AdminRequests requests = node.runtime.adminRequests();
   private final List<MembershipOutcome> outcomes = new ArrayList<>();
 
@@ -62,7 +62,7 @@ class AdminRequestsTest {
   }
 
   @Test
-  void changeWithoutIndexUsesEffectiveMembership() {
+  void changeWithoutAnExpectedIndexIsBasedOnTheLatestMembership() {
     identifyNewPeer();
     submitChange(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
     environment.run();
@@ -118,7 +118,7 @@ class AdminRequestsTest {
 
   @Test
   void refusesChangeBeforeBootstrap() throws StorageException {
-    ManualNode fresh = new ManualNode(new ManualEnvironment());
+    ManuallySteppedNode fresh = new ManuallySteppedNode(new ManualEnvironment());
 
     submitChange(fresh.runtime.adminRequests(), ADD);
     fresh.environment.run();
@@ -127,7 +127,7 @@ class AdminRequestsTest {
   }
 
   @Test
-  void removedNodeReportsOnceRefusesRequestsAndDisconnects() {
+  void removedNodeReportsItsRemovalOnceThenRefusesRequestsAndDisconnects() {
     identifyNewPeer();
     submitChange(requests, new MemberChange.AddLearner(NEW.id(), "n2:1"));
     environment.run();

@@ -40,7 +40,7 @@ public class AdmissionControlTest {
   }
 
   @Test
-  void admitsSingleOversizedRequest() {
+  void admitsARequestAboveTheByteLimitIfNoOtherIsOutstanding() {
     assertThat(admission.admitProposals(1, 5_000)).isNull();
     assertThat(admission.admitReads(1, 1)).isInstanceOf(Refusal.Overloaded.class);
   }

@@ -34,7 +34,7 @@ class ApplyCostModelTest {
   }
 
   @Test
-  void fixedCostLeadsToLargeBatches() {
+  void choosesLargeBatchesWhenTheCostIsPerBatchRatherThanPerEntry() {
     recordSingleEntryBatches(count -> 25 * MILLI);
 
     assertThat(batchLimitAfter(10, count -> 25 * MILLI)).isGreaterThan(1000);
@@ -42,7 +42,7 @@ class ApplyCostModelTest {
 
   /** The target duration is unreachable, so the entries get as much time as the fixed cost. */
   @Test
-  void fixedCostAboveTargetStillLeadsToLargeBatches() {
+  void choosesLargeBatchesEvenIfPerBatchOverheadExceedsTheTargetDuration() {
     recordSingleEntryBatches(count -> 150 * MILLI);
 
     long limit = batchLimitAfter(50, count -> 150 * MILLI + count * MILLI / 10);
@@ -74,7 +74,7 @@ class ApplyCostModelTest {
   }
 
   @Test
-  void equalBatchSizesYieldMeanCostPerEntry() {
+  void fallsBackToMeanCostPerEntryWhenAllBatchesHaveTheSameSize() {
     for (int i = 0; i < 3; i++) {
       cost.add(10, 30 * MILLI);
     }

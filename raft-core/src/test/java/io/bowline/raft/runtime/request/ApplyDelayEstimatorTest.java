@@ -30,7 +30,7 @@ class ApplyDelayEstimatorTest {
   }
 
   @Test
-  void estimateSumsEntriesReadsAndRunningBatch() {
+  void estimatedWaitIncludesQueuedEntriesQueuedReadsAndTheRunningBatch() {
     recordApply(20, 200);
     recordQueries(40, 200);
     recordQueries(0, 100); // a run that answered no query must not affect the estimate
@@ -43,7 +43,7 @@ class ApplyDelayEstimatorTest {
   }
 
   @Test
-  void committedBacklogCountsUntilSnapshotCoversIt() {
+  void unappliedCommittedEntriesAddToTheWaitUntilASnapshotCoversThem() {
     recordApply(20, 200);
     estimator.setTargetIndex(index + 90);
     assertThat(estimator.checkBacklog(1, 0, now)).isEqualTo(backlogRefusal(900));
@@ -55,7 +55,7 @@ class ApplyDelayEstimatorTest {
   }
 
   @Test
-  void ignoresSingleShortSample() {
+  void oneShortTimingSampleIsNotEnoughToRefuseRequests() {
     recordApply(1, 100);
     recordQueries(1, 100);
 

@@ -129,7 +129,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void connectionIsOneCallerAcrossSessions() {
+  void allSessionsOnOneConnectionCountAgainstOneQuota() {
     configureLimits(MANY, 100, MANY, MANY);
     AtomicLong sessions = new AtomicLong(1);
 
@@ -141,7 +141,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void sessionIsOneCallerAcrossConnections() {
+  void sessionHasOneQuotaEvenIfItUsesSeveralConnections() {
     configureLimits(MANY, 100, MANY, MANY);
 
     assertThat(flood(() -> propose(connection(), 7, 1)))
@@ -150,7 +150,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void localRequestsWithoutSessionAreOneCaller() {
+  void localRequestsWithoutASessionCountAgainstOneQuota() {
     configureLimits(MANY, 100, MANY, MANY);
 
     assertFloodLeavesCapacity(
@@ -165,7 +165,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void bytesAreSharedByProposalsAndReads() {
+  void proposalsAndReadsCountAgainstTheSameByteQuota() {
     configureLimits(MANY, MANY, 100 * new NoOpProposal(flooder, 7).heldBytes(), MANY);
 
     assertFloodLeavesCapacity(
@@ -181,7 +181,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void emptyMailboxAdmitsCallerWithOutstandingRequests() {
+  void requestsThatHaveLeftTheQueueDoNotBlockAdmissionToAnEmptyQueue() {
     configureLimits(1, MANY, MANY, MANY);
 
     for (ReplyBuffer caller : List.of(flooder, lightCaller, flooder, lightCaller)) {
@@ -191,7 +191,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void expiredProposalReleasesItsShare() {
+  void expiredProposalNoLongerCountsAgainstItsCallersQuota() {
     configureLimits(1, MANY, MANY, MANY);
     assertThat(propose(flooder, 7, 1)).isNull();
     PendingProposals pending = new PendingProposals();
@@ -233,7 +233,7 @@ class FairShareLimiterTest {
   }
 
   @Test
-  void firstBatchOverShareIsRefusedAndReleased() {
+  void callersFirstBatchIsRefusedIfOverQuotaAndLeavesNoCapacityReserved() {
     configureLimits(MANY, 100, MANY, MANY);
     propose(lightCaller, 8, 60);
     completeOldest(60);

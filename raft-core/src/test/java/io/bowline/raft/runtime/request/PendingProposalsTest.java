@@ -71,7 +71,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void higherTermEntryRefusesOlderProposals() {
+  void applyingAHigherTermEntryRefusesPendingProposalsOfOlderTerms() {
     pending.add(new EntryId(5, 2), List.of(proposal("a"), proposal("b")));
 
     pending.claim(TailCacheTest.batch(5, 1, 3), outcomes);
@@ -89,7 +89,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void higherTermRefusesProposalReplacedInEarlierBatch() {
+  void proposalOverwrittenByAnOlderTermIsRefusedOnceAHigherTermCommits() {
     pending.add(new EntryId(5, 4), List.of(proposal("under term 3"), proposal("under term 5")));
 
     pending.claim(TailCacheTest.batch(5, 1, 3), outcomes);
@@ -102,7 +102,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void higherTermDoesNotRefuseCommittedProposal() {
+  void committedProposalIsNotRefusedWhenAHigherTermEntryFollows() {
     RecordingProposal done = proposal("done");
     pending.add(new EntryId(5, 4), List.of(done, proposal("lost")));
 
@@ -202,7 +202,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void expiryInPartlyAppliedBatchReleasesOnlyRemainder() {
+  void timeoutOfAPartlyAppliedBatchFreesEachProposalsCapacityOnlyOnce() {
     RecordingProposal a = new RecordingProposal("a", 10);
     pending.add(new EntryId(1, 1), admitted(a, new RecordingProposal("b", 10)));
     pending.claim(TailCacheTest.batch(1, 1, 1), outcomes);
@@ -240,7 +240,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void proposalAfterSnapshotOfSameTermStaysPending() {
+  void proposalBeyondAnInstalledSnapshotOfTheSameTermStaysPending() {
     RecordingProposal c = proposal("c");
     pending.add(new EntryId(5, 2), List.of(proposal("a"), proposal("b"), c));
 
@@ -251,7 +251,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void expiryBetweenReplyAndBatchEndDoesNotReleaseTwice() {
+  void timeoutBetweenReplyAndEndOfApplyBatchDoesNotFreeCapacityTwice() {
     RecordingProposal remote =
         new RecordingProposal("a", 10, new ReplyBuffer(new RecordedReplies()));
     pending.add(new EntryId(1, 1), admitted(remote));

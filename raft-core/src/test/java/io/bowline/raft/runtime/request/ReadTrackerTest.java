@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.observe.RecordedMetrics;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that expired reads are released even if no further read arrives. */
 class ReadTrackerTest {
   private final CompletionBatch outcomes =
-      new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, () -> 0));
+      new CompletionBatch(new AdmissionControl(ManuallySteppedNode.CONFIG, () -> 0));
   private final List<Refusal> refusals = new ArrayList<>();
   private final ReadTracker reads =
       new ReadTracker(
@@ -43,7 +43,7 @@ class ReadTrackerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void expiredReadsAreRefusedAndReleased(boolean confirmed) {
+  void expiredReadsAreRefusedAndNoLongerRetained(boolean confirmed) {
     reads.add(List.of(queryWithDeadline(20), queryWithDeadline(10)));
     reads.submit(0, input -> {});
     assertThat(reads.trackedBatches()).isOne();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.ManualNode;
+import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,8 @@ class WaitingReadsTest {
       new WaitingReads(
           environment,
           estimator,
-          new CompletionBatch(new AdmissionControl(ManualNode.CONFIG, environment::nanoTime)));
+          new CompletionBatch(
+              new AdmissionControl(ManuallySteppedNode.CONFIG, environment::nanoTime)));
   private int answered;
 
   private void add(int count, long millis, int bytes) {
@@ -64,7 +65,7 @@ class WaitingReadsTest {
   }
 
   @Test
-  void detectsSlowReadsSoonAfterManyFastReads() {
+  void stopsSoonAfterTheTimeLimitWhenSlowReadsFollowManyFastOnes() {
     add(513, 0, 0);
     add(100, 60, 0);
 

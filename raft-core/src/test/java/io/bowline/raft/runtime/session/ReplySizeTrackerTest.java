@@ -24,7 +24,7 @@ class ReplySizeTrackerTest {
   }
 
   @Test
-  void keepsSortedIndexUntilBelowHalfOfLimit() {
+  void keepsSessionsSortedBySizeUntilReplyBytesFallBelowHalfTheLimit() {
     setReplyBytes(one, 80);
     setReplyBytes(other, 30);
     assertThat(bytes.largestExcept(null)).isSameAs(one);

@@ -35,7 +35,8 @@ class SessionSnapshotTest {
 
   @ParameterizedTest
   @CsvSource({"1, 1", "5, 5", "5, 1048580"})
-  void readsReplyWithinMaximumWindow(long lowestWanted, long sequence) throws IOException {
+  void acceptsCachedReplyWhoseSequenceNumberIsWithinTheLargestAllowedRange(
+      long lowestWanted, long sequence) throws IOException {
     assertThat(read(session(lowestWanted, 1, sequence, 3)))
         .extracting(SessionSnapshot.Reply::sequence)
         .containsExactly(sequence);

@@ -35,7 +35,7 @@ class SessionTableProperties {
   private static final GroupSettings TIGHT = new GroupSettings(LIFETIME, 3, 6, 48, 0, 1);
 
   @Property(tries = 3_000, edgeCases = EdgeCasesMode.NONE)
-  void verdictsMatchReferenceModel(@ForAll("scripts") List<Step> script) {
+  void deduplicationDecisionsMatchTheReferenceModel(@ForAll("scripts") List<Step> script) {
     SessionTable table = new SessionTable(WIDE);
     Model model = new Model();
     long time = 0;

@@ -39,7 +39,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void sequencesOutOfOrderAreEachFreshOnce() {
+  void commandsArrivingOutOfOrderAreEachAcceptedExactlyOnce() {
     open(5, 0);
     apply(header(5, 5, 1), 6, 0);
     apply(header(5, 2, 1), 7, 0);
@@ -50,7 +50,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void abandonedSequenceIsNeverApplied() {
+  void commandThatTheClientHasAbandonedIsNeverApplied() {
     open(5, 0);
 
     assertThat(table.lookup(header(5, 9, 4), 0)).isEqualTo(Verdict.Plain.FRESH);
@@ -59,7 +59,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void lowestWantedMaySkipAllCachedReplies() {
+  void clientMayAcknowledgeASequenceNumberFarBeyondAllCachedReplies() {
     open(5, 0);
     apply(header(5, 1, 1), 6, 0);
 
@@ -161,7 +161,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void sessionOverByteShareIsRefusedUntilRepliesAreAcknowledged() {
+  void sessionWithTooManyCachedReplyBytesIsRefusedUntilItAcknowledgesThem() {
     table.settings(bytes(160));
     open(5, 0);
     apply(header(5, 1, 1), 6, new byte[9]);
@@ -240,7 +240,7 @@ public class SessionTableTest {
   }
 
   @Test
-  void recordWithoutALookupIsRefused() {
+  void cachingAReplyWithoutFirstLookingUpItsCommandFails() {
     open(5, 0);
     open(6, 0);
 

@@ -64,7 +64,7 @@ class DirectoryInspectorTest {
   }
 
   @Test
-  void reportsMissingCorruptOrLinkedIdentity() throws Exception {
+  void reportsAnIdentityFileThatIsMissingCorruptOrASymbolicLink() throws Exception {
     assertThatThrownBy(() -> DirectoryInspector.identityOf(temp.resolve("none")))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("holds no storage");

@@ -116,7 +116,7 @@ class DirectoryMetadataTest {
   }
 
   @Test
-  void preBootstrapIdentityWithLaterTermIsRejected() throws Exception {
+  void startFailsIfATermIsStoredButTheIdentityFilePredatesBootstrap() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = fresh(disk);
     byte[] old = disk.content(IDENTITY);
@@ -179,7 +179,7 @@ class DirectoryMetadataTest {
   }
 
   @Test
-  void soleVoterCheckUsesLatestMembership() throws Exception {
+  void peersFileMayBeMissingOnlyIfTheLatestMembershipHasNoOtherVoter() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage =
         StorageFixture.on(disk)
@@ -216,7 +216,7 @@ class DirectoryMetadataTest {
   }
 
   @Test
-  void restartedCopyNeverHasBootIdOfOriginal() throws Exception {
+  void copiedDirectoryAndItsOriginalGetDifferentBootIdsOnRestart() throws Exception {
     CrashDisk original = new CrashDisk();
     bootstrap(original).close();
     CrashDisk copy = original.afterProcessCrash();
@@ -232,7 +232,7 @@ class DirectoryMetadataTest {
   }
 
   @Test
-  void evictsOldestNonMemberAndRejectsWritesAfterClose() throws Exception {
+  void fullPeersFileEvictsOldestNonMemberAndRejectsWritesAfterClose() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     for (int i = 0; i < PeersFile.MAX_PEERS; i++) {

@@ -107,7 +107,7 @@ class FailingDiskTest {
   }
 
   @Test
-  void recoveryRewritesCachedDataOfFailedFsync() throws Exception {
+  void recoveryRewritesDataThatAFailedFsyncLeftOnlyInThePageCache() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);

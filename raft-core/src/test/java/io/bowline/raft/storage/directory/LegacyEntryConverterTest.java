@@ -54,14 +54,14 @@ class LegacyEntryConverterTest {
   }
 
   @Test
-  void closedSessionAppliesNothing() {
+  void commandOfAClosedSessionIsNotApplied() {
     long session = open();
     convert(EntryType.SESSION_CLOSE, session, 0, 0);
     assertThat(applies(session, 1)).isFalse();
   }
 
   @Test
-  void commandBeyondTheWindowAppliesAfterTheWindowMoves() {
+  void commandTooFarAheadInItsSessionAppliesOnlyAfterOlderRepliesAreReleased() {
     long session = open();
     assertThat(applies(session, 5)).isFalse();
     convert(EntryType.SESSION_COMMAND, session, 2, 2);

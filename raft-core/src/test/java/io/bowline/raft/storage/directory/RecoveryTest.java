@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory;
 
+import static io.bowline.raft.storage.directory.ForcedRecoveryFixture.options;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
@@ -8,7 +9,6 @@ import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.resume;
 import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
 import static io.bowline.raft.storage.directory.StorageFixture.segment;
-import static io.bowline.raft.storage.directory.SurvivingReplica.options;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,7 +39,7 @@ class RecoveryTest {
   private static final Path OTHER = Path.of("/data/n2");
   private static final int IN_A_PAYLOAD = 2000;
 
-  private final SurvivingReplica survivor = new SurvivingReplica();
+  private final ForcedRecoveryFixture survivor = new ForcedRecoveryFixture();
   private final CrashDisk disk = survivor.disk;
 
   RecoveryTest() throws StorageException {}
@@ -59,7 +59,7 @@ class RecoveryTest {
   }
 
   @Test
-  void keepsTailAndAppendsMembershipInNextTerm() throws IOException {
+  void keepsUncommittedEntriesAndAppendsTheNewMembershipInTheNextTerm() throws IOException {
     int before = disk.operations();
     String plan = Recovery.plan(disk, DIRECTORY, ALL);
     assertThat(disk.operations()).isEqualTo(before);
@@ -72,8 +72,8 @@ class RecoveryTest {
 
   @ParameterizedTest
   @CsvSource({"0, 0, 6", "7, 0, 8", "0, 8, 9", "7, 2, 8"})
-  void dropsTailAboveCommitSnapshotAndAppliedIndex(long snapshot, long applied, long first)
-      throws IOException {
+  void dropTailOptionKeepsOnlyCommittedSnapshottedOrAppliedEntries(
+      long snapshot, long applied, long first) throws IOException {
     if (snapshot > 0) {
       survivor.addSnapshot(snapshot);
     }
@@ -84,7 +84,7 @@ class RecoveryTest {
   }
 
   @Test
-  void recoversFencedCopyWithoutTermAndVote() throws IOException {
+  void recoversADirectoryThatIsMarkedAsACopyAndHasLostItsTermAndVote() throws IOException {
     try (RaftStorage storage = resume(disk)) {
       storage.fence("a copy");
     }
@@ -97,7 +97,7 @@ class RecoveryTest {
   }
 
   @Test
-  void bootstrapRecordKeepsInitialSettingsAndNewEntryUsesLatest() throws IOException {
+  void initialMembershipKeepsOriginalSettingsAndAppendedOneUsesTheLatest() throws IOException {
     Membership record = Objects.requireNonNull(survivor.originalIdentity.founding().record());
     GroupSettings later = new GroupSettings(1L << 40, 5, 6, 0, 1);
     try (RaftStorage storage = resume(disk)) {
@@ -129,7 +129,7 @@ class RecoveryTest {
   }
 
   @Test
-  void corruptLogRequiresExactGiveUpRange() throws IOException {
+  void corruptLogIsRecoveredOnlyIfTheOperatorConfirmsTheExactLostRange() throws IOException {
     assertRefused(options(false, "4-9", 0), Reason.NOT_DAMAGED, "omit --give-up 4-9");
     survivor.flip(segment(2), IN_A_PAYLOAD);
 
@@ -140,7 +140,7 @@ class RecoveryTest {
   }
 
   @Test
-  void lostRangeIncludesEntriesOverwrittenAfterCorruption() throws IOException {
+  void intactEntriesCountAsLostIfABlockAfterTheCorruptionOverwroteThem() throws IOException {
     try (RaftStorage storage = resume(disk, SMALL)) {
       append(storage, Entries.batch(6, 4, 1, 100));
     }
@@ -152,7 +152,8 @@ class RecoveryTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 2, 6, 8})
-  void givingUpReportedRangeRecoversFromAnyCorruption(long snapshot) throws IOException {
+  void anyCorruptionIsRecoverableByDiscardingTheReportedIndexRange(long snapshot)
+      throws IOException {
     if (snapshot > 0) {
       survivor.addSnapshot(snapshot);
     }
@@ -201,7 +202,7 @@ class RecoveryTest {
   }
 
   @Test
-  void corruptSnapshotAheadOfLogIsDataLoss() throws IOException {
+  void reportsDataLossIfTheLogEndsBeforeACorruptSnapshot() throws IOException {
     survivor.addSnapshot(20);
     assertCopyRecoversAt(21);
     survivor.flip(Snapshots.file(20), 8192 + 100);

@@ -102,7 +102,7 @@ class RenewalTest {
   }
 
   @Test
-  void renewedTermCoversOverwrittenEntries() throws IOException {
+  void termAfterRenewalIsTheHighestOfAnyEntryIncludingOverwrittenOnes() throws IOException {
     try (RaftStorage storage = member()) {
       append(storage, Entries.batch(3, 1, 1, 100));
     }
@@ -113,7 +113,7 @@ class RenewalTest {
   }
 
   @Test
-  void renewedLogJoinsOnlyItsOwnBootstrapId() throws IOException {
+  void renewedReplicaCanJoinOnlyTheGroupThatWroteItsLog() throws IOException {
     Identity was = stoppedMember();
     renew(disk);
     RaftStorage storage = resume(disk);
@@ -159,7 +159,7 @@ class RenewalTest {
   }
 
   @Test
-  void refusesEntriesWithoutBootstrapId() throws IOException {
+  void refusesADirectoryThatHasEntriesButNeverCompletedBootstrap() throws IOException {
     RaftStorage fresh =
         StorageFixture.on(disk)
             .bootstrap(
@@ -178,7 +178,7 @@ class RenewalTest {
   }
 
   @Test
-  void refusesSoleVoterOfLatestMembership() throws IOException {
+  void refusesToRenewTheOnlyVoterOfTheLatestMembership() throws IOException {
     try (RaftStorage storage = member()) {
       Member self =
           Objects.requireNonNull(
@@ -190,7 +190,7 @@ class RenewalTest {
   }
 
   @Test
-  void crashLeavesDirectoryUnchangedRenewedOrFenced() throws IOException {
+  void crashLeavesDirectoryUnchangedFullyRenewedOrBlockedFromStarting() throws IOException {
     Identity was = stoppedMember();
     CrashDisk uninterrupted = disk.afterProcessCrash();
     renew(uninterrupted);

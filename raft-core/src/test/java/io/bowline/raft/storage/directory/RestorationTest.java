@@ -92,7 +92,7 @@ class RestorationTest {
   }
 
   @Test
-  void restoresStateAndTimeWithNewBootstrapIdAndNoSessions() throws IOException {
+  void restoreCreatesANewGroupWithTheSameStateAndTimeButNoClientSessions() throws IOException {
     Restoration.Result done = restore(backup, disk);
 
     assertThat(done.from())

@@ -139,7 +139,7 @@ class SegmentedStorageTest {
   }
 
   @Test
-  void preallocatesForSmallCommitsOnly() throws Exception {
+  void preallocatesFileSpaceOnlyWhenAppendsAreSmall() throws Exception {
     int small = 1000;
     int large = 200_000;
     try (RaftStorage storage = bootstrap()) {

@@ -208,7 +208,7 @@ class CompactionTest {
 
   /** Simulates a power cut after a leader's snapshot was published but before the log was reset. */
   @Test
-  void logEndingBeforeSnapshotIsResetDespiteCrashes() throws Exception {
+  void logThatEndsBeforeTheSnapshotIsResetEvenIfRecoveryCrashes() throws Exception {
     CrashDisk start = filled();
     try (RaftStorage storage = resume(start, SMALL)) {
       Snapshots.publish(snapshots(storage), 500, 20, 30);
@@ -251,7 +251,7 @@ class CompactionTest {
 
   /** The compacted segment ends at 50, and the next one starts by overwriting 41 to 50. */
   @Test
-  void overwriteOfCompactedSegmentIsRecovered() throws Exception {
+  void recoversEntriesThatOverwroteTheEndOfASegmentSinceCompacted() throws Exception {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 3);
@@ -283,7 +283,7 @@ class CompactionTest {
   }
 
   @Test
-  void snapshotAboveStoredTermPreventsStart() throws Exception {
+  void snapshotWithAHigherTermThanTheStoredTermPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
       saveBallot(storage, 2);
@@ -308,7 +308,7 @@ class CompactionTest {
     }
     // writes the footer after the header, entry block and sync block
     StorageFixture.resume(corrupt).close();
-    Blocks.flip(corrupt, StorageFixture.segment(1), 3 * 512 + 30);
+    LogBlockCorruptor.flip(corrupt, StorageFixture.segment(1), 3 * 512 + 30);
     assertThatThrownBy(() -> StorageFixture.resume(corrupt)).hasMessageContaining("no footer");
 
     Snapshots.publish(Snapshots.on(corrupt), 5, 0, 1);

@@ -72,8 +72,8 @@ class DamagedLogTest {
   @Test
   void tornBlockKnownToBeDurablePreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
-    BlockHeader fourth = Blocks.of(disk, 1).get(3);
-    Blocks.zero(disk, segment(1), fourth.offset() + 512, fourth.end());
+    BlockHeader fourth = LogBlockCorruptor.of(disk, 1).get(3);
+    LogBlockCorruptor.zero(disk, segment(1), fourth.offset() + 512, fourth.end());
 
     assertRefused(
         disk,
@@ -86,9 +86,9 @@ class DamagedLogTest {
   @Test
   void payloadBitFlipIsReportedForThatIndex() throws Exception {
     CrashDisk disk = fiveBlocks();
-    BlockHeader fourth = Blocks.of(disk, 1).get(3);
+    BlockHeader fourth = LogBlockCorruptor.of(disk, 1).get(3);
     long secondFrame = fourth.offset() + BlockHeader.HEADER_BYTES + 340;
-    Blocks.flip(disk, segment(1), secondFrame + 40 + 7);
+    LogBlockCorruptor.flip(disk, segment(1), secondFrame + 40 + 7);
 
     assertRefused(
         disk, "the payload of 6@2 gives CRC32C 0x", "at byte " + secondFrame, "index 6 is faulty");
@@ -97,8 +97,8 @@ class DamagedLogTest {
   @Test
   void payloadBitFlipInSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
-    BlockHeader second = Blocks.of(disk, 1).get(1);
-    Blocks.flip(disk, segment(1), second.offset() + BlockHeader.HEADER_BYTES + 40);
+    BlockHeader second = LogBlockCorruptor.of(disk, 1).get(1);
+    LogBlockCorruptor.flip(disk, segment(1), second.offset() + BlockHeader.HEADER_BYTES + 40);
 
     assertRefused(disk, segment(1).toString(), "the payload of 11@1", "index 11 is faulty");
   }
@@ -106,8 +106,8 @@ class DamagedLogTest {
   @Test
   void corruptBlockHeaderIsReportedForAllItsIndexes() throws Exception {
     CrashDisk disk = threeSegments();
-    BlockHeader second = Blocks.of(disk, 1).get(1);
-    Blocks.flip(disk, segment(1), second.offset() + 30);
+    BlockHeader second = LogBlockCorruptor.of(disk, 1).get(1);
+    LogBlockCorruptor.flip(disk, segment(1), second.offset() + 30);
 
     assertRefused(
         disk, "block 2 cannot be read at byte " + second.offset(), "indexes 11 to 20 are faulty");
@@ -116,10 +116,10 @@ class DamagedLogTest {
   @Test
   void bitFlipInAnyByteOfDurableBlockIsDetected() throws Exception {
     CrashDisk intact = fiveBlocks();
-    BlockHeader third = Blocks.of(intact, 1).get(2);
+    BlockHeader third = LogBlockCorruptor.of(intact, 1).get(2);
     for (long at = third.offset(); at < third.end(); at++) {
       CrashDisk disk = intact.copy();
-      Blocks.flip(disk, segment(1), at);
+      LogBlockCorruptor.flip(disk, segment(1), at);
       assertRefused(disk, segment(1).toString());
     }
   }
@@ -127,7 +127,7 @@ class DamagedLogTest {
   @Test
   void hugeLengthInDurableBlockPreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
-    BlockHeader third = Blocks.of(disk, 1).get(2);
+    BlockHeader third = LogBlockCorruptor.of(disk, 1).get(2);
     BlockHeader huge =
         new BlockHeader(
             third.kind(),
@@ -143,7 +143,7 @@ class DamagedLogTest {
             Integer.MAX_VALUE,
             third.commit(),
             third.headersCrc());
-    Blocks.replace(disk, 1, huge);
+    LogBlockCorruptor.replace(disk, 1, huge);
 
     assertRefused(disk, "the file ends", "indexes 3 to 4 are faulty");
   }
@@ -157,7 +157,7 @@ class DamagedLogTest {
       append(storage, 5, Entries.batch(1 + i, 1, 1, 300));
     }
     CrashDisk cut = disk.afterPowerCut(false);
-    Blocks.zero(cut, segment(1), 8192, 12288);
+    LogBlockCorruptor.zero(cut, segment(1), 8192, 12288);
 
     // The eight lost blocks may include an overwrite, so all indexes above the commit index are
     // faulty (durability D-g).
@@ -237,11 +237,11 @@ class DamagedLogTest {
   }
 
   @Test
-  void corruptVoteSlotIsReadFromOtherCopy() throws Exception {
+  void corruptTermAndVoteRecordIsReadFromTheMirrorFile() throws Exception {
     for (Path file : List.of(StorageFixture.BALLOT, StorageFixture.BALLOT_COPY)) {
       for (int slot = 0; slot < 2; slot++) {
         CrashDisk disk = fiveBlocks();
-        Blocks.flip(disk, file, slot * 4096L + 41);
+        LogBlockCorruptor.flip(disk, file, slot * 4096L + 41);
 
         RaftStorage storage = resume(disk);
 
@@ -252,11 +252,11 @@ class DamagedLogTest {
   }
 
   @Test
-  void voteSlotCorruptInBothCopiesPreventsStart() throws Exception {
+  void termAndVoteRecordCorruptInBothFilesPreventsStart() throws Exception {
     for (int slot = 0; slot < 2; slot++) {
       CrashDisk disk = fiveBlocks();
-      Blocks.flip(disk, StorageFixture.BALLOT, slot * 4096L + 41);
-      Blocks.flip(disk, StorageFixture.BALLOT_COPY, slot * 4096L + 41);
+      LogBlockCorruptor.flip(disk, StorageFixture.BALLOT, slot * 4096L + 41);
+      LogBlockCorruptor.flip(disk, StorageFixture.BALLOT_COPY, slot * 4096L + 41);
 
       assertRefused(disk, "slot " + slot + " at byte " + slot * 4096, "fenced");
     }
@@ -308,7 +308,7 @@ class DamagedLogTest {
     int length = intact.content(identity).length;
     for (int at = 0; at < length; at++) {
       CrashDisk disk = intact.copy();
-      Blocks.flip(disk, identity, at);
+      LogBlockCorruptor.flip(disk, identity, at);
       assertRefused(disk, identity.toString());
       disk.overwrite(identity, Arrays.copyOf(intact.content(identity), at));
       assertRefused(disk, identity.toString());
@@ -327,21 +327,21 @@ class DamagedLogTest {
   @Test
   void corruptOverwriteBlockDoesNotReviveOldEntries() throws Exception {
     CrashDisk disk = fiveBlocks();
-    BlockHeader overwriting = Blocks.of(disk, 1).get(2);
-    Blocks.flip(disk, segment(1), overwriting.offset() + 9);
+    BlockHeader overwriting = LogBlockCorruptor.of(disk, 1).get(2);
+    LogBlockCorruptor.flip(disk, segment(1), overwriting.offset() + 9);
 
     // The older versions of entries 3 and 4 are still readable, but must not be trusted.
     assertRefused(disk, "block 3 cannot be read", "indexes 3 to 4 are faulty");
   }
 
   @Test
-  void syncBlockExposesCorruptionOfLastEntry() throws Exception {
+  void corruptLastEntryIsDetectedOnceTheIdleLogHasRecordedItAsDurable() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     CrashDisk before = disk.afterPowerCut(false);
-    Blocks.flip(before, segment(1), Blocks.of(before, 1).get(0).end() - 1);
+    LogBlockCorruptor.flip(before, segment(1), LogBlockCorruptor.of(before, 1).get(0).end() - 1);
     assertThat(recovered(resume(before)))
         .isEmpty(); // indistinguishable from a torn write (durability D-c)
 
@@ -350,14 +350,14 @@ class DamagedLogTest {
     idle(storage);
     assertThat(disk.operations()).as("no second sync block is written").isEqualTo(operations);
     CrashDisk after = disk.afterPowerCut(false);
-    Blocks.flip(after, segment(1), Blocks.of(after, 1).get(0).end() - 1);
+    LogBlockCorruptor.flip(after, segment(1), LogBlockCorruptor.of(after, 1).get(0).end() - 1);
     assertRefused(after, "index 1 is faulty");
   }
 
   @Test
   void corruptHeaderOfLastSegmentWithDurableBlocksPreventsStart() throws Exception {
     CrashDisk disk = fiveBlocks();
-    Blocks.flip(disk, segment(1), 100);
+    LogBlockCorruptor.flip(disk, segment(1), 100);
 
     assertRefused(disk, "up to 4 are proven");
   }
@@ -365,8 +365,8 @@ class DamagedLogTest {
   @Test
   void corruptFooterOfSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
-    BlockHeader last = Blocks.of(disk, 1).get(Blocks.of(disk, 1).size() - 1);
-    Blocks.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
+    BlockHeader last = LogBlockCorruptor.of(disk, 1).get(LogBlockCorruptor.of(disk, 1).size() - 1);
+    LogBlockCorruptor.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
 
     assertRefused(disk, segment(1).toString(), "no footer is readable");
   }
@@ -374,7 +374,7 @@ class DamagedLogTest {
   @Test
   void corruptHeaderOfSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
-    Blocks.flip(disk, segment(2), 100);
+    LogBlockCorruptor.flip(disk, segment(2), 100);
 
     assertRefused(disk, segment(2).toString(), "its header is unreadable");
   }

@@ -57,7 +57,7 @@ class InconsistentRecordsTest {
   }
 
   @Test
-  void unmodifiedLogRecoversWithExactCounts() throws StorageException {
+  void recoveryOfAnIntactLogReportsExactSegmentBlockAndEntryCounts() throws StorageException {
     long bytes =
         (long) disk.content(StorageFixture.segment(1)).length
             + disk.content(StorageFixture.segment(2)).length;
@@ -118,9 +118,9 @@ class InconsistentRecordsTest {
   @Test
   void corruptFrameByteIsReportedWithIndexAndOffset() {
     for (int at = 1202; at < 1252; at++) {
-      Blocks.flip(disk, StorageFixture.segment(1), at);
+      LogBlockCorruptor.flip(disk, StorageFixture.segment(1), at);
       assertRefused("at byte 1202: index 4 is faulty");
-      Blocks.flip(disk, StorageFixture.segment(1), at);
+      LogBlockCorruptor.flip(disk, StorageFixture.segment(1), at);
     }
   }
 }

@@ -25,7 +25,7 @@ class ReadOnlyLogTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"7", "6", "3", "1", "7 8", "7 7", "7 4", "4 5 6", "7 9 9 8"})
-  void viewMatchesRecoveredLog(String firsts) throws IOException {
+  void readOnlyViewHasTheSameEntriesThatARestartRecovers(String firsts) throws IOException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = StorageFixture.bootstrap(disk);
     StorageFixture.saveBallot(storage, 9);

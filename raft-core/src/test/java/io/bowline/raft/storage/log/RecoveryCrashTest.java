@@ -58,8 +58,8 @@ class RecoveryCrashTest {
     append(storage, Entries.batch(1, 1, 3, 100));
     append(storage, Entries.batch(4, 1, 1, 2000));
     CrashDisk cut = disk.afterPowerCut(false);
-    BlockHeader last = Blocks.of(cut, 1).get(1);
-    Blocks.zero(cut, StorageFixture.segment(1), last.offset() + 1024, last.end());
+    BlockHeader last = LogBlockCorruptor.of(cut, 1).get(1);
+    LogBlockCorruptor.zero(cut, StorageFixture.segment(1), last.offset() + 1024, last.end());
     crashEverywhere(cut, true);
   }
 

@@ -38,7 +38,7 @@ class SegmentPreallocatorTest {
   SegmentPreallocatorTest() throws IOException {}
 
   @Test
-  void stepsDoubleUpToABoundAndEndAtTheLimit() throws IOException {
+  void preallocationSizeDoublesUpToAMaximumAndStopsAtTheFileLimit() throws IOException {
     for (long reached : new long[] {128, 384, 640, 700, 700}) {
       preallocator.allocateNextStep(700 * KIB);
       assertThat(preallocator.allocatedEnd()).isEqualTo(reached * KIB);
@@ -60,7 +60,7 @@ class SegmentPreallocatorTest {
   }
 
   @Test
-  void largeWriteReservesWithoutZerosAndReleasesUnusedSpace() throws IOException {
+  void largeWriteReservesSpaceWithoutZeroFillingAndReleasesTheUnusedPart() throws IOException {
     preallocator.allocateTo(4 * KIB);
     freeBytes = (16 << 20) + 96 * KIB;
     preallocator.reserveForLargeWrite(100 * KIB - 1);
@@ -79,7 +79,7 @@ class SegmentPreallocatorTest {
   }
 
   @Test
-  void preallocationBeyondReservationIsKept() throws IOException {
+  void releasingAReservationKeepsSpaceThatWasPreallocatedAfterIt() throws IOException {
     freeBytes = 1 << 30;
     preallocator.reserveForLargeWrite(100 * KIB);
     preallocator.allocateTo(200 * KIB);
@@ -90,7 +90,7 @@ class SegmentPreallocatorTest {
   }
 
   @Test
-  void largeWriteRequiresReserveOrPreallocatesIfFreeSpaceIsUnknown() throws IOException {
+  void largeWriteFailsIfFreeSpaceIsLowAndZeroFillsIfItIsUnknown() throws IOException {
     for (long little : new long[] {0, (16 << 20) + 100 * KIB - 1}) {
       freeBytes = little;
       assertThatThrownBy(() -> preallocator.reserveForLargeWrite(100 * KIB))
@@ -118,7 +118,7 @@ class SegmentPreallocatorTest {
   }
 
   @Test
-  void largeWriteNeedsNoReserveAfterConcurrentPreallocation() throws IOException {
+  void largeWriteSucceedsOnAFullDiskIfItsSpaceWasPreallocatedMeanwhile() throws IOException {
     freeBytes = 0;
     concurrentAllocationEnd = 100 * KIB;
 

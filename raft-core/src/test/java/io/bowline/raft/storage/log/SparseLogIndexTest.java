@@ -48,7 +48,7 @@ class SparseLogIndexTest {
   }
 
   @Test
-  void adjacentBlocksFormOneRange() {
+  void lookupReturnsAdjacentBlocksAsOneFileRange() {
     add(one, 512, 1, 100);
     add(one, 1024, 3, 100);
 
@@ -57,7 +57,7 @@ class SparseLogIndexTest {
   }
 
   @Test
-  void gapOrNewSegmentStartsNewRange() {
+  void lookupSplitsFileRangesAtAGapOrSegmentBoundary() {
     add(one, 512, 1, 100);
     add(one, 2048, 3, 100);
     add(two, 2560, 5, 100);
@@ -83,7 +83,7 @@ class SparseLogIndexTest {
   }
 
   @Test
-  void framesAreVisitedOnlyInBlocksLongerThanAnchorSpacing() {
+  void indexingScansEntriesOnlyInBlocksLargerThanTheIndexInterval() {
     List<Integer> walked = new ArrayList<>();
     for (int bytes : List.of(100, SparseLogIndex.ANCHOR_BYTES, SparseLogIndex.ANCHOR_BYTES + 1)) {
       BlockHeader block =

@@ -41,7 +41,7 @@ class TermAndMembershipIndexTest {
   }
 
   @Test
-  void overwritingFirstEntryKeepsSnapshotEntry() {
+  void logStillStartsAfterTheSnapshotWhenItsFirstEntryIsOverwritten() {
     termIndex.append(entry(8, 3, 50));
     termIndex.append(entry(9, 4, 60));
 

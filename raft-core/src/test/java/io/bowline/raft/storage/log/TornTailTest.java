@@ -46,10 +46,10 @@ class TornTailTest {
   @Test
   void theLastBlockCutAtAnyByteIsDropped() throws Exception {
     CrashDisk intact = threeBlocks(450);
-    BlockHeader last = Blocks.of(intact, 1).get(2);
+    BlockHeader last = LogBlockCorruptor.of(intact, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
       CrashDisk disk = intact.copy();
-      Blocks.zero(disk, segment(1), cut, last.end());
+      LogBlockCorruptor.zero(disk, segment(1), cut, last.end());
       assertTheTailWasDropped(disk);
     }
   }
@@ -57,7 +57,7 @@ class TornTailTest {
   @Test
   void lastBlockOfTruncatedFileIsDropped() throws Exception {
     CrashDisk intact = threeBlocks(450);
-    BlockHeader last = Blocks.of(intact, 1).get(2);
+    BlockHeader last = LogBlockCorruptor.of(intact, 1).get(2);
     for (long cut = last.offset(); cut < last.end(); cut++) {
       CrashDisk disk = intact.copy();
       disk.overwrite(segment(1), Arrays.copyOf(disk.content(segment(1)), (int) cut));
@@ -68,8 +68,8 @@ class TornTailTest {
   @Test
   void blockWithIntactHeaderAndPartialPayloadIsDropped() throws Exception {
     CrashDisk disk = threeBlocks(4000);
-    BlockHeader last = Blocks.of(disk, 1).get(2);
-    Blocks.zero(disk, segment(1), last.offset() + 2048, last.end());
+    BlockHeader last = LogBlockCorruptor.of(disk, 1).get(2);
+    LogBlockCorruptor.zero(disk, segment(1), last.offset() + 2048, last.end());
 
     RecoveryReport report = resume(disk.copy()).report();
     assertThat(report.tornBytes()).isEqualTo(2048);
@@ -82,8 +82,8 @@ class TornTailTest {
   void lastBlockWithInvalidLengthIsDropped() throws Exception {
     for (int length : List.of(Integer.MAX_VALUE, -1, Integer.MIN_VALUE, 1 << 20)) {
       CrashDisk disk = threeBlocks(100);
-      BlockHeader last = Blocks.of(disk, 1).get(2);
-      Blocks.replace(disk, 1, withLength(last, length));
+      BlockHeader last = LogBlockCorruptor.of(disk, 1).get(2);
+      LogBlockCorruptor.replace(disk, 1, withLength(last, length));
       assertTheTailWasDropped(disk);
     }
   }
@@ -118,9 +118,9 @@ class TornTailTest {
   }
 
   @Test
-  void trailingBlocksOfOlderEpochAreIgnored() throws Exception {
+  void trailingBlocksLeftFromAnEarlierUseOfTheFileAreIgnored() throws Exception {
     CrashDisk disk = threeBlocks(30);
-    BlockHeader last = Blocks.of(disk, 1).get(2);
+    BlockHeader last = LogBlockCorruptor.of(disk, 1).get(2);
     byte[] bytes = disk.content(segment(1)).clone();
     byte[] header = Arrays.copyOfRange(bytes, (int) last.offset(), (int) last.offset() + 512);
     int at = (int) last.offset() + 512;
@@ -141,7 +141,7 @@ class TornTailTest {
             last.byteLength(),
             4,
             last.headersCrc());
-    Blocks.replace(disk, 1, old);
+    LogBlockCorruptor.replace(disk, 1, old);
 
     assertThat(recovered(resume(disk))).hasSize(4);
   }
@@ -209,7 +209,7 @@ class TornTailTest {
   }
 
   @Test
-  void aSealedTailWithoutASuccessorIsSealedAgain() throws Exception {
+  void recoversWhenTheLastSegmentIsSealedButTheNextFileIsMissing() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, SMALL);
     saveBallot(storage, 1);
@@ -227,13 +227,13 @@ class TornTailTest {
   @Test
   void numbersOfDroppedBlocksAreNotUsedAgain() throws Exception {
     CrashDisk disk = threeBlocks(30);
-    BlockHeader last = Blocks.of(disk, 1).get(2);
-    Blocks.flip(disk, segment(1), last.end() - 1);
+    BlockHeader last = LogBlockCorruptor.of(disk, 1).get(2);
+    LogBlockCorruptor.flip(disk, segment(1), last.end() - 1);
 
     RaftStorage storage = resume(disk);
     append(storage, Entries.batch(4, 1, 1, 30));
 
-    assertThat(Blocks.of(disk, 2).get(0).number()).isEqualTo(last.number() + 1);
-    assertThat(Blocks.of(disk, 2).get(0).durableBlock()).isEqualTo(last.number() - 1);
+    assertThat(LogBlockCorruptor.of(disk, 2).get(0).number()).isEqualTo(last.number() + 1);
+    assertThat(LogBlockCorruptor.of(disk, 2).get(0).durableBlock()).isEqualTo(last.number() - 1);
   }
 }

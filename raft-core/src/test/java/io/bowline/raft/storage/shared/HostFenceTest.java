@@ -24,7 +24,7 @@ class HostFenceTest extends SharedLogTestBase {
   private static final GroupId C = GroupId.of("c");
 
   @Test
-  void fenceCoversOpenAndClosedReplicas() throws IOException {
+  void markingOneReplicaAsACopyDisablesAllOthersWhetherOpenOrClosed() throws IOException {
     SharedLog log = open(temp);
     RaftStorage running = createReplica(log, B);
     List<IOException> failures = new ArrayList<>();
@@ -62,7 +62,7 @@ class HostFenceTest extends SharedLogTestBase {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void replacementDoesNotInheritTheFencedPrefix(boolean restart) throws IOException {
+  void replacementOfACopiedReplicaGetsADifferentIdPrefix(boolean restart) throws IOException {
     SharedLog log = open(temp);
     RaftStorage copy = createReplica(log, A);
     copy.fence("restored copy");
@@ -75,7 +75,8 @@ class HostFenceTest extends SharedLogTestBase {
   }
 
   @Test
-  void newReplicasSurviveALateFenceAndShareAPrefixAcrossRestarts() throws IOException {
+  void newReplicasStayUsableIfAnOldOneIsFencedAgainAndShareAnIdPrefixAfterRestart()
+      throws IOException {
     SharedLog log = open(temp);
     RaftStorage copy = createReplica(log, A);
     copy.fence("reported by n2");
@@ -89,7 +90,7 @@ class HostFenceTest extends SharedLogTestBase {
   }
 
   @Test
-  void restartRemovesLeftoverSnapshotsOfALaterPrefix() throws IOException {
+  void restartDeletesSnapshotsOfAReplicaCreatedAndDestroyedAfterFencing() throws IOException {
     SharedLog log = open(temp);
     createReplica(log, A).fence("restored copy");
     RaftStorage fresh = createReplica(log, B);

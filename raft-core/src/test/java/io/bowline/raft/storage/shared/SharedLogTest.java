@@ -34,7 +34,7 @@ class SharedLogTest extends SharedLogTestBase {
   }
 
   @Test
-  void idleGroupDoesNotBlockCleaningAndKeepsItsData() throws IOException {
+  void idleGroupKeepsItsDataAndDoesNotPreventDeletingOldSegments() throws IOException {
     SharedLog log = open(directory());
     RaftStorage idle = createReplica(log, A);
     append(idle, 1, 1, 3, 100);
@@ -145,7 +145,7 @@ class SharedLogTest extends SharedLogTestBase {
   }
 
   @Test
-  void peerHostBootIdIsWrittenOnceForAllGroups() throws IOException {
+  void restartOfAPeerHostIsRecordedWithOneWriteForAllGroups() throws IOException {
     CrashDisk disk = new CrashDisk();
     SharedLog log = open(disk, MEMORY);
     RaftStorage a = createReplica(log, A);

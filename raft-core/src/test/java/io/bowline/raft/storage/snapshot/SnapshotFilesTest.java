@@ -47,7 +47,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void retainsNewestTwoAndOpenSnapshots() throws Exception {
+  void retainsTheNewestTwoSnapshotsAndAnyThatIsBeingRead() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);
     SnapshotReader sent = files.open(new EntryId(1, 3), FREE);
@@ -97,7 +97,7 @@ class SnapshotFilesTest {
   }
 
   @Test
-  void endedSectionRejectsWrites() throws Exception {
+  void streamOfAFinishedSnapshotSectionRejectsWrites() throws Exception {
     SnapshotWriter writer = Snapshots.on(disk).create(Snapshots.meta(3), FREE);
     OutputStream sessions = writer.sessions();
     OutputStream state = writer.state(0);

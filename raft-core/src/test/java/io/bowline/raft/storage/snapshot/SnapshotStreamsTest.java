@@ -54,7 +54,7 @@ class SnapshotStreamsTest {
   }
 
   @Test
-  void aSecondCloseTouchesNoOtherWriterOrReader() throws IOException {
+  void closingAWriterOrReaderTwiceDoesNotAffectOthers() throws IOException {
     SnapshotWriter given = files.create(Snapshots.meta(4), Snapshots.FREE);
     OutputStream late = given.state(0);
     given.close();

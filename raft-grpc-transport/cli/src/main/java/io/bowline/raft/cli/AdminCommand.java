@@ -29,7 +29,7 @@ import picocli.CommandLine.ScopeType;
     description = "Inspects running nodes and administers their groups.",
     footer =
         "Exit code: 0 done, 1 refused, 2 wrong usage, 3 outcome unknown, 4 no node " + "responded.")
-final class AdminCommand extends ChangeCommands {
+final class AdminCommand extends MembershipChangeCommands {
   @Command(description = "Prints the status of each node.")
   int status(@Mixin WatchOption watch) throws InterruptedException {
     return watch.run(remote, survey -> StatusTables.status(remote, survey));
@@ -54,7 +54,7 @@ final class AdminCommand extends ChangeCommands {
               remote.group,
               () -> remote.survey(admin),
               event ->
-                  Terminal.println(
+                  EscapingPrinter.println(
                       remote.isJson() ? LiveView.json(event) : StatusTables.formatEvent(event)))) {
         Thread.sleep(watch.duration().toMillis());
       }

@@ -114,13 +114,13 @@ final class ConnectionOptions {
 
   /** Prints to standard error, so that standard output contains only results. */
   void printProgress(String line) {
-    Terminal.printError(spec, line);
+    EscapingPrinter.printError(spec, line);
   }
 
   /** Prints the outcome and returns its exit code. */
   int printOutcome(AdminOutcome outcome) {
     String reason = outcome.getReason().isEmpty() ? "" : " " + outcome.getReason();
-    Terminal.println(
+    EscapingPrinter.println(
         isJson()
             ? LiveView.json(outcome)
             : outcome.getKind().name().toLowerCase(Locale.ROOT)

@@ -30,13 +30,13 @@ final class DoctorCommand implements Callable<Integer> {
     if (survey.hosts().isEmpty()) {
       return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
-    List<String> findings = Diagnosis.of(survey);
+    List<String> findings = ClusterDiagnosis.of(survey);
     if (remote.isJson()) {
-      Terminal.println(
+      EscapingPrinter.println(
           new GsonBuilder().disableHtmlEscaping().create().toJson(Map.of("findings", findings)));
     } else {
-      findings.forEach(finding -> Terminal.println("- " + finding));
-      Terminal.println(
+      findings.forEach(finding -> EscapingPrinter.println("- " + finding));
+      EscapingPrinter.println(
           "nodes that answer: "
               + survey.hosts().size()
               + ", groups: "

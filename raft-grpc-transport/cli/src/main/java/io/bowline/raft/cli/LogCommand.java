@@ -223,6 +223,6 @@ final class LogCommand {
   }
 
   private void printError(IOException e) {
-    Terminal.printError(spec, e.getMessage());
+    EscapingPrinter.printError(spec, e.getMessage());
   }
 }

@@ -52,7 +52,8 @@ final class MigrateCommand implements Callable<Integer> {
   public Integer call() {
     try {
       Migration migration =
-          Migration.plan(oldDirectories, path -> Terminal.printError(spec, "verifying " + path));
+          Migration.plan(
+              oldDirectories, path -> EscapingPrinter.printError(spec, "verifying " + path));
       Identity identity;
       try (ProgressBar bar =
           new ProgressBarBuilder()
@@ -72,7 +73,7 @@ final class MigrateCommand implements Callable<Integer> {
           .print(json);
       return 0;
     } catch (DirectoryRefusedException | StorageException e) {
-      Terminal.printError(spec, e.getMessage());
+      EscapingPrinter.printError(spec, e.getMessage());
       return 1;
     }
   }

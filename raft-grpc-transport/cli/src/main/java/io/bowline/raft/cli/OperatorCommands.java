@@ -7,10 +7,10 @@ import picocli.CommandLine.Command;
     subcommands = {
       AdminCommand.class,
       DoctorCommand.class,
-      FoundingCommand.class,
+      BootstrapStateCommand.class,
       SnapshotCommand.class,
       LogCommand.class,
-      RenewCommand.class,
+      RenewIncarnationCommand.class,
       RecoverCommand.class,
       RestoreCommand.class,
       MigrateCommand.class

@@ -93,10 +93,10 @@ final class RecoverCommand implements Callable<Integer> {
       }
       return DONE;
     } catch (DirectoryRefusedException e) {
-      Terminal.printError(spec, e.reason() + ": " + e.getMessage());
+      EscapingPrinter.printError(spec, e.reason() + ": " + e.getMessage());
       return REFUSED;
     } catch (StorageException e) {
-      Terminal.printError(spec, e.getMessage());
+      EscapingPrinter.printError(spec, e.getMessage());
       return FAILED;
     }
   }

@@ -81,7 +81,7 @@ final class RestoreCommand implements Callable<Integer> {
     try {
       Restoration.Result done = restore(options);
       newGroup.writeReceipt(
-          backup, group, node + " at " + address, line -> Terminal.printError(spec, line));
+          backup, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
       ResultFields.of(done.identity())
           .add("founding", String.valueOf(done.identity().founding().id()))
           .add("from", done.from())
@@ -92,7 +92,7 @@ final class RestoreCommand implements Callable<Integer> {
     } catch (DirectoryRefusedException | StorageException e) {
       return refuse(String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      Terminal.printError(spec, backup + " cannot be read: " + e);
+      EscapingPrinter.printError(spec, backup + " cannot be read: " + e);
       return FAILED;
     }
   }
@@ -103,9 +103,9 @@ final class RestoreCommand implements Callable<Integer> {
 
   private int refuse(String why) {
     if (isJson()) {
-      Terminal.println(LiveView.json(AdminRequestRunner.refused("NOT_RESTORED", why)));
+      EscapingPrinter.println(LiveView.json(AdminRequestRunner.refused("NOT_RESTORED", why)));
     } else {
-      Terminal.printError(spec, why);
+      EscapingPrinter.printError(spec, why);
     }
     return REFUSED;
   }

@@ -37,16 +37,17 @@ final class ResultFields {
     } else {
       List<String> pairs = new ArrayList<>();
       fields.forEach((name, value) -> pairs.add(name + " " + value));
-      Terminal.println(String.join("  ", pairs));
+      EscapingPrinter.println(String.join("  ", pairs));
     }
   }
 
   void print(boolean json) {
     if (json) {
-      Terminal.println(GSON.toJson(fields));
+      EscapingPrinter.println(GSON.toJson(fields));
     } else {
       fields.forEach(
-          (name, value) -> Terminal.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
+          (name, value) ->
+              EscapingPrinter.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
     }
   }
 }

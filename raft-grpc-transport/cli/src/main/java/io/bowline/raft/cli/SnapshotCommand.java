@@ -45,11 +45,11 @@ final class SnapshotCommand {
     try {
       all = SnapshotInspector.look(directory, verifies);
     } catch (StorageException e) {
-      Terminal.printError(spec, e.getMessage());
+      EscapingPrinter.printError(spec, e.getMessage());
       return UNREADABLE;
     }
     if (all.isEmpty()) {
-      Terminal.printError(spec, directory + " holds no snapshot");
+      EscapingPrinter.printError(spec, directory + " holds no snapshot");
       return UNREADABLE;
     }
     all.forEach(found -> print(found, verifies));

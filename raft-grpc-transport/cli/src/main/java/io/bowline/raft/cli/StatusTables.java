@@ -22,7 +22,7 @@ final class StatusTables {
     if (survey.hosts().isEmpty()) {
       return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     } else if (remote.isJson()) {
-      Terminal.println(LiveView.json(survey));
+      EscapingPrinter.println(LiveView.json(survey));
       return ConnectionOptions.DONE;
     }
     Table nodes =
@@ -68,7 +68,7 @@ final class StatusTables {
         .filter(answer -> answer.host() == null)
         .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
     nodes.print();
-    notes.forEach(Terminal::println);
+    notes.forEach(EscapingPrinter::println);
     return ConnectionOptions.DONE;
   }
 
@@ -83,10 +83,10 @@ final class StatusTables {
     for (List<Survey.Seen> all : survey.groups().values()) {
       GroupView view = all.get(0).group();
       if (remote.isJson()) {
-        Terminal.println(LiveView.json(view));
+        EscapingPrinter.println(LiveView.json(view));
         continue;
       }
-      Terminal.println(
+      EscapingPrinter.println(
           "group "
               + view.getGroup()
               + ", membership at index "

@@ -31,7 +31,7 @@ class AdminCommandTest {
   }
 
   private static String run(int exit, String command) {
-    Output output = Output.of(command.split(" ", -1));
+    CommandOutput output = CommandOutput.of(command.split(" ", -1));
     assertThat(output.exit()).as("%s: %s", command, output).isEqualTo(exit);
     return output.out() + output.err();
   }

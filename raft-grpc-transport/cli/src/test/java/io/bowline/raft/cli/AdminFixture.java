@@ -187,7 +187,7 @@ final class AdminFixture implements AutoCloseable {
   }
 
   /** Runs a command without adding it to the transcript. */
-  Output runUnrecorded(String command) {
+  CommandOutput runUnrecorded(String command) {
     List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
     words.addAll(List.of("--output", format));
     if (!command.startsWith("restore")) {
@@ -205,19 +205,19 @@ final class AdminFixture implements AutoCloseable {
           BowlineMain.commandLine()
               .setErr(new PrintWriter(err, true))
               .execute(words.toArray(String[]::new));
-      return new Output(exit, out.toString(UTF_8), err.toString());
+      return new CommandOutput(exit, out.toString(UTF_8), err.toString());
     } finally {
       TERMINAL.remove();
     }
   }
 
   /** Runs a command on a new thread. Pass the result to {@link #recordAndAssert} to record it. */
-  CompletableFuture<Output> runAsync(String command) {
+  CompletableFuture<CommandOutput> runAsync(String command) {
     return CompletableFuture.supplyAsync(
         () -> runUnrecorded(command), task -> new Thread(task).start());
   }
 
-  String recordAndAssert(String command, Output output, int exit, String... words) {
+  String recordAndAssert(String command, CommandOutput output, int exit, String... words) {
     String all =
         output.err().lines().limit(3).map(line -> line + "\n").collect(Collectors.joining())
             + output.out();
@@ -248,7 +248,7 @@ final class AdminFixture implements AutoCloseable {
     assertRefused(command, runUnrecorded("admin " + command), reason);
   }
 
-  void assertRefused(String command, Output output, String reason) {
+  void assertRefused(String command, CommandOutput output, String reason) {
     recordAndAssert("admin " + command, output, 1, reason);
     String name = command.split(" ", 2)[0];
     refusals.add(

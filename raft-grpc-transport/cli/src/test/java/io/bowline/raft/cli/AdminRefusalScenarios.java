@@ -36,7 +36,7 @@ final class AdminRefusalScenarios {
     tour.assertRefused("remove n2 --group odrers", "NOT_SERVED");
     tour.assertRefused("add n9 127.0.0.1:1 --within 2", "NOT_REACHED");
     tour.note("in another terminal, add n9 waits");
-    CompletableFuture<Output> waits = tour.runAsync("admin add n9 127.0.0.1:1");
+    CompletableFuture<CommandOutput> waits = tour.runAsync("admin add n9 127.0.0.1:1");
     await()
         .until(
             () ->
@@ -97,7 +97,7 @@ final class AdminRefusalScenarios {
     tour.assertSucceeds("transfer n2 --group side");
     tour.assertRefused("demote n3 --group side --within 1", "NOT_READY");
     String transfer = "transfer n3 --group side --only --nodes " + tour.address(2);
-    List<Output> both =
+    List<CommandOutput> both =
         Stream.of(tour.runAsync("admin " + transfer), tour.runAsync("admin " + transfer))
             .map(CompletableFuture::join)
             .sorted(Comparator.comparing(one -> one.out().contains("RUNNING")))
@@ -166,7 +166,7 @@ final class AdminRefusalScenarios {
     tour.note("62 more learners are added");
     for (int i = 0; i < 62; i++) {
       try (AdminTestHost guest = tour.startJoiningHost("g" + i, "solo")) {
-        Output added =
+        CommandOutput added =
             tour.runUnrecorded(
                 "admin add-learner g" + i + " " + guest.host.address() + " --group solo");
         assertThat(added.exit()).as(added.out()).isZero();

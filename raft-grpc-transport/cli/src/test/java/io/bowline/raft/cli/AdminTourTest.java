@@ -46,7 +46,8 @@ class AdminTourTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"table", "json"})
-  void noWriteFailsAndBackupContainsAcknowledgedWrites(String format) throws Exception {
+  void noWriteFailsDuringAdminCommandsAndBackupContainsAcknowledgedWrites(String format)
+      throws Exception {
     try (AdminFixture open = new AdminFixture(directory, format)) {
       tour = open;
       tour.bootstrap("orders", 3);
@@ -94,7 +95,7 @@ class AdminTourTest {
     tour.assertSucceeds("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
-    CompletableFuture<Output> events = tour.runAsync("admin events --watch 6");
+    CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 6");
     // Give the events command time to subscribe; it does not signal when it is ready.
     await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
     tour.assertSucceeds("transfer n2", "n2 leads");

@@ -57,20 +57,20 @@ class DirectoryCommandsTest {
     return temp.resolve("log/00000000000000000001.log");
   }
 
-  private Output run(String command) {
-    return Output.of(
+  private CommandOutput run(String command) {
+    return CommandOutput.of(
         Stream.concat(Stream.of(command.split(" ", -1)), Stream.of(temp.toString()))
             .toArray(String[]::new));
   }
 
   private void assertResult(String command, int exit, String expected) {
-    Output output = run(command);
+    CommandOutput output = run(command);
     assertThat(output.exit()).as(output.err()).isEqualTo(exit);
     assertThat(exit == 0 ? output.out() : output.err()).contains(expected);
   }
 
   @Test
-  void renewPrintsOldIncarnationAndLastEntry() throws IOException {
+  void renewCommandPrintsDirectorysPreviousIncarnationIdAndLastLogEntry() throws IOException {
     RaftStorage running = openStorage();
     assertResult("renew", 1, "RUNNING: ");
     running.close();
@@ -101,14 +101,14 @@ class DirectoryCommandsTest {
   }
 
   @Test
-  void recoverPrintsDroppedRangeFirst() throws IOException {
+  void recoverCommandPrintsDroppedEntryRangeBeforeItsResult() throws IOException {
     RaftStorage running = openStorage();
     assertResult("recover", 1, "RUNNING: ");
     running.close();
     assertResult("recover --drop-tail --dry-run", 0, "drops        3-4");
     assertThat(SegmentedStorage.identityOf(temp)).isEqualTo(running.identity());
 
-    Output done = run("recover --drop-tail --applied 3 --address there:1");
+    CommandOutput done = run("recover --drop-tail --applied 3 --address there:1");
 
     Founding now = SegmentedStorage.identityOf(temp).founding();
     assertThat(done.out())

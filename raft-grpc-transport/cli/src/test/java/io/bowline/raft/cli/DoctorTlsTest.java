@@ -32,7 +32,7 @@ class DoctorTlsTest {
   }
 
   @Test
-  void reportsRejectedReload() throws Exception {
+  void reportsThatNodeRefusedToReloadCertificateFromWrongCa() throws Exception {
     try (AdminTestHost node = new AdminTestHost(directory, "shop", "n1", "127.0.0.1:0")) {
       renewWithWrongCa();
 
@@ -46,13 +46,13 @@ class DoctorTlsTest {
   }
 
   @Test
-  void pointsToCertificateOfNodeThatStartedWithIt() throws Exception {
+  void suggestsCheckingCertificateWhenNodeStartedWithOneFromWrongCa() throws Exception {
     renewWithWrongCa();
     try (AdminTestHost node = new AdminTestHost(directory, "shop", "n1", "127.0.0.1:0");
         GrpcAdmin admin = GrpcAdmin.of(OpenSslCa.tls(adminFiles))) {
       Survey survey = Survey.only(admin, List.of(node.host.address()), "", Duration.ofSeconds(30));
 
-      assertThat(Diagnosis.of(survey))
+      assertThat(ClusterDiagnosis.of(survey))
           .singleElement()
           .asString()
           .contains("check its certificate chain");
@@ -68,7 +68,8 @@ class DoctorTlsTest {
   }
 
   private String doctor(AdminTestHost node) {
-    return Output.of("doctor", "--nodes", node.host.address(), "--tls", adminFiles.toString())
+    return CommandOutput.of(
+            "doctor", "--nodes", node.host.address(), "--tls", adminFiles.toString())
         .out();
   }
 }

@@ -78,9 +78,9 @@ class LogCommandTest {
     openStorage().close();
     List<Long> before = modificationTimes();
 
-    Output info = Output.of("log", "info", temp.toString());
-    Output verified = Output.of("log", "verify", temp.toString());
-    Output dumped = Output.of("log", "dump", temp.toString());
+    CommandOutput info = CommandOutput.of("log", "info", temp.toString());
+    CommandOutput verified = CommandOutput.of("log", "verify", temp.toString());
+    CommandOutput dumped = CommandOutput.of("log", "dump", temp.toString());
 
     assertThat(info.exit()).as(info.err()).isZero();
     assertThat(info.out().lines())
@@ -102,14 +102,15 @@ class LogCommandTest {
   void printsJson() throws IOException {
     openStorage().close();
 
-    Output one =
-        Output.of("log", "dump", "--json", "--payload", "--from=2", "--to=2", temp.toString());
+    CommandOutput one =
+        CommandOutput.of(
+            "log", "dump", "--json", "--payload", "--from=2", "--to=2", temp.toString());
 
     assertThat(one.out().strip())
         .isEqualTo(
             "{\"index\":2,\"term\":3,\"type\":\"COMMAND\",\"time\":5,\"bytes\":11,"
                 + "\"payload\":\"YnV5IDIgcGx1bXM\\u003d\"}");
-    assertThat(Output.of("log", "info", "--json", temp.toString()).out())
+    assertThat(CommandOutput.of("log", "info", "--json", temp.toString()).out())
         .startsWith("{\"node\":\"n1\"");
   }
 
@@ -126,7 +127,7 @@ class LogCommandTest {
       assertThat(storage.identity().node()).isEqualTo(N1);
     }
 
-    Output dumped = Output.of("log", "dump", copy.toString());
+    CommandOutput dumped = CommandOutput.of("log", "dump", copy.toString());
 
     assertThat(dumped.exit()).as(dumped.err()).isZero();
     assertThat(dumped.out().lines()).hasSize(3).last().asString().contains("index 3", "bytes 10");
@@ -141,11 +142,11 @@ class LogCommandTest {
     bytes[at] ^= 1;
     Files.write(segment, bytes);
 
-    Output verified = Output.of("log", "verify", temp.toString());
+    CommandOutput verified = CommandOutput.of("log", "verify", temp.toString());
 
     assertThat(verified.exit()).isEqualTo(1);
     assertThat(verified.err()).contains(segment.toString(), "index 1 is faulty");
-    assertThat(Output.of("log", "info", temp.toString()).exit()).isZero();
+    assertThat(CommandOutput.of("log", "info", temp.toString()).exit()).isZero();
   }
 
   @Test
@@ -161,7 +162,7 @@ class LogCommandTest {
     String[] expected = {"index 5", "entry type 99 needs feature level 2 or higher", "upgrade.md"};
 
     for (String command : List.of("verify", "dump")) {
-      Output refused = Output.of("log", command, temp.toString());
+      CommandOutput refused = CommandOutput.of("log", command, temp.toString());
       assertThat(refused.exit()).as(command).isEqualTo(2);
       assertThat(refused.err()).contains(expected).doesNotContain("damaged-log.md");
     }
@@ -181,7 +182,7 @@ class LogCommandTest {
   @Test
   void refusesDirectoryOfRunningNode() throws IOException {
     try (RaftStorage storage = openStorage()) {
-      Output held = Output.of("log", "verify", temp.toString());
+      CommandOutput held = CommandOutput.of("log", "verify", temp.toString());
 
       assertThat(storage.identity().node()).isEqualTo(N1);
       assertThat(held.exit()).isEqualTo(2);

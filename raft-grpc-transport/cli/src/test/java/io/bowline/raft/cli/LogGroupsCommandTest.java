@@ -82,14 +82,14 @@ class LogGroupsCommandTest {
     byte[] identity = Files.readAllBytes(temp.resolve("identity"));
     byte[] log = Files.readAllBytes(segment());
 
-    Output listed = Output.of("log", "groups", temp.toString());
+    CommandOutput listed = CommandOutput.of("log", "groups", temp.toString());
 
     assertThat(listed.exit()).as(listed.err()).isZero();
     assertThat(listed.out().lines())
         .satisfiesExactly(
             line -> assertThat(line).contains("group orders", "term 1", "first 1  last 2"),
             line -> assertThat(line).contains("group stock", "state complete", "fenced false"));
-    assertThat(Output.of("log", "groups", "--json", temp.toString()).out())
+    assertThat(CommandOutput.of("log", "groups", "--json", temp.toString()).out())
         .startsWith("{\"node\":\"n1\",\"group\":\"orders\"");
     assertThat(temp.resolve("identity")).hasBinaryContent(identity);
     assertThat(segment()).hasBinaryContent(log);
@@ -102,7 +102,7 @@ class LogGroupsCommandTest {
     bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
     Files.write(segment(), bytes);
 
-    Output listed = Output.of("log", "groups", temp.toString());
+    CommandOutput listed = CommandOutput.of("log", "groups", temp.toString());
 
     assertThat(listed.exit()).isEqualTo(1);
     assertThat(listed.err()).contains(segment().toString(), "is corrupt", "damaged-log.md");
@@ -111,7 +111,7 @@ class LogGroupsCommandTest {
   @Test
   void refusesDirectoryOfRunningHost() throws Exception {
     try (RaftHost host = openHost()) {
-      Output held = Output.of("log", "groups", temp.toString());
+      CommandOutput held = CommandOutput.of("log", "groups", temp.toString());
 
       assertThat(held.exit()).isEqualTo(2);
       assertThat(held.err()).contains("is held: stop the node first");
@@ -120,12 +120,13 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void wrongDirectoryKindSuggestsCorrectCommand(@TempDir Path own) throws Exception {
+  void confusingHostAndGroupDirectoriesSuggestsTheCorrectCommand(@TempDir Path own)
+      throws Exception {
     openHost().close();
     Files.writeString(own.resolve("identity"), "BOWGIDT1");
 
-    Output ofAHost = Output.of("log", "verify", temp.toString());
-    Output ofAGroup = Output.of("log", "groups", own.toString());
+    CommandOutput ofAHost = CommandOutput.of("log", "verify", temp.toString());
+    CommandOutput ofAGroup = CommandOutput.of("log", "groups", own.toString());
 
     assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);
     assertThat(ofAHost.err()).contains("bowline log groups");

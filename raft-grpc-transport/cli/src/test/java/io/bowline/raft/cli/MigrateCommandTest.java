@@ -30,18 +30,18 @@ class MigrateCommandTest {
   }
 
   @Test
-  void majorityYieldsADirectoryThatVerifies() {
-    Output output =
-        Output.of("migrate", "--json", path("new"), path("old/n2-deposed"), path("old/n3"));
+  void migratingDirectoriesOfAMajorityProducesAValidDataDirectory() {
+    CommandOutput output =
+        CommandOutput.of("migrate", "--json", path("new"), path("old/n2-deposed"), path("old/n3"));
 
     assertThat(output.exit()).as(output.err()).isZero();
     assertThat(output.out()).contains("\"node\":\"n2\"", "n3\",\"index\":37");
-    assertThat(Output.of("log", "verify", path("new")).exit()).isZero();
+    assertThat(CommandOutput.of("log", "verify", path("new")).exit()).isZero();
   }
 
   @Test
-  void minorityIsRefusedBeforeTheTargetIsCreated() {
-    Output output = Output.of("migrate", path("new"), path("old/n1"));
+  void migratingOnlyAMinorityIsRefusedWithoutCreatingTheNewDirectory() {
+    CommandOutput output = CommandOutput.of("migrate", path("new"), path("old/n1"));
 
     assertThat(output.exit()).isEqualTo(1);
     assertThat(output.err()).contains("not a majority");
@@ -49,14 +49,14 @@ class MigrateCommandTest {
   }
 
   @Test
-  void logVerifyNamesTheCommand() {
-    Output output = Output.of("log", "verify", path("old/n1"));
+  void verifyingOldFormatLogSuggestsTheMigrateCommand() {
+    CommandOutput output = CommandOutput.of("log", "verify", path("old/n1"));
     assertThat(output.out() + output.err()).contains("migrate NEW OLD...");
   }
 
   @Test
   void escapesControlCharactersInPaths() {
-    Output output = Output.of("migrate", path("new"), path("missing\033[2J"));
+    CommandOutput output = CommandOutput.of("migrate", path("new"), path("missing\033[2J"));
 
     assertThat(output.err()).contains("[2J").doesNotContain("\033");
   }

@@ -13,8 +13,8 @@ class RestoreCommandTest {
   void jsonFlagAppliesToRefusals(@TempDir Path root) throws IOException {
     Path backup = Files.writeString(root.resolve("backup"), "not a backup".repeat(20));
 
-    Output output =
-        Output.of(
+    CommandOutput output =
+        CommandOutput.of(
             "restore",
             "--json",
             "--cluster=c",

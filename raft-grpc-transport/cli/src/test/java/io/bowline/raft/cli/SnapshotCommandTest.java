@@ -49,7 +49,7 @@ class SnapshotCommandTest {
         writer.state(0).write(new byte[10_000]);
         writer.publish();
       }
-      assertThat(Output.of("snapshot", "verify", temp.toString()).exit()).isZero();
+      assertThat(CommandOutput.of("snapshot", "verify", temp.toString()).exit()).isZero();
     }
   }
 
@@ -57,8 +57,8 @@ class SnapshotCommandTest {
   void reportsIntactSnapshot() throws IOException {
     write();
 
-    Output info = Output.of("snapshot", "info", temp.toString());
-    Output verified = Output.of("snapshot", "verify", temp.toString());
+    CommandOutput info = CommandOutput.of("snapshot", "info", temp.toString());
+    CommandOutput verified = CommandOutput.of("snapshot", "verify", temp.toString());
 
     assertThat(info.exit()).as(info.err()).isZero();
     assertThat(info.out().lines())
@@ -74,16 +74,16 @@ class SnapshotCommandTest {
     bytes[5_000] ^= 1;
     Files.write(file, bytes);
 
-    Output verified = Output.of("snapshot", "verify", temp.toString());
+    CommandOutput verified = CommandOutput.of("snapshot", "verify", temp.toString());
 
     assertThat(verified.exit()).isEqualTo(1);
     assertThat(verified.out()).contains("the chunk at byte 4096 fail their checksum");
-    assertThat(Output.of("snapshot", "info", temp.toString()).exit()).isZero();
+    assertThat(CommandOutput.of("snapshot", "info", temp.toString()).exit()).isZero();
   }
 
   @Test
   void reportsMissingSnapshot() {
-    Output none = Output.of("snapshot", "info", temp.toString());
+    CommandOutput none = CommandOutput.of("snapshot", "info", temp.toString());
 
     assertThat(none.exit()).isEqualTo(2);
     assertThat(none.err()).contains("holds no snapshot");

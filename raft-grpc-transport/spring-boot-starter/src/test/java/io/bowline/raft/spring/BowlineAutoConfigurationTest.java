@@ -104,7 +104,7 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void resumeOrJoinWithEmptyDirectoryJoins() throws IOException {
+  void resumeOrJoinModeWaitsToJoinWhenDataDirectoryIsEmpty() throws IOException {
     for (int start = 0; start < 2; start++) {
       try (ConfigurableApplicationContext context = node("bowline.start=resume-or-join")) {
         RaftNode<?, ?> node = context.getBean(RaftNode.class);
@@ -114,7 +114,7 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void opensNoHostWithoutReplicatedBean() {
+  void startsNoRaftHostWhenApplicationDeclaresNoStateMachineBean() {
     try (ConfigurableApplicationContext context = run(EmptyApplication.class)) {
       assertThat(context.getBeansOfType(RaftHost.class)).isEmpty();
     }
@@ -143,7 +143,7 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
-  void healthTracksNodeAndApplicationBeansAreCalled() throws IOException {
+  void healthGoesDownWhenNodeHaltsAndListenerAndCustomizerBeansAreUsed() throws IOException {
     try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
       HealthIndicator indicator = context.getBean(HealthIndicator.class);
       @SuppressWarnings("unchecked")

@@ -66,10 +66,10 @@ final class ApiScanner {
   }
 
   /** Returns the listings by file name. */
-  Map<String, Listing> scan() throws IOException, ReflectiveOperationException {
+  Map<String, ApiListing> scan() throws IOException, ReflectiveOperationException {
     return new TreeMap<>(
         Map.of(
-            "java.txt", new JavaApi(exportedPackages()).list(classes),
+            "java.txt", new PublicMemberLister(exportedPackages()).list(classes),
             "commands.txt", commands(),
             "properties.txt", properties(),
             "metrics.txt", metrics(),
@@ -92,8 +92,8 @@ final class ApiScanner {
    * Lists the CLI commands and flags of every {@code *Main} class that has a picocli command
    * annotation.
    */
-  private Listing commands() {
-    Listing listing = new Listing();
+  private ApiListing commands() {
+    ApiListing listing = new ApiListing();
     for (ClassInfo info : classes) {
       if (info.getSimpleName().endsWith("Main")
           && info.load().isAnnotationPresent(CommandLine.Command.class)) {
@@ -104,7 +104,7 @@ final class ApiScanner {
     return listing;
   }
 
-  static void addCommand(String path, CommandLine command, Listing listing) {
+  static void addCommand(String path, CommandLine command, ApiListing listing) {
     Set<String> facts = listing.facts(path);
     for (ArgSpec argument : command.getCommandSpec().args()) {
       if (argument.hidden()) {
@@ -133,7 +133,7 @@ final class ApiScanner {
         }
       }
       if (argument.required() && (argument.group() == null || !argument.group().exclusive())) {
-        facts.add(Listing.REQUIRES + names.get(0));
+        facts.add(ApiListing.REQUIRES + names.get(0));
       }
     }
     command
@@ -141,14 +141,14 @@ final class ApiScanner {
         .forEach((name, child) -> addCommand(path + " " + name, child, listing));
   }
 
-  private static Listing properties() throws NoSuchMethodException {
-    Listing listing = new Listing();
+  private static ApiListing properties() throws NoSuchMethodException {
+    ApiListing listing = new ApiListing();
     String prefix = BowlineProperties.class.getAnnotation(ConfigurationProperties.class).value();
     addProperties(prefix, BowlineProperties.class, listing);
     return listing;
   }
 
-  private static void addProperties(String prefix, Class<?> type, Listing listing)
+  private static void addProperties(String prefix, Class<?> type, ApiListing listing)
       throws NoSuchMethodException {
     Class<?>[] components =
         Stream.of(type.getRecordComponents())
@@ -173,9 +173,9 @@ final class ApiScanner {
    * Lists the metric and span names in the code that emits them. Code that only reads or describes
    * a metric is ignored, because a stale name there would hide a rename.
    */
-  private Listing metrics() throws IOException {
+  private ApiListing metrics() throws IOException {
     Pattern consumers = Pattern.compile("\\.(testkit|examples|cli|micrometer|grpc)\\.");
-    Listing listing = new Listing();
+    ApiListing listing = new ApiListing();
     for (ClassInfo info : classes) {
       if (!consumers.matcher(info.getName()).find()) {
         METRIC.matcher(classFile(info)).results().forEach(match -> listing.facts(match.group(1)));
@@ -184,8 +184,8 @@ final class ApiScanner {
     return listing;
   }
 
-  private Listing protobuf() throws ReflectiveOperationException {
-    Listing listing = new Listing();
+  private ApiListing protobuf() throws ReflectiveOperationException {
+    ApiListing listing = new ApiListing();
     Set<FileDescriptor> files = new HashSet<>();
     for (ClassInfo info : classes) {
       if (info.getPackageName().equals("io.bowline.raft.grpc.proto")
@@ -207,7 +207,7 @@ final class ApiScanner {
     return listing;
   }
 
-  private static void addEnum(EnumDescriptor type, Listing listing) {
+  private static void addEnum(EnumDescriptor type, ApiListing listing) {
     Set<String> facts = listing.facts("enum " + type.getFullName());
     type.getValues().forEach(value -> facts.add(value.getName() + " = " + value.getNumber()));
   }

@@ -19,13 +19,13 @@ import org.junit.jupiter.params.provider.ValueSource;
  * making a release, replace them with the files that this test writes to {@code target/api}.
  */
 class ReleasedApiTest {
-  private static Map<String, Listing> current;
+  private static Map<String, ApiListing> current;
 
   @BeforeAll
   static void scan() throws Exception {
     current = new ApiScanner(ReleasedBuild.PROJECT_ROOT).scan();
     Path output = Files.createDirectories(Path.of("target", "api"));
-    for (Map.Entry<String, Listing> listing : current.entrySet()) {
+    for (Map.Entry<String, ApiListing> listing : current.entrySet()) {
       Files.writeString(output.resolve(listing.getKey()), listing.getValue().toText());
     }
   }
@@ -37,7 +37,7 @@ class ReleasedApiTest {
     String released = Files.readString(Path.of("src/test/resources/released-api", file));
     assertThat(released).isNotBlank();
 
-    List<String> changes = Listing.parse(released).breakingChangesIn(current.get(file));
+    List<String> changes = ApiListing.parse(released).breakingChangesIn(current.get(file));
 
     assertThat(changes)
         .withFailMessage(

@@ -13,8 +13,8 @@ import io.bowline.raft.testkit.cluster.NodeCoverage;
 import io.bowline.raft.testkit.disk.DiskCoverage;
 import io.bowline.raft.testkit.faults.FaultMark;
 import io.bowline.raft.testkit.groups.MultiGroupCoverage;
-import io.bowline.raft.testkit.network.LimitCoverage;
 import io.bowline.raft.testkit.network.NetworkCoverage;
+import io.bowline.raft.testkit.network.OverloadLimitCoverage;
 import io.bowline.raft.testkit.service.ForeignMark;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
@@ -36,7 +36,7 @@ final class RequiredCoverage {
               LogCoverage.values(),
               SnapshotCoverage.values(),
               CallCoverage.values(),
-              LimitCoverage.values(),
+              OverloadLimitCoverage.values(),
               NodeCoverage.values(),
               MembershipCoverage.values(),
               ReadCoverage.values(),

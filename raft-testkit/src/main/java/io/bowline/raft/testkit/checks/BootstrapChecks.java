@@ -8,7 +8,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
@@ -36,7 +36,7 @@ public final class BootstrapChecks {
   private final Simulation simulation;
   private final @Nullable Incarnation[] incarnations;
   private final Founding[] written;
-  private final MemberIncarnations members;
+  private final ReferenceMembershipHistory members;
   private final Set<NodeId> invited = new TreeSet<>();
 
   /**
@@ -54,7 +54,7 @@ public final class BootstrapChecks {
   /** The replicas that have written each bootstrap record, including lost replicas. */
   private final Map<FoundingId, Set<Incarnation>> writers = new HashMap<>();
 
-  BootstrapChecks(Simulation simulation, MemberIncarnations members, int nodes) {
+  BootstrapChecks(Simulation simulation, ReferenceMembershipHistory members, int nodes) {
     this.members = members;
     this.initialMemberCount = nodes;
     this.simulation = simulation;
@@ -69,7 +69,7 @@ public final class BootstrapChecks {
   }
 
   /** Makes only the first {@code count} nodes initial members. */
-  public void initialMemberCount(int count) {
+  public void setInitialMemberCount(int count) {
     initialMemberCount = count;
   }
 

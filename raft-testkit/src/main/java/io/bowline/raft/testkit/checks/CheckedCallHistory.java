@@ -5,7 +5,7 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.checks.coverage.CallCoverage;
 import io.bowline.raft.testkit.checks.model.PauseTracker;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
-import io.bowline.raft.testkit.network.LimitCoverage;
+import io.bowline.raft.testkit.network.OverloadLimitCoverage;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Request;
@@ -39,7 +39,7 @@ public final class CheckedCallHistory<C, R> {
   private final ReplyOrderChecks<C, R> order;
   private final List<RecordedCall<C>> calls = new ArrayList<>();
   private final ReadModeGenerator readModes;
-  private final WatchChecks watches;
+  private final AppliedIndexWatchChecks watches;
   private long bytes;
   private final PauseTracker pauses;
   private long position;
@@ -64,7 +64,7 @@ public final class CheckedCallHistory<C, R> {
         new ReadModeGenerator(
             simulation.random("read modes of " + service.group()),
             service.application() instanceof Ledger);
-    this.watches = new WatchChecks(simulation, inFlight, pauses);
+    this.watches = new AppliedIndexWatchChecks(simulation, inFlight, pauses);
   }
 
   /** Sets the listener that checks calls made during a fault-free phase. */
@@ -140,7 +140,7 @@ public final class CheckedCallHistory<C, R> {
     return readModes;
   }
 
-  public WatchChecks watches() {
+  public AppliedIndexWatchChecks watches() {
     return watches;
   }
 
@@ -335,7 +335,7 @@ public final class CheckedCallHistory<C, R> {
 
     } else if (outcome instanceof Outcome.NotCommitted<R> not) {
       end(call, State.REFUSED);
-      LimitCoverage.refused(simulation.marks(), not.refusal());
+      OverloadLimitCoverage.refused(simulation.marks(), not.refusal());
       order.checkRefusal(call, not.refusal());
       if (!call.isQuery()) {
         referenceLog.refused(call.serial);

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -106,7 +106,7 @@ public final class DiskCorruptionBudget {
    */
   public boolean othersHoldAllOf(int slot) {
     LogTermModel own = protocol.node(slot).durable().log();
-    List<MemberIncarnations.Committed> history = protocol.members().history();
+    List<ReferenceMembershipHistory.Committed> history = protocol.members().history();
     for (int at = 0; at + 1 < history.size(); at++) {
       long promised = Math.min(own.last(), history.get(at + 1).index());
       Predicate<Member> guards =

@@ -5,7 +5,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.simulation.LongTable;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -26,7 +26,7 @@ final class LogMatchingChecks {
   private int[] frameBytes = new int[0];
 
   private @Nullable SessionModel sessions;
-  private @Nullable MemberIncarnations members;
+  private @Nullable ReferenceMembershipHistory members;
 
   LogMatchingChecks(Simulation simulation) {
     this.simulation = simulation;
@@ -38,7 +38,7 @@ final class LogMatchingChecks {
   }
 
   /** Registers the membership history to receive each new membership entry. */
-  void register(MemberIncarnations named) {
+  void register(ReferenceMembershipHistory named) {
     members = named;
   }
 

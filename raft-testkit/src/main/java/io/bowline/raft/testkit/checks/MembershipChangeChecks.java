@@ -9,8 +9,8 @@ import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
 import io.bowline.raft.testkit.checks.model.MembershipTransitionRules;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import java.util.Objects;
 public final class MembershipChangeChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final MemberIncarnations members;
+  private final ReferenceMembershipHistory members;
   private final VoterReadinessChecks readiness;
   private final List<RequestedMembershipChange> requests = new ArrayList<>();
 

@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -36,7 +36,7 @@ import java.util.function.Predicate;
  */
 public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Simulation simulation;
-  private final WireChecks wire;
+  private final MessageSafetyChecks wire;
   private final StorageChecks[] nodes;
   private final RetainedLogTracker retainedLogs;
   private final PersistBeforeSendChecks persistence;
@@ -46,7 +46,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final PeerBootIdChecks peerBootIds;
   private final SessionTableChecks sessions = new SessionTableChecks(this);
   private final LogTermModel committed = new LogTermModel();
-  private final MemberIncarnations members;
+  private final ReferenceMembershipHistory members;
   private final BootstrapChecks bootstrap;
   private final CommitQuorumChecks commits;
   private final RoleChangeDetector roles;
@@ -54,7 +54,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final Marks marks;
   private final TreeSet<Long> truncated = new TreeSet<>();
 
-  public ProtocolChecks(Simulation simulation, WireChecks wire, ConfiguredNodeLimits[] settings) {
+  public ProtocolChecks(
+      Simulation simulation, MessageSafetyChecks wire, ConfiguredNodeLimits[] settings) {
     int nodes = settings.length;
     this.resourceLimits = new ResourceLimitChecks(simulation, settings);
     this.peerBootIds = new PeerBootIdChecks(simulation, this, nodes);
@@ -68,7 +69,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     this.roles = new RoleChangeDetector(simulation, nodes);
     this.marks = simulation.marks();
     this.applied = new AppliedIndexTracker(this, nodes);
-    this.members = new MemberIncarnations(simulation, committed);
+    this.members = new ReferenceMembershipHistory(simulation, committed);
     wire.entries().register(members);
     this.bootstrap = new BootstrapChecks(simulation, members, nodes);
     this.commits = new CommitQuorumChecks(this, nodes);
@@ -373,7 +374,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /** Returns the group's membership history. */
-  public MemberIncarnations members() {
+  public ReferenceMembershipHistory members() {
     return members;
   }
 

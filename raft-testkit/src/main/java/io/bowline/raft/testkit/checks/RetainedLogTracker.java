@@ -21,7 +21,7 @@ public final class RetainedLogTracker {
     snapshots.set(slot, kept);
   }
 
-  void compactedIndex(int slot, long index) {
+  void setCompactedIndex(int slot, long index) {
     compactedIndex[slot] = index;
   }
 

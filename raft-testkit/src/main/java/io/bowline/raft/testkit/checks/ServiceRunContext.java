@@ -114,7 +114,7 @@ public final class ServiceRunContext<C, R> {
   }
 
   /** Counts a call to a user's service; the built-in ledger may run in the same simulation. */
-  public void count(StateCallMark call) {
+  public void count(StatePersistenceCoverage call) {
     simulation.marks().hitIf(!(application instanceof Ledger), call);
   }
 
@@ -144,7 +144,7 @@ public final class ServiceRunContext<C, R> {
   public void checkHistory() {
     Model<?, Request<C>, R> model = application.model();
     if (model != null) {
-      ClientHistory.check(this, model);
+      HistoryLinearizabilityChecks.check(this, model);
     }
   }
 

@@ -64,7 +64,7 @@ final class SnapshotChecks {
 
   private void requireNoGap(RaftStorage storage, long before) {
     List<EntryId> kept = retainedSnapshots(storage);
-    protocol.retainedLogs().compactedIndex(slot, before);
+    protocol.retainedLogs().setCompactedIndex(slot, before);
     boolean joins = before == 0 || (!kept.isEmpty() && kept.get(0).index() >= before);
     if (!joins && !protocol.isCorrupted(slot) && disk.counts().snapshotsCorrupted == 0) {
       throw protocol.fail(
@@ -91,7 +91,7 @@ final class SnapshotChecks {
     storage.compact(upTo);
     long now = storage.beginsBehind();
     marks.hitIf(now > before, SnapshotCoverage.LOG_COMPACTED);
-    protocol.retainedLogs().compactedIndex(slot, now);
+    protocol.retainedLogs().setCompactedIndex(slot, now);
     List<EntryId> kept = retainedSnapshots(storage);
     long oldest = kept.isEmpty() ? 0 : kept.get(kept.size() - 1).index();
     if (now > before && now > oldest) {

@@ -77,7 +77,7 @@ public final class SnapshotRoundTrip<C, R> {
         failure.addSuppressed(thrown);
         throw failure;
       }
-      service.count(StateCallMark.SERVICE_ROUND_TRIP);
+      service.count(StatePersistenceCoverage.SERVICE_ROUND_TRIP);
     }
   }
 

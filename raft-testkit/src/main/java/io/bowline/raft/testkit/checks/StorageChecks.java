@@ -60,7 +60,7 @@ public final class StorageChecks {
   private final WriteOrderChecks writes;
   private final MembershipLogChecks memberships;
   private final BootCounterChecks bootCounter = new BootCounterChecks();
-  private final LogHintChecks hints;
+  private final LogBlockMetadataChecks hints;
   private final SnapshotChecks snapshots;
   private @Nullable Identity identity;
 
@@ -74,7 +74,7 @@ public final class StorageChecks {
     this.marks = simulation.marks();
     this.writes = new WriteOrderChecks(simulation, disk, durable, slot);
     this.memberships = new MembershipLogChecks(simulation, protocol, slot);
-    this.hints = new LogHintChecks(simulation, disk, slot);
+    this.hints = new LogBlockMetadataChecks(simulation, disk, slot);
     this.snapshots = new SnapshotChecks(protocol, disk, slot);
     durable.startObserving();
   }
@@ -102,7 +102,7 @@ public final class StorageChecks {
     return failed;
   }
 
-  public LogHintChecks hints() {
+  public LogBlockMetadataChecks hints() {
     return hints;
   }
 
@@ -243,11 +243,11 @@ public final class StorageChecks {
   }
 
   void writeMetadata(MetadataWrite call) throws StorageException {
-    durable.writingMetadata(true);
+    durable.setWritingMetadata(true);
     try {
       call.write();
     } finally {
-      durable.writingMetadata(false);
+      durable.setWritingMetadata(false);
     }
   }
 

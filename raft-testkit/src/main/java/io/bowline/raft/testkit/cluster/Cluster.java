@@ -4,9 +4,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.LeaderStepDownChecks;
 import io.bowline.raft.testkit.checks.MessageCoverageRecorder;
+import io.bowline.raft.testkit.checks.MessageSafetyChecks;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.ServiceRunContext;
-import io.bowline.raft.testkit.checks.WireChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.checks.model.SessionModel;
@@ -44,7 +44,7 @@ public final class Cluster {
 
   private final Simulation simulation;
   private final SimulatedNetwork network;
-  private final WireChecks wire;
+  private final MessageSafetyChecks wire;
   private final ProtocolChecks protocol;
   private final MessageCoverageRecorder messageCoverage;
   private final CrashCoverageRecorder crashCoverage = new CrashCoverageRecorder(this);
@@ -79,15 +79,15 @@ public final class Cluster {
       histories.add(neighbour.history());
     }
     this.network = new SimulatedNetwork(simulation, settings.network(), machines);
-    this.wire = new WireChecks(simulation, settings.nodes().size());
+    this.wire = new MessageSafetyChecks(simulation, settings.nodes().size());
     ConfiguredNodeLimits[] bounds =
         settings.nodes().stream().map(NodeSettings::bounds).toArray(ConfiguredNodeLimits[]::new);
     this.protocol = new ProtocolChecks(simulation, wire, bounds);
-    protocol.bootstrap().initialMemberCount(settings.initialMemberCount());
+    protocol.bootstrap().setInitialMemberCount(settings.initialMemberCount());
     protocol.sessions(new SessionModel(settings.group(), service.referenceLog()));
     this.faultFreePhases = new FaultFreePhases(this, settings);
     LeaderStepDownChecks stepDownChecks = new LeaderStepDownChecks(simulation, protocol, bounds);
-    WireObservers.add(this, stepDownChecks, bounds);
+    MessageCheckInstaller.add(this, stepDownChecks, bounds);
     this.operators = new MembershipOperators(this, stepDownChecks, bounds);
     faultFreePhases.registerChecks();
     for (CheckedCallHistory<?, ?> calls : histories) {
@@ -151,7 +151,7 @@ public final class Cluster {
     return clients;
   }
 
-  public WireChecks wire() {
+  public MessageSafetyChecks wire() {
     return wire;
   }
 

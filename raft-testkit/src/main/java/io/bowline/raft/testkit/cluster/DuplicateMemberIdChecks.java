@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * data directory. The leader must not report success, because this replica is not that member
  * (identity 13).
  */
-final class DuplicateMemberIdChecks implements FaultFreeListener {
+final class DuplicateMemberIdChecks implements FaultFreePhaseListener {
   /** Time for the leader to reconnect and complete a handshake with every node. */
   private static final long HANDSHAKE_NANOS = 1_200_000_000L;
 

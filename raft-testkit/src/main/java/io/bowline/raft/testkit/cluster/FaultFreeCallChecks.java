@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * unless there is a valid reason to refuse it. The median latency for each kind of call and caller
  * has a tighter bound.
  */
-final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListener {
+final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCallListener {
   /**
    * The bytes that a node counts against its limits may be up to this many times the size of the
    * outstanding calls.
@@ -46,7 +46,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
   private final FaultFreeLatencyBound bound;
   private final InFlightCallCounter inFlight;
   private final RefusalCauseChecks refusalCauses;
-  private final PreferredReadNodeState readNodes;
+  private final FollowerReadLatencyAllowance readNodes;
   private final Set<TimedCall> open = new LinkedHashSet<>();
   private final Map<String, List<TimedCall>> answered = new TreeMap<>();
 
@@ -61,7 +61,7 @@ final class FaultFreeCallChecks implements FaultFreeListener, FaultFreeCallListe
     this.settings = settings;
     this.bound = FaultFreeLatencyBound.of(settings);
     this.inFlight = cluster.history().inFlight();
-    this.readNodes = new PreferredReadNodeState(cluster);
+    this.readNodes = new FollowerReadLatencyAllowance(cluster);
     this.refusalCauses = new RefusalCauseChecks(cluster, settings);
     this.lastSuccessStartedAt = new long[cluster.machines()];
     this.overloadedAt = new long[cluster.machines()];

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import java.util.List;
  * Checks that a membership change in a fault-free phase succeeds promptly at the first attempt. The
  * change never affects the leader, and is made only in runs that have already requested one.
  */
-final class FaultFreeMembershipChecks implements FaultFreeListener {
+final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
   private static final List<MembershipChangeKind> KINDS =
       List.of(
           MembershipChangeKind.ADD_LEARNER,
@@ -48,7 +48,7 @@ final class FaultFreeMembershipChecks implements FaultFreeListener {
   public void onPhaseStart(long now) {
     int scheduledPhase = ++phase;
     int leader = cluster.leaderSlot();
-    MemberIncarnations.Committed read = cluster.operators().readMembership();
+    ReferenceMembershipHistory.Committed read = cluster.operators().readMembership();
     boolean allIntact =
         read != null
             && read.membership().members().stream()

@@ -29,7 +29,7 @@ public final class FaultFreePhases {
 
   private final Cluster cluster;
   private final Simulation simulation;
-  private final List<FaultFreeListener> listeners = new ArrayList<>();
+  private final List<FaultFreePhaseListener> listeners = new ArrayList<>();
   private final List<Runnable> deferredFaults = new ArrayList<>();
   private final long maxElectionTimeout;
   private final FaultFreeCallChecks calls;
@@ -95,7 +95,7 @@ public final class FaultFreePhases {
     }
   }
 
-  public void observe(FaultFreeListener listener) {
+  public void observe(FaultFreePhaseListener listener) {
     listeners.add(listener);
   }
 

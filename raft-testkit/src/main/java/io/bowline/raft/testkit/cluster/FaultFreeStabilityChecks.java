@@ -11,7 +11,7 @@ import java.util.List;
  * change, and committed entries are durable and applied everywhere within a heartbeat interval plus
  * one call's latency bound, even under continuous writes.
  */
-final class FaultFreeStabilityChecks implements FaultFreeListener, SimulatedNetwork.Observer {
+final class FaultFreeStabilityChecks implements FaultFreePhaseListener, SimulatedNetwork.Observer {
   private final Cluster cluster;
   private final Simulation simulation;
   private final FaultFreeCallChecks calls;

@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.checks.LeaderStepDownChecks;
 import io.bowline.raft.testkit.checks.MembershipChangeChecks;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.simulation.Names;
@@ -130,8 +130,8 @@ public final class MembershipOperators {
   }
 
   /** Returns the latest committed membership, or null if no new request is allowed now. */
-  public MemberIncarnations.@Nullable Committed readMembership() {
-    List<MemberIncarnations.Committed> history = protocol.members().history();
+  public ReferenceMembershipHistory.@Nullable Committed readMembership() {
+    List<ReferenceMembershipHistory.Committed> history = protocol.members().history();
     boolean isBusy =
         requests.stream().filter(request -> !request.isEnded()).count() >= MAX_CONCURRENT_REQUESTS;
     return history.isEmpty() || isBusy || (suspended && !cluster.isHealed())
@@ -206,7 +206,7 @@ public final class MembershipOperators {
    * Requests changes to the latest committed membership. Returns null if they are not allowed now.
    */
   public @Nullable OperatorRequest submit(List<MemberChange> changes, Duration within) {
-    MemberIncarnations.Committed read = readMembership();
+    ReferenceMembershipHistory.Committed read = readMembership();
     RequestedMembershipChange change =
         read == null || changes.isEmpty()
             ? null
@@ -220,7 +220,7 @@ public final class MembershipOperators {
    * change is not applicable.
    */
   public @Nullable OperatorRequest submitRandomChange(Prng random) {
-    MemberIncarnations.Committed read = readMembership();
+    ReferenceMembershipHistory.Committed read = readMembership();
     List<MembershipChangeKind> kinds =
         Stream.of(MembershipChangeKind.values()).filter(MembershipChangeKind::isValid).toList();
     if (read == null) {

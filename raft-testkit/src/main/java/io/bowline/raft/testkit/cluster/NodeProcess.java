@@ -130,7 +130,7 @@ final class NodeProcess {
             .cluster(Names.CLUSTER)
             .node(cluster.id(slot))
             .transport(cluster.network().transport(life, Names.address(slot)))
-            .metrics(new NodeGauges(cluster.protocol(), slot, life, machine.userCode()));
+            .metrics(new CheckingMetricsSink(cluster.protocol(), slot, life, machine.userCode()));
     EnvironmentInjector.inject(builder, world);
     RaftHost opened = builder.open();
     host = opened;

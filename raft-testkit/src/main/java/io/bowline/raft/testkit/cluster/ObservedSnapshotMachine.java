@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.testkit.checks.ServiceRunContext;
-import io.bowline.raft.testkit.checks.StateCallMark;
+import io.bowline.raft.testkit.checks.StatePersistenceCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Ledger;
@@ -47,7 +47,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   @Override
   public StateSnapshot snapshot() throws Exception {
     userCode.called(Seam.SNAPSHOT);
-    service.count(StateCallMark.SERVICE_SNAPSHOT);
+    service.count(StatePersistenceCoverage.SERVICE_SNAPSHOT);
     return new HashedSnapshot(state.snapshot(), lastIndex(), replica.stateHash());
   }
 
@@ -60,7 +60,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       DataInputStream in = new DataInputStream(from);
       long index = in.readLong();
       long hash = in.readLong();
-      service.count(StateCallMark.SERVICE_RESTORE);
+      service.count(StatePersistenceCoverage.SERVICE_RESTORE);
       state.restore(in);
       marks.hit(SnapshotCoverage.STATE_RESTORED);
       marks.hitIf(lastIndex() > 0, SnapshotCoverage.STATE_REPLACED);

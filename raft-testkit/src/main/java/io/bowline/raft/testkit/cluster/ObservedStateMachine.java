@@ -48,7 +48,7 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
     }
     Replica<C, R> replica = service.replica(slot);
     if (replica instanceof DurableState state) {
-      return new WatchedDurableState<>(cluster, service, slot, replica, state, userCode);
+      return new ObservedDurableStateMachine<>(cluster, service, slot, replica, state, userCode);
     }
     return replica instanceof Snapshottable state
         ? new ObservedSnapshotMachine<>(cluster, service, slot, replica, state, userCode)

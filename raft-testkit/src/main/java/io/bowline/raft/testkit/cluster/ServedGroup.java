@@ -41,8 +41,8 @@ public final class ServedGroup<C, R> {
   private final boolean isMainGroup;
   private final ObservedStateMachine<C, R> stateMachine;
   private final RaftNode<C, R> node;
-  private final EmbeddedCaller<C, R> localCaller;
-  private final FaultFreeCaller<C, R> faultFreeCaller;
+  private final LocalNodeWorkload<C, R> localCaller;
+  private final FaultFreePhaseWorkload<C, R> faultFreeCaller;
   private final ServiceRunContext<C, R> service;
   private final boolean wasRemoved;
   private boolean halted;
@@ -80,10 +80,11 @@ public final class ServedGroup<C, R> {
         isMainGroup
             ? machine.script().open(group, storage, initial)
             : group.bootstrapOrResume(initial);
-    this.localCaller = new EmbeddedCaller<>(service, machine.slot(), life, node, random, userCode);
+    this.localCaller =
+        new LocalNodeWorkload<>(service, machine.slot(), life, node, random, userCode);
     localCaller.begin(machine.settings().localCallIntervalNanos());
     this.faultFreeCaller =
-        new FaultFreeCaller<>(
+        new FaultFreePhaseWorkload<>(
             cluster,
             service,
             machine.settings(),

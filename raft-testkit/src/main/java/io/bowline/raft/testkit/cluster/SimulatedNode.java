@@ -46,7 +46,7 @@ public final class SimulatedNode {
   private final StorageOptions options;
   private final ForeignCode userCode;
   private final DiskOperationCrash diskCrash;
-  private final StartScript script;
+  private final NodeStartupPolicy script;
   private @Nullable NodeProcess process;
   private @Nullable NodeShutdown shutdown;
   private int startCount;
@@ -68,13 +68,13 @@ public final class SimulatedNode {
     DiskTiming timing = new DiskTiming(random.split("timing"), settings.fsyncNanos());
     this.pauses = new MachinePauses(cluster, this, timing);
     this.disk = new SimulatedDisk(random.split("disk"), timing.fsyncScheduler(simulation, slot));
-    disk.atomicPages(settings.atomicPages());
+    disk.setAtomicPages(settings.atomicPages());
     disk.writeUnit(random.split("unit").nextBoolean() ? SimulatedFile.PAGE : 1);
     this.clock =
         new SimulatedClock(
             random.split("clock").nextLong(1L << 50), settings.clockPartsPerMillion());
     this.options = new StorageOptions(settings.segmentBytes(), settings.blockAlignment());
-    this.script = new StartScript(cluster, slot);
+    this.script = new NodeStartupPolicy(cluster, slot);
     this.diskCrash = new DiskOperationCrash(cluster, this);
     this.userCode = new ForeignCode(simulation);
     this.checks = new StorageChecks(simulation, cluster.protocol(), disk, slot);
@@ -380,7 +380,7 @@ public final class SimulatedNode {
   }
 
   /** Returns the script that decides how this machine opens its group. */
-  public StartScript script() {
+  public NodeStartupPolicy script() {
     return script;
   }
 
@@ -411,7 +411,7 @@ public final class SimulatedNode {
     disk.failFsyncs(0);
     disk.failWrites(0);
     disk.full(false);
-    disk.handlesExhausted(false);
+    disk.setHandlesExhausted(false);
     clock.rate(0, simulation.now());
     userCode.behaves();
     SimulatedEnvironment world = environment();

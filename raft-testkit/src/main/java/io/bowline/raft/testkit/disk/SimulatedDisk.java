@@ -143,7 +143,7 @@ public final class SimulatedDisk {
   }
 
   /** Sets whether file handles are exhausted, in which case files cannot be opened or created. */
-  public void handlesExhausted(boolean exhausted) {
+  public void setHandlesExhausted(boolean exhausted) {
     handlesExhausted = exhausted;
   }
 
@@ -153,7 +153,7 @@ public final class SimulatedDisk {
   }
 
   /** Sets whether a power cut keeps or loses 4096-byte pages atomically. */
-  public void atomicPages(boolean atomic) {
+  public void setAtomicPages(boolean atomic) {
     atomicPages = atomic;
   }
 

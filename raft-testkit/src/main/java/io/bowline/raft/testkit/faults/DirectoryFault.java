@@ -4,8 +4,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.DiskCopy;
+import io.bowline.raft.testkit.cluster.NodeStartupPolicy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.cluster.StartScript;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -62,7 +62,7 @@ public sealed interface DirectoryFault extends Fault {
           running ? DiskCopy.includingUnsynced(cluster, slot) : DiskCopy.of(cluster, slot);
       int before = cluster.node(slot).startCount();
       scheduleRestarts(cluster, slot);
-      StartScript script = cluster.node(slot).script();
+      NodeStartupPolicy script = cluster.node(slot).script();
       int installations = script.installations();
       return () -> {
         if (script.installations() == installations) {

@@ -53,9 +53,9 @@ public sealed interface DiskFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      cluster.node(slot).disk().handlesExhausted(true);
+      cluster.node(slot).disk().setHandlesExhausted(true);
       return () -> {
-        cluster.node(slot).disk().handlesExhausted(false);
+        cluster.node(slot).disk().setHandlesExhausted(false);
         cluster.restart(slot);
       };
     }

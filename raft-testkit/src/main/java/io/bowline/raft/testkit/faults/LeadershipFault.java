@@ -166,7 +166,7 @@ public sealed interface LeadershipFault extends Fault {
   record LostLeaseBound(NodeId node) implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
-      return LeaseBoundLoss.inject(cluster, cluster.slot(node));
+      return LostLeaseSettingScenario.inject(cluster, cluster.slot(node));
     }
   }
 

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.MembershipChangeGenerator;
@@ -108,7 +108,7 @@ public sealed interface MemberFault extends Fault {
 
     @Override
     public Runnable strike(Cluster cluster) {
-      MemberIncarnations.Committed read = cluster.operators().readMembership();
+      ReferenceMembershipHistory.Committed read = cluster.operators().readMembership();
       List<Member> others =
           new ArrayList<>(read == null ? List.of() : ReferenceQuorum.incoming(read.membership()));
       boolean hasSpareMachine =

@@ -7,7 +7,7 @@ import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -51,20 +51,20 @@ final class MembershipChangeScenario {
    */
   static Runnable begin(Cluster cluster, MembershipChangeKind kind, Trouble trouble, Prng random) {
     MembershipChangeScenario change = new MembershipChangeScenario(cluster, random);
-    MemberIncarnations.Committed base = cluster.operators().readMembership();
+    ReferenceMembershipHistory.Committed base = cluster.operators().readMembership();
     if (base != null) {
       change.begin(trouble == Trouble.STALE ? change.staleMembership() : base, kind, trouble);
     }
     return change::end;
   }
 
-  private MemberIncarnations.Committed staleMembership() {
-    List<MemberIncarnations.Committed> history = cluster.protocol().members().history();
+  private ReferenceMembershipHistory.Committed staleMembership() {
+    List<ReferenceMembershipHistory.Committed> history = cluster.protocol().members().history();
     return history.get(Math.max(0, history.size() - 2 - random.nextInt(3)));
   }
 
   private void begin(
-      MemberIncarnations.Committed base, MembershipChangeKind kind, Trouble trouble) {
+      ReferenceMembershipHistory.Committed base, MembershipChangeKind kind, Trouble trouble) {
     MembershipChangeGenerator generator = generateChange(base, kind);
     int node =
         generator.subject() < 0
@@ -95,7 +95,7 @@ final class MembershipChangeScenario {
    * to add.
    */
   private MembershipChangeGenerator generateChange(
-      MemberIncarnations.Committed base, MembershipChangeKind kind) {
+      ReferenceMembershipHistory.Committed base, MembershipChangeKind kind) {
     MembershipChangeGenerator generator =
         new MembershipChangeGenerator(cluster, base.membership(), random).draw(kind);
     return generator.changes().isEmpty()
@@ -105,7 +105,7 @@ final class MembershipChangeScenario {
   }
 
   private @Nullable OperatorRequest requestChange(
-      MemberIncarnations.Committed base, List<MemberChange> changes, boolean withoutIndex) {
+      ReferenceMembershipHistory.Committed base, List<MemberChange> changes, boolean withoutIndex) {
     boolean forced = random.nextInt(8) == 0;
     RequestedMembershipChange change =
         new RequestedMembershipChange(
@@ -121,7 +121,10 @@ final class MembershipChangeScenario {
   }
 
   private void injectFault(
-      Trouble trouble, MemberIncarnations.Committed base, OperatorRequest request, int node) {
+      Trouble trouble,
+      ReferenceMembershipHistory.Committed base,
+      OperatorRequest request,
+      int node) {
     switch (trouble) {
       case NONE, STALE -> {}
       case BACK_AS_COPY -> backUpDepartingMembers(base, request);
@@ -153,7 +156,7 @@ final class MembershipChangeScenario {
 
   /** Tries to add a removed replica again, as an operator might after removing the wrong node. */
   private void addRemoved() {
-    MemberIncarnations.Committed base = cluster.operators().readMembership();
+    ReferenceMembershipHistory.Committed base = cluster.operators().readMembership();
     if (base != null) {
       requestChange(
           base,
@@ -164,7 +167,7 @@ final class MembershipChangeScenario {
     }
   }
 
-  private void requestCompetingChange(MemberIncarnations.Committed base) {
+  private void requestCompetingChange(ReferenceMembershipHistory.Committed base) {
     MembershipChangeKind[] kinds = MembershipChangeKind.values();
     MembershipChangeGenerator generator = generateChange(base, kinds[random.nextInt(kinds.length)]);
     generator.newcomers().forEach(cluster::restart);
@@ -233,7 +236,7 @@ final class MembershipChangeScenario {
    * Isolates another voter and delays the request, so that the leader can notice the outage first.
    */
   private void isolateAnotherVoter(
-      MemberIncarnations.Committed base, OperatorRequest request, int node) {
+      ReferenceMembershipHistory.Committed base, OperatorRequest request, int node) {
     List<Integer> others =
         ReferenceQuorum.incoming(base.membership()).stream()
             .map(voter -> Names.slot(voter.id()))
@@ -264,7 +267,8 @@ final class MembershipChangeScenario {
   /**
    * Copies the disk of each member being removed, and restores the copy shortly after the removal.
    */
-  private void backUpDepartingMembers(MemberIncarnations.Committed base, OperatorRequest request) {
+  private void backUpDepartingMembers(
+      ReferenceMembershipHistory.Committed base, OperatorRequest request) {
     for (Member voter : base.membership().members()) {
       int slot = Names.slot(voter.id());
       DurableStateModel durable = cluster.protocol().node(slot).durable();

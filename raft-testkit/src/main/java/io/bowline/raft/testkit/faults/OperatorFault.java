@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.model.MemberIncarnations;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
@@ -66,7 +66,7 @@ public sealed interface OperatorFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int old = cluster.leaderSlot();
       RaftNode<?, ?> leader = old < 0 ? null : cluster.node(old).node();
-      MemberIncarnations.Committed read = cluster.operators().readMembership();
+      ReferenceMembershipHistory.Committed read = cluster.operators().readMembership();
       if (leader == null || read == null || cluster.size() < 3) {
         return () -> {};
       }

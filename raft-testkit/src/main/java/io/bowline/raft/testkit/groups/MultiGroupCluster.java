@@ -26,7 +26,7 @@ final class MultiGroupCluster {
   final List<SimulatedHost> hosts = new ArrayList<>();
   final Map<GroupId, ReferenceGroup> groups = new TreeMap<>();
   final LeaderBalanceChecks balanceChecks = new LeaderBalanceChecks(this);
-  final StalledRequests stalled = new StalledRequests();
+  final ReplicaRequestDropper stalled = new ReplicaRequestDropper();
 
   /** When a group last sent a message. */
   long lastMessageAt;

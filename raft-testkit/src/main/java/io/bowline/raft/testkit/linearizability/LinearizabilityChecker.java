@@ -52,7 +52,7 @@ public final class LinearizabilityChecker<S, I, O> {
     for (Map.Entry<Object, List<Operation<I, O>>> entry : byKey(history).entrySet()) {
       List<Operation<I, O>> operations = entry.getValue();
       Model<S, I, O> informed = model.informed(operations);
-      if (HintedOrder.explains(informed, operations)) {
+      if (HintedOrderVerifier.explains(informed, operations)) {
         steps += operations.stream().filter(operation -> operation.hint() != 0).count();
         continue;
       }

@@ -189,7 +189,7 @@ final class SimulatedClientTransport implements ClientTransport {
       }
       for (ClientReply reply : replies) {
         if (reply instanceof ClientReply.Refused refused) {
-          LimitCoverage.refused(simulation.marks(), refused.refusal());
+          OverloadLimitCoverage.refused(simulation.marks(), refused.refusal());
         }
         repeated.onReply(reply);
       }

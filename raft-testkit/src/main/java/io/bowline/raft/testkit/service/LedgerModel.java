@@ -20,13 +20,13 @@ public final class LedgerModel
 
   private static final State EMPTY = new State(LedgerAnswer.EMPTY, 0);
 
-  private final @Nullable LedgerChains chains;
+  private final @Nullable LedgerOrderReconstructor chains;
 
   public LedgerModel() {
     this(null);
   }
 
-  private LedgerModel(@Nullable LedgerChains chains) {
+  private LedgerModel(@Nullable LedgerOrderReconstructor chains) {
     this.chains = chains;
   }
 
@@ -55,7 +55,7 @@ public final class LedgerModel
   /** Reconstructs the command order from the hash chains in the replies. */
   @Override
   public LedgerModel informed(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
-    return new LedgerModel(new LedgerChains(history));
+    return new LedgerModel(new LedgerOrderReconstructor(history));
   }
 
   /**

@@ -56,7 +56,7 @@ public interface Replica<C, R> extends StateMachine<C, R> {
    */
   static <C, R, M extends StateMachine<C, R>> Replica<C, R> of(
       M machine, ToLongFunction<? super M> hash, Consumer<? super M> invariant) {
-    return MachineReplica.wrap(machine, hash, invariant, null);
+    return StateMachineReplicaAdapter.wrap(machine, hash, invariant, null);
   }
 
   /**
@@ -79,6 +79,6 @@ public interface Replica<C, R> extends StateMachine<C, R> {
               + machine.getClass().getName()
               + " is not a DurableState. Implement that interface or remove the function");
     }
-    return MachineReplica.wrap(machine, hash, invariant, recovery);
+    return StateMachineReplicaAdapter.wrap(machine, hash, invariant, recovery);
   }
 }

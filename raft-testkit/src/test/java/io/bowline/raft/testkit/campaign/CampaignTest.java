@@ -51,7 +51,7 @@ class CampaignTest {
   }
 
   @Test
-  void freshSeedIsAlignedAndFitsIn44Bits() {
+  void randomFirstSeedIsAMultipleOf256AndFitsIn44Bits() {
     long seed = Campaign.freshSeed();
 
     assertThat(seed).isNotNegative().isLessThan(1L << 44);
@@ -65,7 +65,7 @@ class CampaignTest {
   }
 
   @Test
-  void onlyLargeCampaignsRequireCoverage() {
+  void unreachedCoveragePointsFailOnlyCampaignsWithManyRuns() {
     TreeMap<String, Long> marks = new TreeMap<>();
     marks.put("SEEN", 3L);
     marks.put("NEVER", 0L);
@@ -77,7 +77,7 @@ class CampaignTest {
   }
 
   @Test
-  void requiresCoverageForEnabledFaultAreas() {
+  void reportListsEveryCoveragePointRequiredByTheEnabledFaultCategories() {
     EnumSet<FaultArea> areas = EnumSet.of(FaultArea.NETWORK);
     CampaignReport report = Campaign.builder().seeds(0x40, 0x40).areas(areas).run();
 
@@ -99,7 +99,7 @@ class CampaignTest {
   }
 
   @Test
-  void malformedPlanErrorIdentifiesProblem() {
+  void parsingMalformedPlanFileReportsWhatIsWrong() {
     assertThatThrownBy(() -> PlanFile.parse("1s for 1s Crash node=n1"))
         .hasMessageContaining("is not a plan header");
     assertThatThrownBy(() -> PlanFile.parse("# seed=0x1 nodes=many"))

@@ -31,7 +31,7 @@ class SeededBugsTest {
   /** Compiles bugs that patch different files together, because compiler startup is slow. */
   @Test
   @Tag("slow")
-  void eachBugStillAppliesOnceAndCompiles() throws IOException {
+  void everyBugPatchMatchesTheSourceExactlyOnceAndCompiles() throws IOException {
     List<Map<String, String>> batches = new ArrayList<>();
     List<String> wrong = new ArrayList<>();
     for (SeededBug bug : SeededBugs.read(CATALOGUE)) {
@@ -62,7 +62,7 @@ class SeededBugsTest {
   }
 
   @Test
-  void editReplacesUniqueMatch() throws IOException {
+  void patchReplacesTextThatOccursExactlyOnce() throws IOException {
     Files.createDirectories(temp.resolve("m"));
     Files.writeString(temp.resolve("m/A.java"), "one\ntwo\nthree\n");
     Files.writeString(
@@ -87,7 +87,7 @@ class SeededBugsTest {
   }
 
   @Test
-  void missingOrAmbiguousMatchReportsFile() throws IOException {
+  void errorNamesTheFileWhenPatchTextIsMissingOrOccursTwice() throws IOException {
     Files.createDirectories(temp.resolve("m"));
     Files.writeString(temp.resolve("m/A.java"), "one\none\n");
     SeededBug twice = bug("one");

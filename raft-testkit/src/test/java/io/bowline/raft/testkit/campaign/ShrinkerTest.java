@@ -95,7 +95,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void rejectsCandidateThatFailsDifferentCheck() {
+  void discardsSmallerRunThatFailsADifferentCheckThanTheOriginal() {
     Predicate<RunPlan> never = plan -> kinds(plan).size() == 6;
     Shrinker.Shrunk shrunk =
         new Shrinker(
@@ -124,7 +124,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void reportsEachReplayAndRespectsLimit() {
+  void reportsProgressForEachReplayAndStaysWithinTheReplayLimit() {
     int[] runs = {0};
     Shrinker.Shrunk shrunk =
         new Shrinker(
@@ -140,7 +140,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void shrunkPlanRoundTripsAndGeneratesRegressionTest() {
+  void minimizedRunCanBeSavedAsTextAndTurnedIntoARegressionTest() {
     CampaignFailure failure = shrink(plan -> kinds(plan).contains("PowerCut")).failure();
     RunPlan plan = failure.plan();
 

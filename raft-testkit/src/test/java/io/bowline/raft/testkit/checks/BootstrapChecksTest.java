@@ -50,7 +50,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void detectsCompletionBeforeAllReplicasWroteRecord() {
+  void detectsBootstrapCompletedBeforeAllReplicasStoredTheMemberList() {
     group.on(0).saveBootstrap(Founding.written(record));
     group.on(1).saveBootstrap(Founding.written(record));
 
@@ -62,7 +62,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void onlyMinorityMayBeLostAfterWritingRecord() {
+  void faultsMayWipeOnlyAMinorityOfReplicasThatStoredTheBootstrapRecord() {
     BootstrapChecks foundings = group.protocol.bootstrap();
     group.writeRecordOnAll(record);
     assertThat(foundings.mayLose(1)).isTrue();
@@ -83,7 +83,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void detectsOverwriteOfCompletedRecord() {
+  void detectsBootstrapRecordOverwrittenAfterBootstrapCompleted() {
     completeBootstrap(0, record);
     Membership other = recordWithout(2);
 
@@ -100,7 +100,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void incompleteRecordMayBeReplaced() {
+  void allowsReplacingTheBootstrapRecordBeforeBootstrapCompletes() {
     group.on(0).saveBootstrap(Founding.written(record));
     Membership other = recordWithout(2);
     assertThat(group.simulation.marks().seen()).doesNotContainKey("founding record replaced");
@@ -112,7 +112,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void detectsCompletionByReplicaMissingFromRecord() {
+  void detectsBootstrapCompletedByAReplicaThatIsNotAnInitialMember() {
     Membership other = recordWithout(2);
     completeBootstrap(0, other);
 
@@ -167,7 +167,7 @@ class BootstrapChecksTest {
   }
 
   @Test
-  void detectsFencingOfOriginalReplica() {
+  void detectsReplicaWronglyBarredAsARestoredDiskCopy() {
     completeBootstrap(0, record);
     completeBootstrap(1, record);
     // Tell the checks that the disk was replaced, which makes barring the replica legal.

@@ -43,7 +43,7 @@ public final class CheckerFixture {
   private static final StorageOptions OPTIONS = new StorageOptions(64 << 10, 512);
 
   final Simulation simulation;
-  final WireChecks wire;
+  final MessageSafetyChecks wire;
   public final ProtocolChecks protocol;
   private final List<Machine> machines = new ArrayList<>();
 
@@ -57,7 +57,7 @@ public final class CheckerFixture {
 
   private CheckerFixture(int nodes, long seed, boolean bootstrap) {
     simulation = new Simulation(seed);
-    wire = new WireChecks(simulation, nodes);
+    wire = new MessageSafetyChecks(simulation, nodes);
     ConfiguredNodeLimits[] bounds = new ConfiguredNodeLimits[nodes];
     Arrays.fill(bounds, NodeSettings.faultFree().bounds());
     protocol = new ProtocolChecks(simulation, wire, bounds);

@@ -55,7 +55,7 @@ class LeaderStepDownChecksTest {
   }
 
   @Test
-  void pauseExtendsStepDownDeadline() {
+  void pausedLeaderGetsMoreTimeToStepDown() {
     runHeartbeatRounds(30, 1, 2);
     group.protocol.persistence().paused(0, group.simulation.now() + 3_000_000_000L);
     group.simulation.run(Duration.ofSeconds(3));
@@ -64,7 +64,7 @@ class LeaderStepDownChecksTest {
   }
 
   @Test
-  void readRequiresQuorumRepliesAfterRequest() {
+  void readMayBeServedOnlyIfAQuorumRepliedAfterItWasRequested() {
     runHeartbeatRounds(3, 1, 4);
     long askedAt = group.simulation.now() + 1;
     runHeartbeatRounds(1, 1, 1);

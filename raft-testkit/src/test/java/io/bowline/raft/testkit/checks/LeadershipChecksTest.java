@@ -95,7 +95,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void leaseGrantRequiresDurableLeaseBound() {
+  void voterMayGrantALeaseOnlyIfTheSettingsOnItsDiskAllowIt() {
     assertViolation("PROMISE_IS_DURABLE", () -> round(1, SECOND));
   }
 
@@ -124,7 +124,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void leaseExpiresBeforeItsGrants() {
+  void leadersLeaseExpiresBeforeTheVotersPromisesDo() {
     enableLeasesAndPriority();
     round(1, SECOND);
     advanceMillis(900);
@@ -135,7 +135,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void detectsLeaseReadAfterRelease() {
+  void detectsLeaseReadAfterTheLeaderReleasedItsLease() {
     enableLeasesAndPriority();
     round(1, SECOND);
     transferRequested = true;
@@ -163,7 +163,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void readIndexNeedsNoRoundWhenRequesterCompletesQuorum() {
+  void readIndexNeedsNoHeartbeatsWhenLeaderAndRequesterFormAQuorum() {
     deliver(2, 0, new Message.ReadIndex(Names.id(2), 1, 7));
 
     assertThatCode(() -> deliver(0, 2, new Message.ReadIndexReply(Names.id(0), 1, 7, 1)))
@@ -171,7 +171,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void detectsReusedReadIndexNumber() {
+  void detectsTwoReadIndexRequestsWithTheSameRequestNumber() {
     deliver(2, 0, new Message.ReadIndex(Names.id(2), 1, 7));
     deliver(1, 0, new Message.ReadIndex(Names.id(1), 1, 7));
 
@@ -194,7 +194,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void unrequestedTransferRequiresHigherPriorityAndCooldown() {
+  void automaticLeadershipTransferNeedsAHigherPriorityTargetAndAWaitingPeriod() {
     enableLeasesAndPriority();
     round(1, 0);
     acknowledgeLog();
@@ -221,7 +221,7 @@ class LeadershipChecksTest {
   }
 
   @Test
-  void watchRequiresIndexAppliedOnRequestedVoters() {
+  void waitForAnIndexMaySucceedOnlyAfterTheRequestedVotersAppliedIt() {
     AppliedIndexTracker applied = group.protocol.applied();
     applied.applied(0, 5);
     assertViolation("WATCH_IS_TRUE", () -> applied.requireApplied(0, 5, Reach.MAJORITY, 0));

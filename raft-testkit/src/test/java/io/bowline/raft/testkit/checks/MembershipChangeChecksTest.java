@@ -127,7 +127,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void detectsWrongRemovalIndex() {
+  void detectsMemberRemovalRecordedWithTheWrongLogIndex() {
     commit(withRoles(VOTER, VOTER, LEAVING));
 
     assertViolation("LEGAL_CHANGE", () -> append(withoutN3(2), 0));
@@ -207,7 +207,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void detectsChangeForFinishedRequest() {
+  void detectsMembershipEntryAppendedAfterItsRequestFinished() {
     request(new MemberChange.Demote(N3), 0).end();
 
     assertViolation("CHANGE_IS_WISHED", () -> append(withRoles(VOTER, VOTER, DEMOTING), 0));
@@ -226,7 +226,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void detectsConflictWithRequestsOwnEntries() {
+  void detectsConflictReportedWhenOnlyTheRequestItselfChangedTheMembership() {
     RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
     commit(withRoles(VOTER, VOTER, DEMOTING));
 
@@ -236,7 +236,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void doneOutcomeMustBeCommittedAndMatchRequest() {
+  void changeReportedAsDoneMustBeCommittedAndMatchTheRequest() {
     RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
     Membership demoted = withRoles(VOTER, VOTER, LEARNER);
     commit(withRoles(VOTER, VOTER, DEMOTING));
@@ -249,7 +249,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void detectsRefusalOfAppendedChange() {
+  void detectsChangeReportedAsRefusedAlthoughItIsInTheLog() {
     RequestedMembershipChange request = request(new MemberChange.Demote(N3), 0);
     Refused cancelled = new Refused(Reason.CANCELLED, "it was cancelled");
     checks.checkOutcome(request, cancelled);
@@ -306,7 +306,7 @@ class MembershipChangeChecksTest {
   }
 
   @Test
-  void detectsChangeToUnreachableMajority() {
+  void detectsVoterChangeWhenAMajorityOfTheNewVotersIsUnreachable() {
     group.simulation.run(Duration.ofSeconds(5));
     receiveReplyFrom(2);
     request(new MemberChange.Remove(N3), 0);

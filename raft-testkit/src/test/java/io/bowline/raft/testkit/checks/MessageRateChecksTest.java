@@ -31,7 +31,7 @@ class MessageRateChecksTest {
   }
 
   @Test
-  void secondEarlyHeartbeatNeedsAReplyOrANewTerm() {
+  void secondHeartbeatAheadOfScheduleIsAllowedOnlyAfterAReplyOrInANewTerm() {
     sendHeartbeat(1);
     sendHeartbeat(2); // One heartbeat ahead of schedule is allowed, because a read may trigger it.
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.cluster.NodeGauges;
+import io.bowline.raft.testkit.cluster.CheckingMetricsSink;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.simulation.Life;
@@ -79,7 +79,7 @@ class ProtocolChecksTest {
   }
 
   @Test
-  void detectsLateCommitMissingFromNewerLeader() {
+  void detectsOldLeaderCommittingAnEntryThatANewerLeaderLacks() {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 3);
     group.on(1).vote(1, 0);
@@ -91,7 +91,7 @@ class ProtocolChecksTest {
   }
 
   @Test
-  void allowsLateCommitPresentOnNewerLeader() {
+  void allowsOldLeaderToCommitAnEntryThatTheNewerLeaderHas() {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 3);
     group.on(1).vote(1, 0);
@@ -135,14 +135,14 @@ class ProtocolChecksTest {
   }
 
   @Test
-  void allowsTruncationInTermBeforeCommit() {
+  void allowsTruncatingACommittedEntryOnANodeStillInATermBeforeTheCommit() {
     truncateCommittedEntryInTerm(2);
 
     assertThat(group.protocol.hasAllCommitted(0)).isFalse();
   }
 
   @Test
-  void detectsTruncationInTermOfCommit() {
+  void detectsTruncatingAnEntryInTheTermInWhichItWasCommitted() {
     assertViolation("COMMITTED_STAYS", () -> truncateCommittedEntryInTerm(3));
   }
 
@@ -188,7 +188,7 @@ class ProtocolChecksTest {
   }
 
   @Test
-  void detectsMessageAcceptedFromOlderBootId() {
+  void detectsMessageAcceptedFromAPeerRestoredFromAnOldDiskCopy() {
     Message beat = CheckerFixture.heartbeat(1, 1);
     SimulatedDisk copy = group.on(1).disk().durableCopy(new Prng(3));
     for (int start = 2; start <= 3; start++) {
@@ -213,7 +213,7 @@ class ProtocolChecksTest {
   }
 
   @Test
-  void detectsMessageAcceptedBeforeBootIdIsDurable() {
+  void detectsMessageAcceptedBeforeTheSendersStartIsRecordedOnDisk() {
     Message beat = CheckerFixture.heartbeat(1, 1);
     assertViolation("START_REMEMBERED", () -> group.protocol.received(1, 0, false, beat));
     group.on(0).receive(1, beat);
@@ -361,15 +361,15 @@ class ProtocolChecksTest {
     group.on(0).append(change(2));
   }
 
-  private NodeGauges gauges(int slot, Life life) {
-    return new NodeGauges(group.protocol, slot, life, new ForeignCode(new Simulation(1)));
+  private CheckingMetricsSink gauges(int slot, Life life) {
+    return new CheckingMetricsSink(group.protocol, slot, life, new ForeignCode(new Simulation(1)));
   }
 
   @Test
   void detectsDifferentSessionsAtSameAppliedIndex() {
     commitThreeEntriesOnTwoNodes();
-    NodeGauges first = gauges(0, new Life(0, 1));
-    NodeGauges second = gauges(1, new Life(1, 1));
+    CheckingMetricsSink first = gauges(0, new Life(0, 1));
+    CheckingMetricsSink second = gauges(1, new Life(1, 1));
     first.set("bowline.sessions.hash", 77);
     first.set("bowline.apply.index", 3);
     second.set("bowline.sessions.hash", 78);
@@ -383,7 +383,7 @@ class ProtocolChecksTest {
   @Test
   void ignoresGaugesOfCrashedProcess() {
     Life life = new Life(1, 1);
-    NodeGauges gauges = gauges(1, life);
+    CheckingMetricsSink gauges = gauges(1, life);
 
     assertViolation("COMMIT_BY_LEADER", () -> gauges.set("bowline.commit.index", 3));
     assertViolation("APPLIED_IS_DURABLE", () -> gauges.set("bowline.apply.index", 3));

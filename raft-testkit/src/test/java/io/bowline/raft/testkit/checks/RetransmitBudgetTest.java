@@ -79,7 +79,7 @@ class RetransmitBudgetTest {
   }
 
   @Test
-  void newEntriesAreFree() {
+  void sendingNewEntriesDoesNotUseTheRetransmitBudget() {
     LongStream.rangeClosed(1, 100).forEach(this::send);
 
     assertExactlyOneBurstIsLeft(() -> send(100));
@@ -108,7 +108,7 @@ class RetransmitBudgetTest {
   }
 
   @Test
-  void onlyUnansweredProbesOfTheNewestStreamCostTokens() {
+  void emptyAppendsUseTheBudgetOnlyIfUnansweredAndOnTheCurrentStream() {
     Runnable probe = () -> checks.sent(0, 1, append(2, 1, EntryBatch.EMPTY));
     probe.run();
     reply(true, 0);

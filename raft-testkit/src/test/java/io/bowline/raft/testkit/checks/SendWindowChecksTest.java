@@ -62,7 +62,7 @@ class SendWindowChecksTest {
   }
 
   @Test
-  void retransmissionProbeOrRejectionClearsWindow() {
+  void inFlightCountResetsAfterARetransmissionAnEmptyAppendOrARejection() {
     fill();
     sendOne(2); // a retransmission clears the window
     send(2, EntryBatch.EMPTY); // An empty AppendEntries (a probe) also resets the in-flight count.

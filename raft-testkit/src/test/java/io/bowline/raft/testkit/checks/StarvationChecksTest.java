@@ -35,7 +35,7 @@ class StarvationChecksTest {
   }
 
   @Test
-  void successResetsRejectionStreak() {
+  void successfulCallResetsTheCountOfConsecutiveRejections() {
     starveFor(5, Duration.ofMillis(2));
     calls.served(REFUSED, QUERY, simulation.now());
 
@@ -43,7 +43,7 @@ class StarvationChecksTest {
   }
 
   @Test
-  void successfulCommandDoesNotResetQueryStreak() {
+  void detectsStarvedQueriesEvenIfTheCallersCommandsSucceed() {
     starveFor(5, Duration.ofMillis(2));
     calls.served(REFUSED, !QUERY, simulation.now());
 
@@ -51,7 +51,7 @@ class StarvationChecksTest {
   }
 
   @Test
-  void faultExcusesRejections() {
+  void rejectionsDuringAFaultDoNotCountAsStarvation() {
     for (int i = 0; i < 5; i++) {
       starveFor(5, Duration.ofMillis(2));
       calls.excuseByFault(REFUSED);
@@ -59,7 +59,7 @@ class StarvationChecksTest {
   }
 
   @Test
-  void slowOrUnavailableGroupExcusesRejections() {
+  void rejectionsDoNotCountAsStarvationWhenTheWholeGroupIsSlowOrDown() {
     assertThatCode(() -> starveFor(20, Duration.ofMillis(400))).doesNotThrowAnyException();
 
     for (int i = 0; i < 100; i++) {

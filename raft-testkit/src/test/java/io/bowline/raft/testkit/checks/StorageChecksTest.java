@@ -45,7 +45,7 @@ class StorageChecksTest {
   }
 
   @Test
-  void detectsCommitHintAboveDurableIndex() {
+  void detectsStoredCommitIndexAboveTheDurableIndex() {
     machine.vote(1, 0);
     machine.append(1, 1, 2);
 
@@ -54,7 +54,7 @@ class StorageChecksTest {
   }
 
   @Test
-  void detectsCommitHintBelowAppliedIndex() {
+  void detectsStoredCommitIndexBelowTheAppliedIndex() {
     machine.vote(1, 0);
     machine.append(1, 1, 3);
     machine.checks().recordCacheSize(2, 0);
@@ -82,7 +82,7 @@ class StorageChecksTest {
   }
 
   @Test
-  void detectsSkippedBootCounter() {
+  void detectsBootCounterThatGrowsByMoreThanTheNumberOfStarts() {
     BootCounterChecks starts = new BootCounterChecks();
     machine.crash();
     machine.open();
@@ -196,7 +196,7 @@ class StorageChecksTest {
   }
 
   @Test
-  void overwrittenEntriesMayNotReappearAfterPageIsFull() {
+  void overwrittenEntriesMayNotReappearIfTheOverwritePrecedesTheCorruptPage() {
     SimulatedDisk before = overwriteSuffix();
     for (int write = 0; write < SimulatedFile.PAGE / SimulatedFile.SECTOR; write++) {
       machine.append(3 + write, 2, 1);
@@ -289,7 +289,7 @@ class StorageChecksTest {
   }
 
   @Test
-  void voteWithOneDurableCopyMayBeRecovered() {
+  void allowsRecoveringAVoteWhenOnlyOneOfItsTwoCopiesWasFsynced() {
     machine.vote(1, 0);
     SimulatedDisk before = machine.disk().durableCopy(new Prng(3));
     machine.blockFsyncs();

@@ -15,7 +15,7 @@ class StorageSimTest {
     long tornTails = 0;
 
     for (long seed = firstSeed(); seed < firstSeed() + SEEDS; seed++) {
-      StorageRun run = new StorageRun(seed);
+      StorageCrashSimulation run = new StorageCrashSimulation(seed);
       try {
         run.run(8);
       } catch (RuntimeException | StorageException e) {

@@ -68,7 +68,7 @@ class VoteTallyTest {
   }
 
   @Test
-  void ignoresVoteFromUnknownIncarnation() {
+  void ignoresVoteFromANodeWhoseDataDirectoryIsNotInTheMembership() {
     votes.onCampaign(0, 5);
     deliverVote(1, 0, 5);
     group.on(1).replaceByAnEmptyDisk();

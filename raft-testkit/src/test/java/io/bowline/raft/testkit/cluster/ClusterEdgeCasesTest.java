@@ -148,7 +148,7 @@ class ClusterEdgeCasesTest {
   // Tests of the injector that puts invalid numbers into messages.
 
   @Test
-  void injectorFindsEveryNumericField() {
+  void invalidNumberInjectorFindsEveryNumericFieldOfAMessage() {
     Message append =
         new Message.AppendReply(FIRST, 5, 6, false, 7, 8, List.of(new TermRun(9, 10, 11)));
 
@@ -167,7 +167,7 @@ class ClusterEdgeCasesTest {
   }
 
   @Test
-  void injectorAltersOnlyTheSelectedMessage() {
+  void invalidNumberInjectorAltersOnlyTheSelectedMessage() {
     InvalidNumberInjector injector = new InvalidNumberInjector(2);
     Message beat = new Message.Heartbeat(FIRST, 1, 2, 3, 4, 0);
     Life member = new Life(0, 1);
@@ -252,7 +252,7 @@ class ClusterEdgeCasesTest {
   }
 
   @Test
-  void copyFaultRestoresOldDirectoryAfterRestarts() {
+  void copyDirectoryFaultRestartsTheNodeAndThenRestoresAnOldBackup() {
     for (boolean running : new boolean[] {true, false}) {
       ClusterEdgeCasesTest fresh = new ClusterEdgeCasesTest();
       Cluster cluster = fresh.bootstrappedCluster();
@@ -270,7 +270,7 @@ class ClusterEdgeCasesTest {
   }
 
   @Test
-  void flipFaultRestoresOriginalDirectory() {
+  void nodeGetsItsOriginalDirectoryBackAfterRunningOnAnEmptyOne() {
     Cluster cluster = bootstrappedCluster();
     int follower = (cluster.leaderSlot() + 1) % 3;
     new DirectoryFault.Flip(cluster.id(follower), 1_000_000_000L).strike(cluster);

@@ -75,7 +75,7 @@ class FaultFreeChecksTest {
   }
 
   @Test
-  void allowsFairShareRefusalOnlyAbove80PercentOfLimit() {
+  void allowsPerCallerQuotaRefusalOnlyAbove80PercentOfTheNodesLimit() {
     enterFaultFreePhase();
     for (int i = 0; i < 40; i++) {
       cluster.history().invoked(cluster.leaderSlot(), true, new Prng(i));
@@ -97,7 +97,7 @@ class FaultFreeChecksTest {
   }
 
   @Test
-  void allowsOverloadConfirmedByCallCount() {
+  void allowsOverloadRefusalWhenEnoughCallsAreReallyInFlight() {
     enterFaultFreePhase();
     Outcome<?> overloaded =
         new Outcome.NotCommitted<>(new Refusal.Overloaded("maxWaitingReads", 2, 2), null);
@@ -171,7 +171,7 @@ class FaultFreeChecksTest {
   }
 
   @Test
-  void detectsUnprovokedStepDownBeforeNodesSettle() {
+  void detectsLeaderSteppingDownWithoutCauseEvenBeforeAllNodesCatchUp() {
     cluster.start();
     simulation.run(Duration.ofSeconds(5));
     long term = simulation.marks().newestTerm;

@@ -76,7 +76,7 @@ class LeakChecksTest {
   }
 
   @Test
-  void detectsUnreleasedByteBudget() throws ReflectiveOperationException {
+  void detectsBytesStillReservedOnAnIdleNode() throws ReflectiveOperationException {
     ((AtomicLong) readFieldPath("runtime", "mailbox", "messageBytes")).addAndGet(1);
 
     assertThat(leak()).contains("Mailbox.messageBytes has 1 pending items");

@@ -68,7 +68,7 @@ class OperatorRequestChecksTest {
   }
 
   @Test
-  void knownLeaderPauseExtendsDeadline() {
+  void membershipChangeGetsMoreTimeWhileTheLeaderIsPaused() {
     cluster.pause(leader, Duration.ofSeconds(8).toNanos());
     OperatorRequest request = submit(describe());
 
@@ -78,7 +78,7 @@ class OperatorRequestChecksTest {
   }
 
   @Test
-  void detectsBlockedChangeInFaultFreePhase() {
+  void detectsMembershipChangeThatStallsWhileNoFaultIsActive() {
     assertSucceeds(describe());
     RaftAdmin admin = Objects.requireNonNull(cluster.node(leader).node()).admin();
     simulation.run(
@@ -91,7 +91,7 @@ class OperatorRequestChecksTest {
   }
 
   @Test
-  void changeSucceedsInFaultFreePhase() {
+  void membershipChangeSucceedsWhileNoFaultIsActive() {
     assertSucceeds(describe());
     cluster.faultFreePhases().begin();
 

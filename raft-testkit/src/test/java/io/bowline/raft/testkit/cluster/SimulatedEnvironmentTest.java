@@ -81,7 +81,7 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void stagesKeepTaskOrderAndInterleaveBySeed() {
+  void eachExecutorRunsTasksInOrderAndTheSeedDecidesHowExecutorsInterleave() {
     Set<String> orders = new HashSet<>();
     for (long seed = 0; seed < 200; seed++) {
       Simulation world = new Simulation(seed);
@@ -104,7 +104,7 @@ class SimulatedEnvironmentTest {
   }
 
   @Test
-  void fsyncCallbackRunsAfterCallingTask() throws IOException {
+  void fsyncCallbackRunsOnlyAfterTheTaskThatRequestedItHasFinished() throws IOException {
     SimulatedEnvironment environment = environment(1, life);
     environment.disk().createDirectories(Path.of("/d"));
     DiskFile file = environment.disk().create(Path.of("/d/f"));

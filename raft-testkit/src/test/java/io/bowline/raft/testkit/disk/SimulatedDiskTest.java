@@ -217,12 +217,12 @@ class SimulatedDiskTest {
   @Test
   void handleExhaustionFailsOnlyOpenAndCreate() throws IOException {
     DiskFile file = durableFile();
-    machine.handlesExhausted(true);
+    machine.setHandlesExhausted(true);
 
     write(file, 0, "open");
     assertThatThrownBy(() -> disk.open(FILE)).hasMessageContaining("too many open files");
     assertThatThrownBy(() -> disk.create(DIR.resolve("b"))).hasMessageContaining("too many");
-    machine.handlesExhausted(false);
+    machine.setHandlesExhausted(false);
 
     assertThat(read(disk.open(FILE), 0, 4)).isEqualTo("open");
     assertThat(machine.failures()).isEqualTo(2);
@@ -273,7 +273,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void directoryEntriesSurviveIndependently() throws IOException {
+  void unsyncedDirectoryEntriesSurviveAPowerCutIndependentlyOfEachOther() throws IOException {
     Set<List<String>> seen = new HashSet<>();
     for (long seed = 0; seed < 100; seed++) {
       machine = new SimulatedDisk(new Prng(seed), manualScheduler);

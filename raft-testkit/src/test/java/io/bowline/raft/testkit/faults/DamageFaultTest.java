@@ -67,7 +67,7 @@ class DamageFaultTest {
   }
 
   @Test
-  void adjacentSectorCorruptionCountsAsDamageWithUnalignedBlocks() {
+  void adjacentSectorCorruptionCountsAsDataLossIfLogBlocksAreNotPageAligned() {
     Simulation other = new Simulation(4);
     Cluster unaligned = new Cluster(other, settings(512), new Ledger());
     unaligned.start();
@@ -95,7 +95,7 @@ class DamageFaultTest {
   }
 
   @Test
-  void undeclaredMisdirectedWriteFailsRecoveryCheck() {
+  void recoveryCheckFailsAfterAMisdirectedWriteThatItWasNotToldAbout() {
     cluster.start();
     runAndCountCommits(cluster, 10);
     cluster.protocol().node(1).durable().misdirect(new Prng(5));
@@ -144,7 +144,7 @@ class DamageFaultTest {
   }
 
   @Test
-  void unansweredFaultCrashesLeaderAndOptionallyClient() {
+  void faultCrashesLeaderAndOptionallyClientBetweenApplyAndReply() {
     cluster.start();
     for (boolean clientToo : new boolean[] {false, true, false, true}) {
       runAndCountCommits(cluster, 5);

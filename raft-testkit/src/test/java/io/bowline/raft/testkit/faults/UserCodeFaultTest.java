@@ -74,7 +74,7 @@ class UserCodeFaultTest {
   }
 
   @Test
-  void onlyTargetedCallsThrow() {
+  void injectedExceptionsAffectOnlyTheSelectedCallsToUserCode() {
     for (Thrown what : Thrown.values()) {
       userCode.throwsNext(Seam.QUERY, what, 2);
       userCode.called(Seam.APPLY);
@@ -87,7 +87,7 @@ class UserCodeFaultTest {
   }
 
   @Test
-  void exceptionDuringApplyPermitsHalt() {
+  void nodeIsAllowedToHaltAfterAnExceptionInjectedDuringApply() {
     userCode.throwsNext(Seam.QUERY, Thrown.ERROR, 1);
     assertThatThrownBy(() -> userCode.called(Seam.QUERY)).isInstanceOf(Error.class);
     assertThat(userCode.mayEndTheNode()).isNull();
@@ -142,7 +142,7 @@ class UserCodeFaultTest {
   }
 
   @Test
-  void blockedTaskOccupiesOneStageThread() {
+  void blockedTaskOccupiesOnlyOneOfTheExecutorsThreads() {
     for (int threads = 1; threads <= 2; threads++) {
       SimulatedEnvironment environment = environment(threads);
       StageExecutor stage = environment.stage(Stage.APPLY);
@@ -162,7 +162,7 @@ class UserCodeFaultTest {
   }
 
   @Test
-  void slowStageResumesNormalSpeedWhenReleased() {
+  void slowedExecutorReturnsToNormalSpeedWhenTheFaultEnds() {
     StageExecutor stage = environment(1).stage(Stage.APPLY);
     List<Long> done = new ArrayList<>();
     stage.eachStands(1_000_000);

@@ -66,7 +66,7 @@ class ReplicaLifecycleTest {
       new SimulatedNetwork(simulation, NetworkSettings.faultFree(), 2);
   private final Machine sender = new Machine(0);
   private final Machine target = new Machine(1);
-  private final StalledRequests stalled = new StalledRequests();
+  private final ReplicaRequestDropper stalled = new ReplicaRequestDropper();
   private final List<HostMessage> sent = new ArrayList<>();
   private Predicate<HostMessage> isLost = stalled::drops;
   private int cleanups;
@@ -80,7 +80,7 @@ class ReplicaLifecycleTest {
   }
 
   @Test
-  void lateDestroyKeepsTheReplicaThatReplacedItsTarget() {
+  void delayedDestroyRequestDoesNotDeleteANewerReplicaOfTheGroup() {
     succeeds(join());
     var late = stalled.start(this::destroy);
     succeeds(destroy());
@@ -198,7 +198,7 @@ class ReplicaLifecycleTest {
   }
 
   @Test
-  void obeysThePlainRequestsOfAnOlderRelease() {
+  void acceptsCreateAndDestroyRequestsInTheFormatOfAnOlderRelease() {
     deliver(new HostMessage.CreateReplica(1, GROUP, null));
     assertThat(target.hasReplica()).isTrue();
 
@@ -208,7 +208,7 @@ class ReplicaLifecycleTest {
   }
 
   @Test
-  void sendsPlainRequestsForAnOlderRelease() {
+  void alsoSendsCreateAndDestroyRequestsInTheFormatOfAnOlderRelease() {
     assertThat(messagesOf(this::join)).hasAtLeastOneElementOfType(HostMessage.CreateReplica.class);
     assertThat(messagesOf(this::destroy))
         .hasAtLeastOneElementOfType(HostMessage.DestroyReplica.class);
@@ -241,7 +241,7 @@ class ReplicaLifecycleTest {
   }
 
   @Test
-  void powerCutAtAnyStepCleansUpExactlyWhenTheReplicaIsErased() {
+  void afterAPowerCutDuringDestroyCleanupRunsIfAndOnlyIfTheReplicaIsGone() {
     Set<Boolean> survivals = new TreeSet<>();
     for (int step = 1; ; step++) {
       succeeds(join());

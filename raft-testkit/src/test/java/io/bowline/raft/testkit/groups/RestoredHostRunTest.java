@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /** Use {@code -Drestored.seeds=COUNT} to run more seeds. */
 class RestoredHostRunTest {
   @Test
-  void restoredCopyIsFencedWhicheverGroupConnectsFirst() {
+  void hostRestoredFromAnOldCopyIsRejectedWhicheverGroupConnectsFirst() {
     for (int seed = 1; seed <= Integer.getInteger("restored.seeds", 16); seed++) {
       assertThatCode(new RestoredHostRun(seed)::run).as("seed %d", seed).doesNotThrowAnyException();
     }

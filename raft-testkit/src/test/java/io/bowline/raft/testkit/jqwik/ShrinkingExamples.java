@@ -33,7 +33,7 @@ final class ShrinkingExamples {
   @Domain(RaftDomain.class)
   static class AnySchedule {
     @Property(seed = "1")
-    void noPowerCut(@ForAll FaultSchedule faults) {
+    void failsWhenScheduleContainsAPowerCut(@ForAll FaultSchedule faults) {
       boolean cut = faults.strikes().stream().anyMatch(s -> s.fault().kind().equals("PowerCut"));
       if (cut) {
         throw new AssertionError(faults.format());
@@ -114,7 +114,7 @@ final class ShrinkingExamples {
      * shrink first, because shorter runs leave more time for shrinking the faults.
      */
     @Property(seed = "1", tries = 20)
-    void noNodeRestarts(
+    void failsWhenAnyNodeRestarts(
         @ForAll("commands") List<Long> commands,
         @ForAll("crashes and pauses") FaultSchedule faults,
         @ForAll("seeds") long seed) {

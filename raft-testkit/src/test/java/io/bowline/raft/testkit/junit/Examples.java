@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Sample tests that {@link SimTestTest} runs. Some fail on purpose, so the class name keeps the
- * build from running them directly.
+ * Sample tests that {@link SimTestAnnotationTest} runs. Some fail on purpose, so the class name
+ * keeps the build from running them directly.
  */
 final class Examples {
   private Examples() {}
@@ -19,7 +19,7 @@ final class Examples {
   static class Passing {
     @SimTest(seeds = 3, firstSeed = 0x40, nodes = 3, seconds = 3)
     void moneyIsKept(SimCluster cluster) {
-      cluster.run(Bank.service(Bank::new));
+      cluster.run(BankStateMachine.service(BankStateMachine::new));
     }
   }
 
@@ -33,14 +33,16 @@ final class Examples {
   static class Broken {
     @SimTest(seeds = 5, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 25)
     void moneyIsKept(SimCluster cluster) {
-      cluster.run(Bank.service(Bank.OverCrediting::new));
+      cluster.run(BankStateMachine.service(BankStateMachine.OverCrediting::new));
     }
   }
 
   static class BrokenInItself {
     @SimTest(seeds = 2, nodes = 1, seconds = 1)
     void nobodyAsks(SimCluster cluster) {
-      assertThat(cluster.run(Bank.service(Bank::new)).operations()).as("asked").isZero();
+      assertThat(cluster.run(BankStateMachine.service(BankStateMachine::new)).operations())
+          .as("asked")
+          .isZero();
     }
   }
 
@@ -51,9 +53,9 @@ final class Examples {
     @SimTest(seeds = 2, nodes = 3, seconds = 3)
     void replicasAgree(SimCluster cluster) {
       cluster.run(
-          Bank.service(
+          BankStateMachine.service(
                   () ->
-                      new Bank() {
+                      new BankStateMachine() {
                         @Override
                         long credit(long amount) {
                           return amount + EXTERNAL_COUNTER.incrementAndGet();
@@ -67,7 +69,7 @@ final class Examples {
     @SimTest(seeds = 1, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 0)
     void replyEqualsPreviousSumPlusAmount(SimCluster cluster) {
       cluster.run(
-          Bank.service(Bank.OverCrediting::new)
+          BankStateMachine.service(BankStateMachine.OverCrediting::new)
               .holding(any -> {})
               .querying(random -> null)
               .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
@@ -76,16 +78,16 @@ final class Examples {
 
   static class Idle {
     @SimTest
-    void nothingIsRun(SimCluster cluster) {
+    void failsBecauseItRunsNoSimulation(SimCluster cluster) {
       assertThat(cluster.plan().nodes()).isZero();
     }
   }
 
   static class Throwing {
     @SimTest(nodes = 1, clients = 1, seconds = 1)
-    void theWorkloadThrows(SimCluster cluster) {
+    void failsBecauseItsWorkloadThrows(SimCluster cluster) {
       cluster.run(
-          Bank.service(Bank::new)
+          BankStateMachine.service(BankStateMachine::new)
               .asking(
                   random -> {
                     throw new IllegalStateException("workload failed");
@@ -109,7 +111,7 @@ final class Examples {
         faults = {FaultArea.NODE, FaultArea.NETWORK},
         schedule = SCHEDULE)
     void injectsOnlyScheduledFaults(SimCluster cluster) {
-      RunReport report = cluster.run(Bank.service(Bank::new));
+      RunReport report = cluster.run(BankStateMachine.service(BankStateMachine::new));
       assertThat(report.schedule()).isEqualTo(FaultSchedule.parse(SCHEDULE));
       assertThat(report.operations()).isEqualTo(10);
       assertThat(report.clients()).isEqualTo(2);
@@ -124,7 +126,8 @@ final class Examples {
         seconds = 1,
         faults = {})
     void runsWithRandomSeed(SimCluster cluster) {
-      assertThat(cluster.run(Bank.service(Bank::new)).schedule()).isEqualTo(FaultSchedule.none());
+      assertThat(cluster.run(BankStateMachine.service(BankStateMachine::new)).schedule())
+          .isEqualTo(FaultSchedule.none());
     }
 
     @Test

@@ -77,7 +77,7 @@ class HistoryTextTest {
   }
 
   @Test
-  void rejectsValueWhoseEscapedSpaceWasTrimmed() {
+  void rejectsValueThatEndsInADanglingBackslash() {
     assertThatThrownBy(() -> text.parse("1 client 0 asks c get\n1 gets a\\\n"))
         .hasMessageContainingAll("line 2", "ends in a backslash");
   }

@@ -48,7 +48,7 @@ class LinearizabilityCheckerTest {
    * consecutive unanswered operations, or it would first try every shorter sequence.
    */
   @Test
-  void hintedUnknownOperationsNeedFewSteps() {
+  void orderHintsKeepSearchShortForOperationsWithUnknownOutcome() {
     for (int i = 1; i <= 40; i++) {
       Call write = Call.of("write", "v" + i);
       history.add(new Operation<>(i, write, null, 1, Operation.NEVER, i));
@@ -65,7 +65,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void correctHintsDecideALongHistoryWithoutSearchBudget() {
+  void longHistoryWithCorrectOrderHintsIsAcceptedWithoutSearching() {
     for (int i = 1; i <= 5_000; i++) {
       Call write = Call.of("write", "v" + i % 7);
       addUnknown(4L * i, write);
@@ -79,7 +79,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void hintsThatContradictRealTimeDoNotHideAStaleRead() {
+  void detectsStaleReadEvenWhenOrderHintsContradictRealTime() {
     history.add(new Operation<>(0, Call.of("write", "a"), "ok", 1, 2, 2));
     history.add(new Operation<>(1, Call.of("read"), "", 3, 4, 1));
 
@@ -87,7 +87,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void hintsDoNotHideAWrongReply() {
+  void detectsWrongReplyEvenWhenOperationsHaveOrderHints() {
     history.add(new Operation<>(0, Call.of("write", "a"), "ok", 1, 2, 1));
     history.add(new Operation<>(1, Call.of("read"), "b", 3, 4, 2));
 
@@ -124,7 +124,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void anUnknownWriteMayTakeEffectLateOrNever() {
+  void unansweredWriteMayTakeEffectLateOrNever() {
     addUnknown(1, Call.of("write", "late"));
     addUnknown(1, Call.of("write", "never"));
     addCompleted(2, 3, "ok", Call.of("write", "a"));
@@ -135,7 +135,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void unknownWriteCannotTakeEffectBeforeInvocation() {
+  void unansweredWriteCannotTakeEffectBeforeItsInvocation() {
     addCompleted(1, 2, "early", Call.of("read"));
     addUnknown(3, Call.of("write", "early"));
 
@@ -154,7 +154,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void twoIncrementsCannotBothBeTheFirst() {
+  void detectsTwoIncrementsThatBothSawTheInitialValue() {
     addCompleted(1, 4, "1", Call.on("c", "add", "1"));
     addCompleted(2, 3, "1", Call.on("c", "add", "1"));
 
@@ -192,7 +192,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void readDeterminesOrderOfUnknownAppends() {
+  void laterReadDeterminesTheOrderOfUnansweredAppends() {
     StringBuilder read = new StringBuilder();
     for (int i = 0; i < 60; i++) {
       addUnknown(i, Call.of("append", "e" + i));
@@ -207,7 +207,7 @@ class LinearizabilityCheckerTest {
 
   /** Unless equal requests are treated as interchangeable, the search tries 2^40 subsets. */
   @Test
-  void equalUnknownIncrementsAreInterchangeable() {
+  void searchTreatsIdenticalUnansweredIncrementsAsInterchangeable() {
     for (int i = 0; i < 40; i++) {
       addUnknown(i, Call.of("add", "1"));
     }
@@ -219,7 +219,7 @@ class LinearizabilityCheckerTest {
 
   /** As after a lost quorum: many calls wait at once, and some that got no answer took effect. */
   @Test
-  void unknownIncrementsExplainGapInConcurrentReplies() {
+  void acceptsSkippedCounterValuesThatUnansweredIncrementsAccountFor() {
     for (int i = 0; i < 6; i++) {
       addUnknown(i, Call.of("add", "1"));
     }
@@ -246,7 +246,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void wrongHintsDoNotChangeVerdict() {
+  void wrongOrderHintsDoNotChangeTheVerdict() {
     history.add(new Operation<>(0, Call.of("write", "a"), "ok", 1, 2, 99));
     history.add(new Operation<>(1, Call.of("write", "b"), "ok", 3, 4, 7));
     history.add(new Operation<>(2, Call.of("read"), "b", 5, 6, 1));
@@ -271,7 +271,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void exhaustedBudgetFailsAndSavesHistory(@TempDir Path folder) throws Exception {
+  void checkFailsAndSavesHistoryWhenSearchLimitIsExceeded(@TempDir Path folder) throws Exception {
     for (int i = 0; i < 20; i++) {
       addUnknown(i, Call.of("add", Integer.toString(1 << i)));
     }
@@ -297,7 +297,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void violationSavesHistory(@TempDir Path folder) {
+  void nonLinearizableHistoryIsSavedToAFile(@TempDir Path folder) {
     addCompleted(1, 2, "5", Call.on("c", "add", "1"));
     Path file = folder.resolve("bad.history");
 

@@ -248,7 +248,7 @@ class SimulatedNetworkTest {
   }
 
   @Test
-  void restartedPeerAnnouncesNewIncarnation() throws IOException {
+  void restartedPeerAnnouncesItsNewIdentityInTheHandshake() throws IOException {
     Host a = new Host(0, 1);
     Host old = new Host(1, 1);
     simulation.run(SECOND);

@@ -27,7 +27,7 @@ class PrngTest {
   private static final long THIRD = 0x23baa51ea7b22a5eL;
 
   @Test
-  void splitIsIndependentOfEarlierDraws() {
+  void derivedGeneratorDoesNotDependOnNumbersAlreadyDrawnFromItsParent() {
     Prng early = new Prng(7);
     long expected = early.split("disk").nextLong();
 
@@ -37,7 +37,7 @@ class PrngTest {
   }
 
   @Test
-  void splitsByDifferentNamesDiffer() {
+  void generatorsDerivedWithDifferentNamesProduceDifferentNumbers() {
     Prng prng = new Prng(7);
 
     assertThat(prng.split("disk").nextLong()).isNotEqualTo(prng.split("disl").nextLong());

@@ -57,7 +57,7 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
     }
   }
 
-  void checkSnapshots(Machine machine) {
+  void checkSnapshots(UpgradableMachine machine) {
     if (!seen.contains(NewFormat.SECTION) && machine.anySnapshotContains(LevelTwo.SECTION)) {
       recordUse(NewFormat.SECTION, machine.slot());
     }

@@ -6,7 +6,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.upgrade.Machine.Release;
+import io.bowline.raft.testkit.upgrade.UpgradableMachine.Release;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ObjLongConsumer;
@@ -44,7 +44,7 @@ final class RollingUpgrade {
   private void run() {
     bootstrap();
     long feature = upgrade(FEATURE, "feature", old, newLibrary);
-    Machine late = cluster.machines.get(Machine.VOTERS + 1);
+    UpgradableMachine late = cluster.machines.get(UpgradableMachine.VOTERS + 1);
     late.start();
     cluster.assertRefusedAsTooOld(addLearner(late), List.of(late));
     long application = upgrade(APPLICATION, "application", newLibrary, newApplication);
@@ -71,14 +71,14 @@ final class RollingUpgrade {
    * bootstraps at the lowest level among its members.
    */
   private void bootstrap() {
-    cluster.members.addAll(cluster.machines.subList(0, Machine.VOTERS));
+    cluster.members.addAll(cluster.machines.subList(0, UpgradableMachine.VOTERS));
     if (cluster.random.nextBoolean()) {
       cluster.shuffledMembers().get(0).install(newApplication);
     }
-    cluster.members.forEach(Machine::start);
+    cluster.members.forEach(UpgradableMachine::start);
     cluster.load.write();
     cluster.awaitProgress();
-    Machine learner = cluster.machines.get(Machine.VOTERS);
+    UpgradableMachine learner = cluster.machines.get(UpgradableMachine.VOTERS);
     learner.start();
     add(learner);
     cluster.members.stream()
@@ -86,17 +86,17 @@ final class RollingUpgrade {
         .forEach(m -> cluster.restartWithRelease(m, old));
   }
 
-  private void add(Machine learner) {
+  private void add(UpgradableMachine learner) {
     cluster.commitChange(addLearner(learner));
     cluster.members.add(learner);
     cluster.awaitProgress();
   }
 
-  private static MemberChange addLearner(Machine machine) {
+  private static MemberChange addLearner(UpgradableMachine machine) {
     return new MemberChange.AddLearner(machine.id(), Names.address(machine.slot()));
   }
 
-  private void restart(Machine machine, Release release) {
+  private void restart(UpgradableMachine machine, Release release) {
     machine.kill();
     machine.install(release);
     machine.start();
@@ -108,7 +108,7 @@ final class RollingUpgrade {
    * index of the entry that raised the level.
    */
   private long upgrade(MemberChange raise, String level, Release from, Release to) {
-    List<Machine> order = cluster.shuffledMembers();
+    List<UpgradableMachine> order = cluster.shuffledMembers();
     for (int i = 0; i < order.size(); i++) {
       cluster.assertRefusedAsTooOld(raise, order.subList(i, order.size()));
       cluster.restartWithRelease(order.get(i), to);
@@ -117,9 +117,9 @@ final class RollingUpgrade {
     checkRollbackWithUncommittedIncrease(raise, from, to);
     cluster.members.forEach(member -> assertThat(member.program().applicationLevel()).isEqualTo(1));
 
-    Machine leader = connectedLeader();
+    UpgradableMachine leader = connectedLeader();
     cluster.formatChecker.allow();
-    Machine earlyRollback = cluster.anyMemberBut(leader);
+    UpgradableMachine earlyRollback = cluster.anyMemberBut(leader);
     long index =
         cluster.random.nextBoolean()
             ? raiseLevelWhileMemberIsUnreachable(raise, leader, earlyRollback, from)
@@ -128,7 +128,7 @@ final class RollingUpgrade {
 
     // Run for a random time, so that some seeds take a snapshot after the upgrade.
     cluster.run(cluster.random.nextLong(4_000));
-    Machine lateRollback = cluster.shuffledMembers().get(0);
+    UpgradableMachine lateRollback = cluster.shuffledMembers().get(0);
     restart(lateRollback, from);
     assertStopsUntilUpgraded(lateRollback, level, index, to);
     return index;
@@ -140,7 +140,7 @@ final class RollingUpgrade {
    */
   private void checkRollbackBeforeLevelIncrease(MemberChange raise, Release from, Release to) {
     cluster.run(3_000);
-    Machine one = cluster.shuffledMembers().get(0);
+    UpgradableMachine one = cluster.shuffledMembers().get(0);
     cluster.restartWithRelease(one, from);
     cluster.assertRefusedAsTooOld(raise, List.of(one));
     cluster.restartWithRelease(one, to);
@@ -151,7 +151,7 @@ final class RollingUpgrade {
    * own log.
    */
   private void checkRollbackWithUncommittedIncrease(MemberChange raise, Release from, Release to) {
-    Machine leader = connectedLeader();
+    UpgradableMachine leader = connectedLeader();
     int before = sumOfLevels(leader);
     cluster.setAllOutboundStalled(leader, true);
     cluster.submitChange(leader, raise);
@@ -168,7 +168,7 @@ final class RollingUpgrade {
     cluster.restartWithRelease(leader, to);
   }
 
-  private static int sumOfLevels(Machine at) {
+  private static int sumOfLevels(UpgradableMachine at) {
     GroupSettings settings = at.program().membership().settings();
     return settings.featureLevel() + settings.applicationLevel();
   }
@@ -176,7 +176,7 @@ final class RollingUpgrade {
   /**
    * Returns the leader after giving it time to complete a handshake with every restarted member.
    */
-  private Machine connectedLeader() {
+  private UpgradableMachine connectedLeader() {
     cluster.run(2_000);
     cluster.awaitProgress();
     return cluster.leader();
@@ -187,7 +187,7 @@ final class RollingUpgrade {
    * level increase. Returns the index of the increase.
    */
   private long raiseLevelWhileMemberIsUnreachable(
-      MemberChange raise, Machine leader, Machine earlyRollback, Release from) {
+      MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
     cluster.setStalled(leader, earlyRollback, true);
     long index = UpgradeCluster.indexOf(cluster.awaitOutcome(cluster.submitChange(leader, raise)));
     earlyRollback.kill();
@@ -204,8 +204,9 @@ final class RollingUpgrade {
    * Returns the index of the increase.
    */
   private long raiseLevelWhileMemberRollsBack(
-      MemberChange raise, Machine leader, Machine earlyRollback, Release from) {
-    List<Machine> others = cluster.members.stream().filter(m -> m != earlyRollback).toList();
+      MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
+    List<UpgradableMachine> others =
+        cluster.members.stream().filter(m -> m != earlyRollback).toList();
     cluster.setAllOutboundStalled(leader, true);
     List<MembershipOutcome> pending = cluster.submitChange(leader, raise);
     cluster.run(20);
@@ -221,7 +222,7 @@ final class RollingUpgrade {
    * increase, and recovers once it is upgraded.
    */
   private void assertStopsUntilUpgraded(
-      Machine machine, String level, long raise, Release supportedRelease) {
+      UpgradableMachine machine, String level, long raise, Release supportedRelease) {
     cluster.await(machine.id() + " stops", () -> !machine.isUp());
     assertThat(machine.stopReason())
         .contains(level + " level 2", "has level 1", "docs/operations/upgrade.md");

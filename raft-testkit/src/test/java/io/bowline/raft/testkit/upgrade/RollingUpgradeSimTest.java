@@ -35,7 +35,7 @@ class RollingUpgradeSimTest {
   @ParameterizedTest
   @EnumSource
   @Tag("long")
-  void detectsNewFormatWrittenBeforeLevelIncrease(NewFormat early) throws IOException {
+  void detectsNewFormatWrittenBeforeTheGroupHasEnabledIt(NewFormat early) throws IOException {
     BuildClassLoader faultyBuild = LevelTwo.build(classes, Set.of(early));
 
     assertThatThrownBy(() -> runSeeds(faultyBuild, 1, 1))

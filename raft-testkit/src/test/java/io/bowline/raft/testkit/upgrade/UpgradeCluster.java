@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
-import io.bowline.raft.testkit.upgrade.Machine.Release;
+import io.bowline.raft.testkit.upgrade.UpgradableMachine.Release;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,10 +33,10 @@ final class UpgradeCluster {
   final AppliedHistory applied;
   final NewFormatChecker formatChecker;
   final WriteWorkload load;
-  final List<Machine> machines = new ArrayList<>();
+  final List<UpgradableMachine> machines = new ArrayList<>();
 
   /** The machines that are currently voters or learners. */
-  final List<Machine> members = new ArrayList<>();
+  final List<UpgradableMachine> members = new ArrayList<>();
 
   private final SimulatedNetwork network;
 
@@ -51,7 +51,7 @@ final class UpgradeCluster {
     formatChecker = new NewFormatChecker(simulation);
     network.observe(formatChecker);
     for (int slot = 0; slot < MACHINES; slot++) {
-      machines.add(new Machine(simulation, network, applied, slot, first));
+      machines.add(new UpgradableMachine(simulation, network, applied, slot, first));
     }
     load = new WriteWorkload(simulation, network, MACHINES);
   }
@@ -87,22 +87,22 @@ final class UpgradeCluster {
 
   // ---- Machine control
 
-  Machine leader() {
+  UpgradableMachine leader() {
     await("there is exactly one leader", () -> leaders().size() == 1);
     return leaders().get(0);
   }
 
-  private List<Machine> leaders() {
+  private List<UpgradableMachine> leaders() {
     return members.stream().filter(m -> m.isUp() && m.program().isLeader()).toList();
   }
 
-  List<Machine> shuffledMembers() {
-    List<Machine> order = new ArrayList<>(members);
+  List<UpgradableMachine> shuffledMembers() {
+    List<UpgradableMachine> order = new ArrayList<>(members);
     Collections.shuffle(order, new Random(random.nextLong()));
     return order;
   }
 
-  Machine anyMemberBut(Machine spared) {
+  UpgradableMachine anyMemberBut(UpgradableMachine spared) {
     return shuffledMembers().stream().filter(m -> m != spared).findFirst().orElseThrow();
   }
 
@@ -110,12 +110,12 @@ final class UpgradeCluster {
    * Restarts the machine with the given release. Sometimes also crashes another member during the
    * downtime.
    */
-  void restartWithRelease(Machine machine, Release release) {
+  void restartWithRelease(UpgradableMachine machine, Release release) {
     machine.kill();
     machine.install(release);
     run(random.nextLong(1_500));
     if (random.chance(0.3)) {
-      Machine unlucky = anyMemberBut(machine);
+      UpgradableMachine unlucky = anyMemberBut(machine);
       unlucky.kill();
       run(random.nextLong(500));
       unlucky.start();
@@ -125,18 +125,18 @@ final class UpgradeCluster {
   }
 
   /** Stalls or resumes messages from one machine to another without closing their connections. */
-  void setStalled(Machine from, Machine to, boolean held) {
+  void setStalled(UpgradableMachine from, UpgradableMachine to, boolean held) {
     network.delay(from.slot(), to.slot(), held);
   }
 
-  void setAllOutboundStalled(Machine from, boolean held) {
+  void setAllOutboundStalled(UpgradableMachine from, boolean held) {
     members.forEach(to -> setStalled(from, to, held));
   }
 
   // ---- Membership changes
 
   /** Submits a change and returns an empty list, to which the outcome is added later. */
-  List<MembershipOutcome> submitChange(Machine at, MemberChange change) {
+  List<MembershipOutcome> submitChange(UpgradableMachine at, MemberChange change) {
     List<MembershipOutcome> answer = new ArrayList<>();
     at.program().change(change, answer::add);
     return answer;
@@ -175,7 +175,7 @@ final class UpgradeCluster {
    * Asserts that the change is refused as {@code TOO_OLD}, with a message that names one of the
    * outdated machines.
    */
-  void assertRefusedAsTooOld(MemberChange change, List<Machine> old) {
+  void assertRefusedAsTooOld(MemberChange change, List<UpgradableMachine> old) {
     assertThat(changeWithRetries(change))
         .isInstanceOfSatisfying(
             MembershipOutcome.Refused.class,

@@ -47,7 +47,8 @@ final class WriteWorkload {
             .group(Names.GROUP)
             .commands(Codec.int64())
             .replies(Codec.int64())
-            .addresses(IntStream.range(0, Machine.VOTERS).mapToObj(Names::address).toList())
+            .addresses(
+                IntStream.range(0, UpgradableMachine.VOTERS).mapToObj(Names::address).toList())
             .transport(network.clientTransport(life))
             .environment(new ClientEnvironmentAdapter(world, random.split("jitter")))
             .timeout(Duration.ofSeconds(30))

@@ -54,7 +54,7 @@ final class Attacker {
         () -> {
           while (true) {
             if (running.get() != null) {
-              Wait.seconds(0.01);
+              Sleeper.seconds(0.01);
             }
           }
         });
@@ -212,7 +212,7 @@ final class Attacker {
           // Ignore the error here, because the next write on this connection fails too.
         }
       }
-      Wait.seconds(1);
+      Sleeper.seconds(1);
       for (RawHttp2Connection line : List.copyOf(connections)) {
         try {
           line.write(new byte[1]);
@@ -255,7 +255,7 @@ final class Attacker {
       line.send(stream, PeerBatch.newBuilder().addPackets(packet));
       if (attack == Attack.ABSURD) {
         line.write(new byte[0]);
-        Wait.seconds(0.02);
+        Sleeper.seconds(0.02);
         return;
       }
     }
@@ -296,7 +296,7 @@ final class Attacker {
       hello(line);
     } else {
       line.write(new byte[0]);
-      Wait.seconds(0.1);
+      Sleeper.seconds(0.1);
     }
   }
 
@@ -317,6 +317,6 @@ final class Attacker {
       }
     }
     line.send(stream, batch);
-    Wait.seconds(0.008);
+    Sleeper.seconds(0.008);
   }
 }

@@ -151,7 +151,7 @@ final class BenchCluster implements AutoCloseable {
       if (System.nanoTime() - deadline > 0) {
         throw new IOException("a server does not catch up: see " + nodes.log(number));
       }
-      Wait.seconds(0.05);
+      Sleeper.seconds(0.05);
     }
   }
 

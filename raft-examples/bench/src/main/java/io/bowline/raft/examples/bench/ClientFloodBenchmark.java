@@ -39,7 +39,7 @@ final class ClientFloodBenchmark implements Callable<Integer> {
   double prewarm;
 
   private final List<FloodClient> floodClients = new ArrayList<>();
-  private final TargetChecker bounds = new TargetChecker();
+  private final PerformanceTargetChecker bounds = new PerformanceTargetChecker();
 
   @Override
   public Integer call() throws IOException {
@@ -54,7 +54,7 @@ final class ClientFloodBenchmark implements Callable<Integer> {
             client.closedLoop = true;
             client.sendCommands(OUTSTANDING);
           });
-      Wait.seconds(prewarm * 3 / 4);
+      Sleeper.seconds(prewarm * 3 / 4);
       cluster.pinToSeparateCpus();
       long term = cluster.term();
       System.out.println(
@@ -62,7 +62,7 @@ final class ClientFloodBenchmark implements Callable<Integer> {
               + "client: calls | failed | p99 ms |\n|---|---|---|---|---|---|---|");
       double peak = measure(cluster, OUTSTANDING + " outstanding each", 0);
       floodClients.forEach(client -> client.closedLoop = false);
-      Wait.seconds(1);
+      Sleeper.seconds(1);
       peak = Math.max(peak, measure(cluster, "same rate, open loop", peak));
       double overloaded = measure(cluster, "ten times the rate", 10 * peak);
       bounds.atLeast("goodput at tenfold load / peak goodput", overloaded / peak, 0.8);
@@ -113,12 +113,12 @@ final class ClientFloodBenchmark implements Callable<Integer> {
   /** Sends from the clients round-robin on a fixed schedule, without pausing when late. */
   private void offer(double perSecond, long begin) {
     if (perSecond == 0) {
-      Wait.seconds(seconds);
+      Sleeper.seconds(seconds);
       return;
     }
     int count = (int) Math.ceil(perSecond * ROUND_SECONDS / FLOOD_CLIENTS);
     for (int batch = 0; System.nanoTime() - begin < seconds * 1e9; batch++) {
-      Wait.seconds(batch * ROUND_SECONDS / FLOOD_CLIENTS - (System.nanoTime() - begin) / 1e9);
+      Sleeper.seconds(batch * ROUND_SECONDS / FLOOD_CLIENTS - (System.nanoTime() - begin) / 1e9);
       floodClients.get(batch % FLOOD_CLIENTS).sendCommands(count);
     }
   }

@@ -44,8 +44,8 @@ final class FailoverBenchmark {
           + " unknown";
     }
 
-    Json json() {
-      return new Json()
+    JsonObjectBuilder json() {
+      return new JsonObjectBuilder()
           .put("kind", "failover")
           .put("gaps_ms", gapMillis.toString())
           .put("committed", outcomes.get(0))

@@ -111,7 +111,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   List<Attack> attacks = List.of(Attack.values());
 
-  private final TargetChecker bounds = new TargetChecker();
+  private final PerformanceTargetChecker bounds = new PerformanceTargetChecker();
   private final List<String> rows = new ArrayList<>();
   private int addresses;
 
@@ -139,7 +139,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
   private void runAttacks(BenchCluster cluster, List<Attack> applicable)
       throws IOException, InterruptedException {
     new WorkloadRunner(cluster, 0, 0, millis -> {}).prewarm(prewarm / 3);
-    try (OpenLoop honest = new OpenLoop(cluster, false);
+    try (OpenLoopLoadGenerator honest = new OpenLoopLoadGenerator(cluster, false);
         NodeProcess attacker = attacker(cluster)) {
       honest.start(rate, 1);
       for (long end = System.nanoTime() + (long) (prewarm * 2e9 / 3); System.nanoTime() < end; ) {
@@ -209,7 +209,8 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
     return NodeProcess.start(command, directory.resolve("attacker.log"));
   }
 
-  private void runAttack(BenchCluster cluster, OpenLoop honest, NodeProcess attacker, Attack attack)
+  private void runAttack(
+      BenchCluster cluster, OpenLoopLoadGenerator honest, NodeProcess attacker, Attack attack)
       throws IOException, InterruptedException {
     Window baseline = measureWindow(cluster, honest, seconds);
     String target = cluster.nodes.addresses().get(cluster.leader()).replace(':', ' ');
@@ -222,7 +223,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
       underAttack = measureWindow(cluster, honest, LONG_SECONDS - seconds).with(underAttack);
     }
     Report attackerReport = Report.parse(attacker.ask("rest", TIMEOUT).orElseThrow());
-    Wait.seconds(
+    Sleeper.seconds(
         // If the node accepted the traffic as load, let it finish the queued requests.
         attack.expectedResponse == Attack.ExpectedResponse.LOAD ? 3 : 0);
     // The attack was measured for longer, so extend the baseline to expose both to equal noise.
@@ -274,7 +275,8 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
    * Measures one window. Probes memory and a new client only afterwards, because both disturb
    * latency.
    */
-  private static Window measureWindow(BenchCluster cluster, OpenLoop honest, double seconds)
+  private static Window measureWindow(
+      BenchCluster cluster, OpenLoopLoadGenerator honest, double seconds)
       throws IOException, InterruptedException {
     int leader = cluster.leader();
     long pid = cluster.nodes.process(leader).pid();
@@ -283,7 +285,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
     int descriptors = 0;
     honest.takeLatencies();
     for (int sample = 0; sample < 4 * seconds; sample++) {
-      Wait.seconds(0.25);
+      Sleeper.seconds(0.25);
       descriptors = Math.max(descriptors, SystemStats.descriptors(pid));
     }
     Histogram latencies = honest.takeLatencies();

@@ -25,7 +25,7 @@ final class LeaderKillBenchmark implements Callable<Integer> {
   /** Extra observation time, so that stalls just after the election count toward the gap. */
   private static final double SETTLE_SECONDS = 0.5;
 
-  @Mixin RestartSupport restarts = new RestartSupport();
+  @Mixin RestartBenchmarkSupport restarts = new RestartBenchmarkSupport();
 
   @Option(
       names = "--kills",
@@ -35,10 +35,10 @@ final class LeaderKillBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     List<Long> gaps = new ArrayList<>();
     try (BenchCluster cluster = restarts.cluster();
-        OpenLoop load = new OpenLoop(cluster, restarts.standby)) {
+        OpenLoopLoadGenerator load = new OpenLoopLoadGenerator(cluster, restarts.standby)) {
       load.start(restarts.rate, restarts.warmup);
       System.out.println(
           "| kill | leader | terms | gap ms | while its JVM starts ms | while it catches up ms |\n|---|---|---|---|---|---|");
@@ -47,7 +47,7 @@ final class LeaderKillBenchmark implements Callable<Integer> {
       }
       load.stopAndVerify(bounds);
     }
-    double median = TargetChecker.median(gaps);
+    double median = PerformanceTargetChecker.median(gaps);
     long worst = Collections.max(gaps);
     if (restarts.leaseMillis == 0) {
       bounds.atMost("median gap, ms", median, MEDIAN_MILLIS);
@@ -59,7 +59,8 @@ final class LeaderKillBenchmark implements Callable<Integer> {
     return bounds.exitCode();
   }
 
-  private long kill(BenchCluster cluster, OpenLoop load, int number) throws IOException {
+  private long kill(BenchCluster cluster, OpenLoopLoadGenerator load, int number)
+      throws IOException {
     int leader;
     do {
       leader = cluster.leader();
@@ -67,11 +68,12 @@ final class LeaderKillBenchmark implements Callable<Integer> {
     } while (leader != cluster.leader());
     long term = cluster.term();
     cluster.nodes.process(leader).kill();
-    Wait.seconds(SETTLE_SECONDS); // Let calls start that only a new leader can answer.
+    Sleeper.seconds(SETTLE_SECONDS); // Let calls start that only a new leader can answer.
     load.awaitBacklog();
-    Wait.seconds(SETTLE_SECONDS);
+    Sleeper.seconds(SETTLE_SECONDS);
     long gap = load.gaps.getAndReset().toMillis();
-    RestartSupport.StartupGaps back = RestartSupport.restartNode(cluster, load, leader);
+    RestartBenchmarkSupport.StartupGaps back =
+        RestartBenchmarkSupport.restartNode(cluster, load, leader);
     System.out.printf(
         Locale.ROOT,
         "| %d | %s | %d to %d | %,d | %,d | %,d |%n",

@@ -80,7 +80,7 @@ final class LeaderStabilityBenchmark implements Callable<Integer> {
             StallMonitor.FLAG,
             StallHistory.safepointFlag(BenchCluster.NODE_PATH_PLACEHOLDER + SAFEPOINTS),
             "-Dbowline.log=INFO"));
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
       ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, payloadBytes);
       long begin = System.currentTimeMillis();
@@ -113,7 +113,7 @@ final class LeaderStabilityBenchmark implements Callable<Integer> {
     long row = begin;
     long committed = 0;
     while (polledAt - begin < minutes * 60_000) {
-      Wait.seconds(1);
+      Sleeper.seconds(1);
       long previousPoll = polledAt;
       polledAt = System.currentTimeMillis();
       long newTerm = cluster.term();

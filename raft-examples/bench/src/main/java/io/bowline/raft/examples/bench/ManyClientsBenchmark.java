@@ -70,7 +70,7 @@ final class ManyClientsBenchmark implements Callable<Integer> {
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       long begin = System.nanoTime();
       while (clients.size() < count) {
-        Wait.seconds(
+        Sleeper.seconds(
             Math.max(0, begin + clients.size() * SECOND / opensPerSecond - System.nanoTime())
                 / 1e9);
         RaftClient<byte[], Long> client = cluster.clientBuilder().transport(transport).open();
@@ -83,14 +83,14 @@ final class ManyClientsBenchmark implements Callable<Integer> {
         }
       }
       for (int second = 1; second <= seconds; second++) {
-        Wait.seconds(1);
+        Sleeper.seconds(1);
         if (second % 20 == 0 || second == seconds) {
           report("second " + second, cluster);
         }
       }
       scheduler.shutdown();
       while (!scheduler.isTerminated() || committed.sum() + failed.sum() < submitted.sum()) {
-        Wait.seconds(0.1); // This wait is bounded, because every call completes by its deadline.
+        Sleeper.seconds(0.1); // This wait is bounded, because every call completes by its deadline.
       }
     } finally {
       scheduler.shutdownNow();
@@ -136,7 +136,7 @@ final class ManyClientsBenchmark implements Callable<Integer> {
   }
 
   private int checkTargets() {
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     bounds.atLeast(
         "calls", submitted.doubleValue(), count * Math.floor((double) seconds / intervalSeconds));
     bounds.atMost("calls that were refused or are unknown", failed.doubleValue(), 0);

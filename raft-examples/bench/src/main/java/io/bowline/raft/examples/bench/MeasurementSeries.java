@@ -40,10 +40,10 @@ final class MeasurementSeries {
     List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
     double cpuBefore = cluster.usage().cpuSeconds();
     loops.forEach(loop -> loop.start(outstanding));
-    Wait.seconds(LEAD_IN_SECONDS);
+    Sleeper.seconds(LEAD_IN_SECONDS);
     loops.forEach(loop -> loop.measure(true));
     long begin = System.nanoTime();
-    Wait.seconds(seconds);
+    Sleeper.seconds(seconds);
     loops.forEach(loop -> loop.measure(false));
     double elapsed = (System.nanoTime() - begin) / 1e9;
     Histogram latencies = new Histogram(3);
@@ -76,7 +76,7 @@ final class MeasurementSeries {
    * cancels drift in machine speed.
    */
   double ratioTo(MeasurementSeries other, ToDoubleFunction<Window> metric) {
-    return TargetChecker.median(
+    return PerformanceTargetChecker.median(
         IntStream.range(0, windows.size())
             .mapToObj(
                 round ->
@@ -100,6 +100,6 @@ final class MeasurementSeries {
   }
 
   private double median(Function<Window, Double> metric) {
-    return TargetChecker.median(windows.stream().map(metric).toList());
+    return PerformanceTargetChecker.median(windows.stream().map(metric).toList());
   }
 }

@@ -66,7 +66,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   List<String> jvm = List.of();
 
-  private final TargetChecker bounds = new TargetChecker();
+  private final PerformanceTargetChecker bounds = new PerformanceTargetChecker();
 
   @Override
   public Integer call() throws IOException {
@@ -97,12 +97,12 @@ final class MultiGroupBenchmark implements Callable<Integer> {
           (double) cluster.sum("elections") / cluster.groups,
           1.5);
       cluster.await("leaders are balanced", cluster::areLeadersBalanced);
-      Wait.seconds(idleSeconds);
+      Sleeper.seconds(idleSeconds);
       double[] cpu = new double[MultiGroupCluster.SIZE];
       for (int number = 0; number < cpu.length; number++) {
         cpu[number] = SystemStats.cpuSeconds(cluster.nodes.process(number).pid());
       }
-      Wait.seconds(idleSeconds);
+      Sleeper.seconds(idleSeconds);
       for (int number = 0; number < cpu.length; number++) {
         checkIdleUsage(cluster, number, cpu[number]);
       }
@@ -121,7 +121,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
     long elections = cluster.sum("elections");
     IntStream.range(0, MultiGroupCluster.SIZE)
         .forEach(number -> cluster.nodes.process(number).pause());
-    Wait.seconds(3);
+    Sleeper.seconds(3);
     IntStream.range(0, MultiGroupCluster.SIZE)
         .forEach(number -> cluster.nodes.process(number).resume());
     bounds.atMost(
@@ -213,8 +213,8 @@ final class MultiGroupBenchmark implements Callable<Integer> {
       firsts.add(first.rate(first.groups, bytes, OUTSTANDING, 1));
       seconds.add(second.rate(second.groups, bytes, OUTSTANDING, 1));
     }
-    double a = TargetChecker.median(firsts);
-    double b = TargetChecker.median(seconds);
+    double a = PerformanceTargetChecker.median(firsts);
+    double b = PerformanceTargetChecker.median(seconds);
     bounds.atLeast(
         String.format(Locale.ROOT, "%s (%,.0f and %,.0f writes a second)", what, a, b),
         a / b,
@@ -269,7 +269,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
               .client(1 + call % (BUSY - 1))
               .submit(new byte[32])
               .thenRun(() -> latency.recordValue(System.nanoTime() - began)));
-      Wait.seconds(0.002);
+      Sleeper.seconds(0.002);
     }
     calls.forEach(CompletableFuture::join);
     return latency.getIntervalHistogram().getValueAtPercentile(99) / 1e6;
@@ -282,7 +282,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
         cluster.writeToAll();
       }
       cluster.await("leaders are balanced", cluster::areLeadersBalanced);
-      Wait.seconds(3); // Wait until the idle groups quiesce (stop their timers).
+      Sleeper.seconds(3); // Wait until the idle groups quiesce (stop their timers).
       bounds.atLeast(
           "groups that the host leads", (double) cluster.ask(0, "status").number("leading"), 100);
       long began = System.nanoTime();

@@ -52,7 +52,7 @@ final class MultiGroupCluster implements AutoCloseable {
               arguments.addAll(cluster.addresses());
               return LocalCluster.java(
                   Stream.concat(Stream.of("-Xmx1g"), jvm.stream()).toList(),
-                  GroupsNode.class.getName(),
+                  MultiGroupBenchNode.class.getName(),
                   arguments);
             });
   }
@@ -74,7 +74,7 @@ final class MultiGroupCluster implements AutoCloseable {
       if (System.nanoTime() - began > 3 * TIMEOUT.toNanos()) {
         throw new IOException("timed out waiting until " + what + ": see " + nodes.log(0));
       }
-      Wait.seconds(0.1);
+      Sleeper.seconds(0.1);
     }
     return (System.nanoTime() - began) / 1e9;
   }
@@ -121,7 +121,7 @@ final class MultiGroupCluster implements AutoCloseable {
         group,
         any ->
             RaftClient.builder()
-                .group(GroupsNode.group(group))
+                .group(MultiGroupBenchNode.group(group))
                 .commands(CommandCounter.OPAQUE)
                 .replies(Codec.int64())
                 .addresses(nodes.addresses())
@@ -150,10 +150,10 @@ final class MultiGroupCluster implements AutoCloseable {
             .mapToObj(group -> new ClosedLoop(client(group), Cell.Op.WRITE, payloadBytes))
             .toList();
     loops.forEach(loop -> loop.start(outstanding / busy));
-    Wait.seconds(seconds / 4);
+    Sleeper.seconds(seconds / 4);
     long before = loops.stream().mapToLong(loop -> loop.committed.sum()).sum();
     long began = System.nanoTime();
-    Wait.seconds(seconds);
+    Sleeper.seconds(seconds);
     double rate =
         (loops.stream().mapToLong(loop -> loop.committed.sum()).sum() - before)
             * 1e9

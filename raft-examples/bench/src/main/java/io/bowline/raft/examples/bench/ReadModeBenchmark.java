@@ -67,7 +67,7 @@ final class ReadModeBenchmark implements Callable<Integer> {
   List<String> jvm = List.of();
 
   private final List<MeasurementSeries> table = new ArrayList<>();
-  private final List<Consumer<TargetChecker>> checks = new ArrayList<>();
+  private final List<Consumer<PerformanceTargetChecker>> checks = new ArrayList<>();
   private final List<RaftClient<byte[], Long>> clients = new ArrayList<>();
 
   @Override
@@ -76,7 +76,7 @@ final class ReadModeBenchmark implements Callable<Integer> {
     flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
     // An exited compiler thread's CPU time would count as server time.
     flags.add("-XX:-UseDynamicNumberOfCompilerThreads");
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       Outcome<Long> first = cluster.client.submitAndWait(COMMAND);

@@ -20,7 +20,7 @@ final class RollingRestartBenchmark implements Callable<Integer> {
 
   private static final long EXIT_SECONDS = 30;
 
-  @Mixin RestartSupport restarts = new RestartSupport();
+  @Mixin RestartBenchmarkSupport restarts = new RestartBenchmarkSupport();
 
   @Option(names = "--rounds", defaultValue = "3", description = "How often each node restarts.")
   int rounds;
@@ -31,9 +31,9 @@ final class RollingRestartBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = restarts.cluster();
-        OpenLoop load = new OpenLoop(cluster, restarts.standby)) {
+        OpenLoopLoadGenerator load = new OpenLoopLoadGenerator(cluster, restarts.standby)) {
       load.start(restarts.rate, restarts.warmup);
       System.out.println(
           "| round | node | role | exited after ms | gap ms | while its JVM starts "
@@ -56,7 +56,7 @@ final class RollingRestartBenchmark implements Callable<Integer> {
     return bounds.exitCode();
   }
 
-  private void restart(BenchCluster cluster, OpenLoop load, int round, int node)
+  private void restart(BenchCluster cluster, OpenLoopLoadGenerator load, int round, int node)
       throws IOException {
     restarts.prepare(cluster, load, node);
     boolean leads = cluster.leader() == node;
@@ -67,9 +67,10 @@ final class RollingRestartBenchmark implements Callable<Integer> {
       throw new IOException("a server did not exit after SIGTERM: see " + cluster.nodes.log(node));
     }
     long ended = (System.nanoTime() - begin) / 1_000_000;
-    Wait.seconds(1);
+    Sleeper.seconds(1);
     long gap = load.gaps.getAndReset().toMillis();
-    RestartSupport.StartupGaps back = RestartSupport.restartNode(cluster, load, node);
+    RestartBenchmarkSupport.StartupGaps back =
+        RestartBenchmarkSupport.restartNode(cluster, load, node);
     System.out.printf(
         Locale.ROOT,
         "| %d | %s | %s | %,d | %,d | %,d | %,d |%n",

@@ -38,7 +38,7 @@ final class SerialFsyncDisk extends ForwardingDisk {
         try {
           long began = System.nanoTime();
           file.force();
-          Wait.seconds(Math.max(0, SECONDS - (System.nanoTime() - began) / 1e9));
+          Sleeper.seconds(Math.max(0, SECONDS - (System.nanoTime() - began) / 1e9));
         } finally {
           fsyncLock.unlock();
         }

@@ -42,7 +42,7 @@ final class StallMonitor extends ForwardingDisk {
   private static void detectPauses() {
     while (true) {
       long due = System.nanoTime() + (long) (SLEEP_SECONDS * 1e9);
-      Wait.seconds(SLEEP_SECONDS);
+      Sleeper.seconds(SLEEP_SECONDS);
       reportIfStalled(StallHistory.Kind.STANDSTILL, due);
     }
   }

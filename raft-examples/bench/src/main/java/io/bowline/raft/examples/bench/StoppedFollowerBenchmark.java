@@ -108,12 +108,12 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(GcStats.TRACK_DIRECT);
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
       int maximum = measurePeakRate(cluster);
       int offered = rate > 0 ? rate : maximum / 2;
       System.out.printf(Locale.ROOT, "peak: %,d writes/s; offered: %,d%n", maximum, offered);
-      try (OpenLoop load = new OpenLoop(cluster, false)) {
+      try (OpenLoopLoadGenerator load = new OpenLoopLoadGenerator(cluster, false)) {
         load.start(offered, warmup / 3);
         measure(cluster, load, bounds);
         load.stopAndVerify(bounds);
@@ -126,9 +126,9 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
     System.out.println("warming up");
     ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, 32);
     loop.start(64);
-    Wait.seconds(warmup);
+    Sleeper.seconds(warmup);
     long before = loop.committed.sum();
-    Wait.seconds(PEAK_WINDOW_SECONDS);
+    Sleeper.seconds(PEAK_WINDOW_SECONDS);
     long committed = loop.committed.sum() - before;
     if (!loop.drain(DRAIN_SECONDS)) {
       throw new IOException("calls hang: look at the servers' logs");
@@ -136,7 +136,8 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
     return (int) (committed / PEAK_WINDOW_SECONDS);
   }
 
-  private void measure(BenchCluster cluster, OpenLoop load, TargetChecker bounds)
+  private void measure(
+      BenchCluster cluster, OpenLoopLoadGenerator load, PerformanceTargetChecker bounds)
       throws IOException {
     int leader = cluster.leader();
     int follower = (leader + 1) % cluster.nodes.size();
@@ -168,13 +169,14 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
   }
 
   /** Measures one interval, then runs a full GC whose pause is excluded from the latencies. */
-  private Span span(BenchCluster cluster, OpenLoop load, int leader) throws IOException {
+  private Span span(BenchCluster cluster, OpenLoopLoadGenerator load, int leader)
+      throws IOException {
     load.awaitBacklog();
     load.takeLatencies();
     long begin = System.nanoTime();
     long log = 0;
     while (System.nanoTime() - begin < rowSeconds * 1e9) {
-      Wait.seconds(1);
+      Sleeper.seconds(1);
       log = Math.max(log, SystemStats.bytes(cluster.nodes.data(leader).resolve("log").toFile()));
     }
     Histogram latencies = load.takeLatencies();
@@ -190,7 +192,8 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
         log >> 20);
   }
 
-  private static void checkTargets(Span before, List<Span> during, TargetChecker bounds) {
+  private static void checkTargets(
+      Span before, List<Span> during, PerformanceTargetChecker bounds) {
     bounds.atMost("growth of the heap, MiB", growth(during, Span::heap), MAX_GROWTH_MIB);
     bounds.atMost("growth of direct memory, MiB", growth(during, Span::direct), MAX_GROWTH_MIB);
     bounds.atMost(

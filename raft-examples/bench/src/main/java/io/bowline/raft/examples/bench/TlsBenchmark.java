@@ -49,7 +49,7 @@ final class TlsBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    TargetChecker bounds = new TargetChecker();
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     List<String> rows = new ArrayList<>();
     try (BenchCluster plain = new BenchCluster(directory.resolve("plain"), 3, List.of("-Xmx1g"));
         BenchCluster tls = new BenchCluster(directory.resolve("tls"), 3, List.of("-Xmx1g"), true)) {
@@ -66,7 +66,8 @@ final class TlsBenchmark implements Callable<Integer> {
     return bounds.exitCode();
   }
 
-  private String compare(BenchCluster plain, BenchCluster tls, Cell cell, TargetChecker bounds) {
+  private String compare(
+      BenchCluster plain, BenchCluster tls, Cell cell, PerformanceTargetChecker bounds) {
     List<Window> without = new ArrayList<>();
     List<Window> with = new ArrayList<>();
     for (int window = 0; window < 2 * windows; window++) {
@@ -94,18 +95,18 @@ final class TlsBenchmark implements Callable<Integer> {
 
   private static Window median(List<Window> all) {
     return new Window(
-        TargetChecker.median(all.stream().map(Window::rate).toList()),
-        TargetChecker.median(all.stream().map(Window::p99).toList()));
+        PerformanceTargetChecker.median(all.stream().map(Window::rate).toList()),
+        PerformanceTargetChecker.median(all.stream().map(Window::p99).toList()));
   }
 
   private static Window measure(BenchCluster cluster, Cell cell, double seconds) {
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());
     loop.start(cell.outstanding());
-    Wait.seconds(0.4);
+    Sleeper.seconds(0.4);
     long before = loop.committed.sum();
     long begin = System.nanoTime();
     loop.measure(true);
-    Wait.seconds(seconds);
+    Sleeper.seconds(seconds);
     Window window =
         new Window(
             (loop.committed.sum() - before) * 1e9 / (System.nanoTime() - begin),

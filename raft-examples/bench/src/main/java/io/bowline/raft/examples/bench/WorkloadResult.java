@@ -87,8 +87,8 @@ record WorkloadResult(
         isDiskBound() ? "fdatasync" : "gRPC echo");
   }
 
-  Json json() {
-    return new Json()
+  JsonObjectBuilder json() {
+    return new JsonObjectBuilder()
         .put("kind", "cell")
         .put("operation", cell.op() == Cell.Op.WRITE ? "write" : "read")
         .put("payload_bytes", cell.payloadBytes())

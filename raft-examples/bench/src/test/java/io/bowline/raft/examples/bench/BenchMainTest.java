@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class BenchMainTest {
   @Test
-  void splitsOnlyASingleArgument() {
+  void splitsCommandLineAtWhitespaceOnlyWhenPassedAsOneArgument() {
     assertThat(BenchMain.splitArguments("--jvm", "-Xmx1g -Xms1g"))
         .containsExactly("--jvm", "-Xmx1g -Xms1g");
     assertThat(BenchMain.splitArguments("endurance  --minutes 10"))

@@ -26,13 +26,13 @@ class StallHistoryTest {
                   new Stall(Kind.STANDSTILL, 30_000, 499).line())));
 
   @Test
-  void longOverlappingStallExplainsElection() {
+  void longStallAtTimeOfElectionIsReportedAsItsCause() {
     assertThat(history.between(8_000, 8_500).causes()).containsExactly(Kind.SAFEPOINT);
     assertThat(history.between(16_000, 17_000).causes()).containsExactly(Kind.DISK);
   }
 
   @Test
-  void shortOrDistantStallDoesNotExplainElection() {
+  void shortStallOrStallAtAnotherTimeIsNotReportedAsElectionCause() {
     assertThat(history.between(9_001, 14_999).causes()).isEmpty();
     assertThat(history.between(29_000, 31_000).longest(Kind.STANDSTILL)).isEqualTo(499);
     assertThat(history.between(29_000, 31_000).causes()).isEmpty();

@@ -74,7 +74,7 @@ final class AdminConsole {
       return completedFuture("cancelled this node's pending membership change, if any");
     }
     if (words.size() == 2 && words.get(0).equals("backup")) {
-      return BackupFile.write(admin, Path.of(words.get(1)));
+      return BackupFileWriter.write(admin, Path.of(words.get(1)));
     }
     if (!words.isEmpty() && words.get(0).equals("transfer") && words.size() <= 2) {
       return (words.size() == 1 ? admin.transfer() : admin.transfer(id(words, 1)))

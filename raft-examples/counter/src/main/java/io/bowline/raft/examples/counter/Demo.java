@@ -60,10 +60,10 @@ final class Demo implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    Words words =
+    WordCorpus words =
         files.isEmpty()
-            ? Words.read(Words.projectFiles(), MAX_BYTES)
-            : Words.read(files, Long.MAX_VALUE);
+            ? WordCorpus.read(WordCorpus.projectFiles(), MAX_BYTES)
+            : WordCorpus.read(files, Long.MAX_VALUE);
     if (!prepareDirectory(directory)) {
       System.err.println(
           "--directory "
@@ -77,8 +77,8 @@ final class Demo implements Callable<Integer> {
           words.words().size(), words.files(), directory);
       cluster.startAll(); // the last two nodes stay idle until they are added
       cluster.awaitLeader(TIMEOUT);
-      try (WordLoad load =
-          new WordLoad(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
+      try (WordCountWorkload load =
+          new WordCountWorkload(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
         return run(cluster, words, load);
       }
     }
@@ -127,7 +127,7 @@ final class Demo implements Callable<Integer> {
     return LocalCluster.java(FAST_START_FLAGS, CounterMain.class.getName(), arguments);
   }
 
-  private int run(LocalCluster cluster, Words words, WordLoad load) throws Exception {
+  private int run(LocalCluster cluster, WordCorpus words, WordCountWorkload load) throws Exception {
     int killed;
     long killedNanos;
     List<String> changes = new ArrayList<>();
@@ -195,7 +195,7 @@ final class Demo implements Callable<Integer> {
         .build();
   }
 
-  private static void showProgressUntil(WordLoad load, int until, ProgressBar bar) {
+  private static void showProgressUntil(WordCountWorkload load, int until, ProgressBar bar) {
     while (load.completed() < until) {
       bar.stepTo(load.completed());
       LockSupport.parkNanos(POLL_NANOS);
@@ -238,7 +238,8 @@ final class Demo implements Callable<Integer> {
     }
   }
 
-  private static void print(WordLoad load, long killedNanos, String killed, Report nodeReport) {
+  private static void print(
+      WordCountWorkload load, long killedNanos, String killed, Report nodeReport) {
     print("acknowledged", "%,d", load.acknowledged());
     print("retried", "%,d", load.retried());
     print("fail-over gap", "%d ms, after kill -9 of %s", ms(load.gapAfter(killedNanos)), killed);
@@ -266,7 +267,8 @@ final class Demo implements Callable<Integer> {
     return duration.toMillis();
   }
 
-  private static int verifyCounts(Words words, Map<String, Long> counted, WordLoad load) {
+  private static int verifyCounts(
+      WordCorpus words, Map<String, Long> counted, WordCountWorkload load) {
     Map<String, Long> expected = words.counts();
     StringBuilder top = new StringBuilder();
     counted.entrySet().stream()

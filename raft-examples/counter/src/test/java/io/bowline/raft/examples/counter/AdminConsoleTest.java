@@ -89,7 +89,7 @@ class AdminConsoleTest {
   }
 
   @Test
-  void setPreservesOtherSettingsAndCancelAbortsPendingChange() {
+  void setCommandKeepsOtherSettingsAndCancelCommandAbortsMembershipChange() {
     assertThat(type("set sessions 77")).startsWith("done");
     assertThat(type("set session-seconds 5")).startsWith("done");
     CompletableFuture<String> pendingAdd = console.execute("add n2 " + second.address());

@@ -86,13 +86,13 @@ class PropertiesDetectBugsTest {
   }
 
   @Test
-  void detectsDuplicateReply() {
+  void detectsTwoIncrementsThatReturnTheSameValue() {
     assertDetected(
         Bug.DUPLICATE_REPLY, (run, f) -> machines(run).repliesIncreaseDespiteClockFaults(f, SEED));
   }
 
   @Test
-  void recoveryCheckFailsWhenDiskFaultOutlastsRun() {
+  void serviceRecoveryPropertyFailsWhenDiskFaultEndsAfterTheSimulation() {
     FaultSchedule endless = FaultSchedule.parse("1s for 3600s DiskFull node=n1");
     CounterRun run = new CounterRun(Counters::new);
 
@@ -101,7 +101,7 @@ class PropertiesDetectBugsTest {
   }
 
   @Test
-  void modelDetectsWrongTotal() {
+  void sequentialModelDetectsReplyWithWrongCounterTotal() {
     List<Command> increments = Collections.nCopies(100, new Command("visits", 1));
 
     for (Bug bug : List.of(Bug.LOST_INCREMENT, Bug.DUPLICATE_INCREMENT, Bug.DUPLICATE_REPLY)) {

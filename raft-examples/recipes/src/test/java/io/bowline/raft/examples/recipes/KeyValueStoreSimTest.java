@@ -55,7 +55,7 @@ class KeyValueStoreSimTest {
   }
 
   @Test
-  void detectsCompareAndSetThatTreatsZeroAsWildcard() {
+  void detectsBuggyCompareAndSetThatLetsRevisionZeroMatchAnyRevision() {
     class Broken extends KeyValueStore {
       @Override
       String compareAndSet(String key, long expected, String text) {

@@ -56,7 +56,7 @@ class LocksSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
-  void tokensNeverDecreaseAndHaveOneOwner(SimCluster cluster) {
+  void fencingTokensNeverDecreaseAndEachIsGivenToOneOwner(SimCluster cluster) {
     cluster.run(service(Locks::new));
   }
 

@@ -55,12 +55,12 @@ class MessageQueueSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
-  void retainsMessageUntilAllGroupsCommit(SimCluster cluster) {
+  void retainsMessageUntilEveryConsumerGroupHasCommittedItsOffset(SimCluster cluster) {
     cluster.run(service(MessageQueue::new));
   }
 
   @Test
-  void detectsMessageDeletedAtFirstCommit() {
+  void detectsBuggyQueueThatDeletesMessageOnceOneConsumerGroupCommits() {
     class Broken extends MessageQueue {
       @Override
       boolean isCommittedByAllGroups(int partition, long offset) {

@@ -30,12 +30,12 @@ class SchedulerSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
-  void attemptsAreAssignedOnceAndJobsCompleteOnce(SimCluster cluster) {
+  void eachJobAttemptGoesToOneWorkerAndNoJobCompletesTwice(SimCluster cluster) {
     cluster.run(service(Scheduler::new));
   }
 
   @Test
-  void detectsUncountedAssignment() {
+  void detectsBuggySchedulerThatReusesAttemptNumbers() {
     class Broken extends Scheduler {
       @Override
       String take(long millis, long nowMillis) {

@@ -80,7 +80,7 @@ final class HttpApi implements AutoCloseable {
     return switch (method + " " + path[1]) {
       case "GET keys" -> shards.get(name);
       case "POST keys" -> String.valueOf(writers.get().add(name, Long.parseLong(body.strip())));
-      case "GET map" -> Json.GSON.toJson(shards.refreshMap());
+      case "GET map" -> JsonCodecs.GSON.toJson(shards.refreshMap());
       case "GET metrics" -> server.metrics.scrape().strip();
       case "POST slots" -> new SlotMover(shards).rebalance() + " moved";
       default -> {

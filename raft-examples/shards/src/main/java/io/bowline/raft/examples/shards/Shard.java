@@ -14,62 +14,67 @@ import java.util.stream.Stream;
  * at a time: the source commits a freeze before the target commits ownership. Every step of a move
  * carries an epoch, so duplicate and late steps are harmless.
  */
-final class Shard implements StateMachine<Request, Reply>, Snapshottable {
-  private final Slot[] slots = new Slot[Request.SLOTS];
+final class Shard implements StateMachine<ShardRequest, ShardReply>, Snapshottable {
+  private final HashSlot[] slots = new HashSlot[ShardRequest.SLOTS];
 
   Shard() {
-    Arrays.setAll(slots, number -> new Slot(0, Slot.State.GONE));
+    Arrays.setAll(slots, number -> new HashSlot(0, HashSlot.State.GONE));
   }
 
   @Override
-  public void apply(CommittedBatch<Request, Reply> batch) {
+  public void apply(CommittedBatch<ShardRequest, ShardReply> batch) {
     while (batch.next()) {
       batch.reply(apply(batch.command()));
     }
   }
 
-  Reply apply(Request request) {
-    Slot slot = slots[request.slot()];
+  ShardReply apply(ShardRequest request) {
+    HashSlot slot = slots[request.slot()];
     return switch (request.op()) {
       case GET, EXPORT -> query(request);
       case PUT, ADD, REMOVE ->
-          slot.state == Slot.State.SERVED && !request.key().isEmpty()
-              ? Reply.of(slot.write(request))
-              : Reply.ELSEWHERE;
+          slot.state == HashSlot.State.SERVED && !request.key().isEmpty()
+              ? ShardReply.of(slot.write(request))
+              : ShardReply.ELSEWHERE;
       case FREEZE, IMPORT, OWN, DROP -> {
         slots[request.slot()] = step(slot, request);
-        yield Reply.of("");
+        yield ShardReply.of("");
       }
     };
   }
 
-  private static Slot step(Slot slot, Request request) {
+  private static HashSlot step(HashSlot slot, ShardRequest request) {
     long epoch = request.number();
-    Slot next = slot;
-    if (request.op() == Request.Op.FREEZE && epoch > slot.epoch) {
-      next = slot.withState(epoch, Slot.State.FROZEN);
-    } else if (request.op() == Request.Op.DROP
+    HashSlot next = slot;
+    if (request.op() == ShardRequest.Op.FREEZE && epoch > slot.epoch) {
+      next = slot.withState(epoch, HashSlot.State.FROZEN);
+    } else if (request.op() == ShardRequest.Op.DROP
         && epoch == slot.epoch
-        && slot.state == Slot.State.FROZEN) {
-      next = new Slot(epoch, Slot.State.GONE);
-    } else if (request.op() == Request.Op.IMPORT || request.op() == Request.Op.OWN) {
-      next = epoch > slot.epoch ? new Slot(epoch, Slot.State.ARRIVING) : slot;
-      if (next.epoch == epoch && next.state == Slot.State.ARRIVING) {
+        && slot.state == HashSlot.State.FROZEN) {
+      next = new HashSlot(epoch, HashSlot.State.GONE);
+    } else if (request.op() == ShardRequest.Op.IMPORT || request.op() == ShardRequest.Op.OWN) {
+      next = epoch > slot.epoch ? new HashSlot(epoch, HashSlot.State.ARRIVING) : slot;
+      if (next.epoch == epoch && next.state == HashSlot.State.ARRIVING) {
         next.add(request.page());
-        next = request.op() == Request.Op.OWN ? next.withState(epoch, Slot.State.SERVED) : next;
+        next =
+            request.op() == ShardRequest.Op.OWN
+                ? next.withState(epoch, HashSlot.State.SERVED)
+                : next;
       }
     }
     return next;
   }
 
   @Override
-  public Reply query(Request request) {
-    Slot slot = slots[request.slot()];
-    if (request.op() == Request.Op.EXPORT) {
-      boolean isFrozen = slot.state == Slot.State.FROZEN && slot.epoch == request.number();
-      return isFrozen ? new Reply(true, "", slot.page(request.key())) : Reply.ELSEWHERE;
+  public ShardReply query(ShardRequest request) {
+    HashSlot slot = slots[request.slot()];
+    if (request.op() == ShardRequest.Op.EXPORT) {
+      boolean isFrozen = slot.state == HashSlot.State.FROZEN && slot.epoch == request.number();
+      return isFrozen ? new ShardReply(true, "", slot.page(request.key())) : ShardReply.ELSEWHERE;
     }
-    return slot.state == Slot.State.SERVED ? Reply.of(slot.get(request.key())) : Reply.ELSEWHERE;
+    return slot.state == HashSlot.State.SERVED
+        ? ShardReply.of(slot.get(request.key()))
+        : ShardReply.ELSEWHERE;
   }
 
   /**
@@ -77,12 +82,12 @@ final class Shard implements StateMachine<Request, Reply>, Snapshottable {
    */
   @Override
   public StateSnapshot snapshot() {
-    return Json.snapshot(Stream.of(slots).map(Slot::image).toList());
+    return JsonCodecs.snapshot(Stream.of(slots).map(HashSlot::image).toList());
   }
 
   @Override
   public void restore(InputStream state) throws IOException {
-    Slot.Image[] images = Json.read(state, Slot.Image[].class);
-    Arrays.setAll(slots, number -> Slot.of(images[number]));
+    HashSlot.Image[] images = JsonCodecs.read(state, HashSlot.Image[].class);
+    Arrays.setAll(slots, number -> HashSlot.of(images[number]));
   }
 }

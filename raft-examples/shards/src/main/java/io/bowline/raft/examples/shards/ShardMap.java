@@ -18,10 +18,10 @@ import java.util.TreeMap;
  */
 record ShardMap(
     Map<String, String> hosts, Map<String, List<String>> shards, List<Assignment> slots) {
-  static final Codec<ShardMap> CODEC = Json.codec(ShardMap.class);
+  static final Codec<ShardMap> CODEC = JsonCodecs.codec(ShardMap.class);
   static final ShardMap EMPTY =
       new ShardMap(
-          Map.of(), Map.of(), Collections.nCopies(Request.SLOTS, new Assignment("", 0, "")));
+          Map.of(), Map.of(), Collections.nCopies(ShardRequest.SLOTS, new Assignment("", 0, "")));
 
   /**
    * A slot's owner ({@code shard}, empty if unassigned) and move target ({@code next}, empty unless

@@ -33,13 +33,13 @@ final class ShardMapStateMachine
    * values} holds a host's address or a shard's hosts.
    */
   record Change(Kind kind, String name, List<String> values, int slot, long epoch) {
-    static final Codec<Change> CODEC = Json.codec(Change.class);
+    static final Codec<Change> CODEC = JsonCodecs.codec(Change.class);
     static final Change LOOK = new Change(Kind.LOOK, "", List.of(), 0, 0);
 
     Change {
       Stream.of(kind, name).forEach(Objects::requireNonNull);
       values = List.copyOf(values);
-      Objects.checkIndex(slot, Request.SLOTS);
+      Objects.checkIndex(slot, ShardRequest.SLOTS);
     }
   }
 
@@ -86,11 +86,11 @@ final class ShardMapStateMachine
 
   @Override
   public StateSnapshot snapshot() {
-    return Json.snapshot(map);
+    return JsonCodecs.snapshot(map);
   }
 
   @Override
   public void restore(InputStream state) throws IOException {
-    map = Json.read(state, ShardMap.class);
+    map = JsonCodecs.read(state, ShardMap.class);
   }
 }

@@ -69,7 +69,7 @@ final class ShardServer implements AutoCloseable {
             ? host.group(group, new ShardMapStateMachine())
                 .commands(ShardMapStateMachine.Change.CODEC)
                 .replies(ShardMap.CODEC)
-            : host.group(group, new Shard()).commands(Request.CODEC).replies(Reply.CODEC);
+            : host.group(group, new Shard()).commands(ShardRequest.CODEC).replies(ShardReply.CODEC);
     return builder.snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES));
   }
 

@@ -23,7 +23,8 @@ public final class Shards implements AutoCloseable {
 
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final RaftClient<ShardMapStateMachine.Change, ShardMap> mapClient;
-  private final Map<String, RaftClient<Request, Reply>> clients = new ConcurrentHashMap<>();
+  private final Map<String, RaftClient<ShardRequest, ShardReply>> clients =
+      new ConcurrentHashMap<>();
   private volatile ShardMap map = ShardMap.EMPTY;
 
   /** Creates a client from the addresses of one or more hosts. */
@@ -53,21 +54,21 @@ public final class Shards implements AutoCloseable {
      * Sets a key's value. As with every write, the outcome is unknown after an {@link IOException}.
      */
     public void put(String key, String value) throws IOException, InterruptedException {
-      call(next(key, Request.Op.PUT, value));
+      call(next(key, ShardRequest.Op.PUT, value));
     }
 
     /** Adds to a key's value and returns the sum. A missing or non-numeric value counts as 0. */
     public long add(String key, long delta) throws IOException, InterruptedException {
-      return Long.parseLong(call(next(key, Request.Op.ADD, String.valueOf(delta))));
+      return Long.parseLong(call(next(key, ShardRequest.Op.ADD, String.valueOf(delta))));
     }
 
     /** Removes a key, which then reads as the empty string. */
     public void remove(String key) throws IOException, InterruptedException {
-      call(next(key, Request.Op.REMOVE, ""));
+      call(next(key, ShardRequest.Op.REMOVE, ""));
     }
 
-    Request next(String key, Request.Op op, String value) {
-      return Request.on(key, op, value, name, ++writes);
+    ShardRequest next(String key, ShardRequest.Op op, String value) {
+      return ShardRequest.on(key, op, value, name, ++writes);
     }
   }
 
@@ -78,20 +79,20 @@ public final class Shards implements AutoCloseable {
 
   /** Returns a key's value by a linearizable read, or the empty string if it is absent. */
   public String get(String key) throws IOException, InterruptedException {
-    return call(Request.on(key, Request.Op.GET, "", "", 0));
+    return call(ShardRequest.on(key, ShardRequest.Op.GET, "", "", 0));
   }
 
   /**
    * Retries until the slot's owner replies. Retries are safe because the slot deduplicates writes
    * by caller and sequence number.
    */
-  String call(Request request) throws IOException, InterruptedException {
+  String call(ShardRequest request) throws IOException, InterruptedException {
     if (request.key().isEmpty()) {
       throw new IllegalArgumentException("the key must not be empty");
     }
     for (long end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() - end < 0; ) {
       String shard = shardOf(request.key());
-      Outcome.Committed<Reply> done = attempt(shard, request);
+      Outcome.Committed<ShardReply> done = attempt(shard, request);
       if (done != null && done.reply().isHere()) {
         return done.reply().value();
       } else if (refreshMap().slots().get(request.slot()).shard().equals(shard)) {
@@ -109,20 +110,21 @@ public final class Shards implements AutoCloseable {
   }
 
   /** Sends a step of a slot move directly to the given shard. */
-  Reply step(String shard, Request request) throws IOException, InterruptedException {
+  ShardReply step(String shard, ShardRequest request) throws IOException, InterruptedException {
     return callWithRetries(shard, request).reply();
   }
 
   FoundingId bootstrapId(String shard) throws IOException, InterruptedException {
-    return callWithRetries(shard, Request.on("any", Request.Op.GET, "", "", 0)).founding();
+    return callWithRetries(shard, ShardRequest.on("any", ShardRequest.Op.GET, "", "", 0))
+        .founding();
   }
 
-  private Outcome.Committed<Reply> callWithRetries(String shard, Request request)
+  private Outcome.Committed<ShardReply> callWithRetries(String shard, ShardRequest request)
       throws IOException, InterruptedException {
     for (long end = System.nanoTime() + TIMEOUT.toNanos();
         System.nanoTime() - end < 0;
         refreshMap()) {
-      Outcome.Committed<Reply> done = attempt(shard, request);
+      Outcome.Committed<ShardReply> done = attempt(shard, request);
       if (done != null) {
         return done;
       }
@@ -134,27 +136,27 @@ public final class Shards implements AutoCloseable {
    * Sends a request once. On failure, returns null and discards the client, so that the next
    * attempt uses current addresses.
    */
-  private Outcome.@Nullable Committed<Reply> attempt(String shard, Request request)
+  private Outcome.@Nullable Committed<ShardReply> attempt(String shard, ShardRequest request)
       throws InterruptedException {
     List<String> addresses = map.addressesOf(shard);
     if (addresses.isEmpty()) {
       return null;
     }
-    RaftClient<Request, Reply> client =
+    RaftClient<ShardRequest, ShardReply> client =
         clients.computeIfAbsent(
             shard,
             id ->
                 RaftClient.builder()
                     .group(GroupId.of(id))
-                    .commands(Request.CODEC)
-                    .replies(Reply.CODEC)
+                    .commands(ShardRequest.CODEC)
+                    .replies(ShardReply.CODEC)
                     .addresses(addresses)
                     .transport(transport)
                     .timeout(Duration.ofSeconds(3))
                     .open());
-    boolean reads = request.op() == Request.Op.GET || request.op() == Request.Op.EXPORT;
+    boolean reads = request.op() == ShardRequest.Op.GET || request.op() == ShardRequest.Op.EXPORT;
     if ((reads ? client.queryAndWait(request) : client.submitAndWait(request))
-        instanceof Outcome.Committed<Reply> done) {
+        instanceof Outcome.Committed<ShardReply> done) {
       return done;
     }
     if (clients.remove(shard, client)) {
@@ -165,7 +167,7 @@ public final class Shards implements AutoCloseable {
 
   /** Returns the key's shard according to the cached map. */
   String shardOf(String key) {
-    return map.slots().get(Request.slotOf(key)).shard();
+    return map.slots().get(ShardRequest.slotOf(key)).shard();
   }
 
   ShardMap refreshMap() throws IOException, InterruptedException {

@@ -32,11 +32,11 @@ record SlotMover(Shards shards) {
   private void completeMove(int slot, ShardMap.Assignment move)
       throws IOException, InterruptedException {
     if (!move.shard().isEmpty()) {
-      step(move.shard(), Request.Op.FREEZE, slot, move, Request.Page.NONE);
+      step(move.shard(), ShardRequest.Op.FREEZE, slot, move, ShardRequest.Page.NONE);
       copy(slot, move);
-      step(move.shard(), Request.Op.DROP, slot, move, Request.Page.NONE);
+      step(move.shard(), ShardRequest.Op.DROP, slot, move, ShardRequest.Page.NONE);
     } else {
-      step(move.next(), Request.Op.OWN, slot, move, Request.Page.NONE);
+      step(move.next(), ShardRequest.Op.OWN, slot, move, ShardRequest.Page.NONE);
     }
     shards.change(ShardMapStateMachine.Kind.END, "", List.of(), slot, move.epoch());
   }
@@ -47,25 +47,26 @@ record SlotMover(Shards shards) {
    */
   private void copy(int slot, ShardMap.Assignment move) throws IOException, InterruptedException {
     for (String after = ""; ; ) {
-      Reply exported =
+      ShardReply exported =
           shards.step(
               move.shard(),
-              Request.step(Request.Op.EXPORT, slot, move.epoch(), after, Request.Page.NONE));
+              ShardRequest.step(
+                  ShardRequest.Op.EXPORT, slot, move.epoch(), after, ShardRequest.Page.NONE));
       if (!exported.isHere()) {
         return;
       } else if (exported.page().entries().isEmpty()) {
-        step(move.next(), Request.Op.OWN, slot, move, exported.page());
+        step(move.next(), ShardRequest.Op.OWN, slot, move, exported.page());
         return;
       }
-      step(move.next(), Request.Op.IMPORT, slot, move, exported.page());
+      step(move.next(), ShardRequest.Op.IMPORT, slot, move, exported.page());
       after = Collections.max(exported.page().entries().keySet());
     }
   }
 
   private void step(
-      String shard, Request.Op op, int slot, ShardMap.Assignment move, Request.Page page)
+      String shard, ShardRequest.Op op, int slot, ShardMap.Assignment move, ShardRequest.Page page)
       throws IOException, InterruptedException {
-    shards.step(shard, Request.step(op, slot, move.epoch(), "", page));
+    shards.step(shard, ShardRequest.step(op, slot, move.epoch(), "", page));
   }
 
   /**

@@ -120,7 +120,7 @@ class ScaleOutTest {
   }
 
   @Test
-  void slotsMoveAndHostsAreAddedUnderLoad() throws Exception {
+  void hostsCanBeAddedAndHashSlotsMovedWhileClientsWrite() throws Exception {
     Shards shards = bootstrap();
     for (String shard : List.of("a", "b", "c")) {
       assertThat(sendHttp("PUT", "/shards/" + shard, "n1 n2 n3")).isEqualTo("200 done");
@@ -135,7 +135,7 @@ class ScaleOutTest {
 
     scaleOut();
     for (String key : KEYS) {
-      operate("PUT", "/slots/" + Request.slotOf(key), "d");
+      operate("PUT", "/slots/" + ShardRequest.slotOf(key), "d");
     }
     operate("POST", "/shards/d", "n3 n1");
     stopped = true;
@@ -172,7 +172,7 @@ class ScaleOutTest {
 
   /** Runs one client. It repeats each write before the next, as if the reply had been lost. */
   private int call(Shards shards, int caller) throws IOException, InterruptedException {
-    record Last(Request request, String reply, String shard) {}
+    record Last(ShardRequest request, String reply, String shard) {}
     Map<String, Shards.Writer> writers = new TreeMap<>();
     Map<String, Last> last = new TreeMap<>();
     for (Random random = new Random(caller); !stopped; calls.incrementAndGet()) {
@@ -188,8 +188,8 @@ class ScaleOutTest {
         assertThat(shards.call(before.request())).isEqualTo(before.reply());
         retriesAfterMove.addAndGet(before.shard().equals(shards.shardOf(key)) ? 0 : 1);
       }
-      Request request =
-          writers.computeIfAbsent(key, any -> shards.writer()).next(key, Request.Op.ADD, "1");
+      ShardRequest request =
+          writers.computeIfAbsent(key, any -> shards.writer()).next(key, ShardRequest.Op.ADD, "1");
       HistoryRecorder<Call, String>.Asked asked = history.invoked(caller, Call.on(key, "add", "1"));
       String reply = shards.call(request);
       asked.returned(reply);
@@ -202,7 +202,7 @@ class ScaleOutTest {
   @Test
   void emptyShardCanBeDestroyedAndItsIdReused() throws Exception {
     bootstrap();
-    String slot = "/slots/" + Request.slotOf("colour");
+    String slot = "/slots/" + ShardRequest.slotOf("colour");
     for (List<String> step :
         List.of(
             List.of("/shards/a", "n1 n2 n3"),

@@ -11,68 +11,74 @@ import org.junit.jupiter.api.Test;
 /** Tests slot moves, including duplicate and late steps. */
 class ShardTest {
   private static final String KEY = "k";
-  private static final int SLOT = Request.slotOf(KEY);
+  private static final int SLOT = ShardRequest.slotOf(KEY);
 
   private final Shard from = new Shard();
   private final Shard to = new Shard();
 
-  private static Reply step(
-      Shard shard, Request.Op op, long epoch, String after, Request.Page page) {
-    return shard.apply(Request.step(op, SLOT, epoch, after, page));
+  private static ShardReply step(
+      Shard shard, ShardRequest.Op op, long epoch, String after, ShardRequest.Page page) {
+    return shard.apply(ShardRequest.step(op, SLOT, epoch, after, page));
   }
 
-  private static Reply add(Shard shard, long number) {
-    return shard.apply(Request.on(KEY, Request.Op.ADD, "5", "caller", number));
+  private static ShardReply add(Shard shard, long number) {
+    return shard.apply(ShardRequest.on(KEY, ShardRequest.Op.ADD, "5", "caller", number));
   }
 
   /** Moves the slot and returns the exported page of entries. */
-  private static Request.Page move(Shard source, Shard target, long epoch) {
-    step(source, Request.Op.FREEZE, epoch, "", Request.Page.NONE);
-    Request.Page page = step(source, Request.Op.EXPORT, epoch, "", Request.Page.NONE).page();
-    step(target, Request.Op.IMPORT, epoch, "", page);
+  private static ShardRequest.Page move(Shard source, Shard target, long epoch) {
+    step(source, ShardRequest.Op.FREEZE, epoch, "", ShardRequest.Page.NONE);
+    ShardRequest.Page page =
+        step(source, ShardRequest.Op.EXPORT, epoch, "", ShardRequest.Page.NONE).page();
+    step(target, ShardRequest.Op.IMPORT, epoch, "", page);
     assertThat(List.of(add(source, 9), add(target, 9)))
         .as("neither shard serves the slot during the move")
-        .containsOnly(Reply.ELSEWHERE);
+        .containsOnly(ShardReply.ELSEWHERE);
     step(
         target,
-        Request.Op.OWN,
+        ShardRequest.Op.OWN,
         epoch,
         "",
-        step(source, Request.Op.EXPORT, epoch, KEY, Request.Page.NONE).page());
-    step(source, Request.Op.DROP, epoch, "", Request.Page.NONE);
+        step(source, ShardRequest.Op.EXPORT, epoch, KEY, ShardRequest.Page.NONE).page());
+    step(source, ShardRequest.Op.DROP, epoch, "", ShardRequest.Page.NONE);
     return page;
   }
 
   @BeforeEach
   void write() {
-    step(from, Request.Op.OWN, 1, "", Request.Page.NONE);
+    step(from, ShardRequest.Op.OWN, 1, "", ShardRequest.Page.NONE);
     add(from, 1);
   }
 
   @Test
-  void retryAfterMoveGetsCachedReply() {
+  void writeRetriedAfterItsHashSlotMovedGetsTheOriginalReply() {
     move(from, to, 2);
 
     assertThat(List.of(add(to, 1).value(), add(to, 2).value())).containsExactly("5", "10");
   }
 
   @Test
-  void lateMoveStepsAreIgnored() {
-    Request.Page old = move(from, to, 2);
+  void delayedCommandsOfAnEarlierHashSlotMoveAreIgnored() {
+    ShardRequest.Page old = move(from, to, 2);
     add(to, 2);
-    step(to, Request.Op.IMPORT, 2, "", old);
+    step(to, ShardRequest.Op.IMPORT, 2, "", old);
     move(to, from, 3);
-    for (Request.Op op :
-        List.of(Request.Op.FREEZE, Request.Op.DROP, Request.Op.IMPORT, Request.Op.OWN)) {
+    for (ShardRequest.Op op :
+        List.of(
+            ShardRequest.Op.FREEZE,
+            ShardRequest.Op.DROP,
+            ShardRequest.Op.IMPORT,
+            ShardRequest.Op.OWN)) {
       step(from, op, 2, "", old);
       step(to, op, 2, "", old);
     }
 
-    assertThat(List.of(add(from, 3), add(to, 3))).containsExactly(Reply.of("15"), Reply.ELSEWHERE);
+    assertThat(List.of(add(from, 3), add(to, 3)))
+        .containsExactly(ShardReply.of("15"), ShardReply.ELSEWHERE);
   }
 
   @Test
-  void aSnapshotHoldsKeysAndReplies() throws Exception {
+  void snapshotPreservesKeysAndCachedReplies() throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     from.snapshot().writeTo(bytes);
     to.restore(new ByteArrayInputStream(bytes.toByteArray()));

@@ -139,7 +139,7 @@ class VisitsServiceTest {
   }
 
   @Test
-  void serviceIsShortAndMatchesDocumentation() throws IOException {
+  void exampleSourceHasAtMost80LinesAndMatchesTheListingInTheManual() throws IOException {
     Path sources = Path.of("src/main/java/io/bowline/raft/examples/visits");
     String service = Files.readString(sources.resolve("BootService.java"));
 

@@ -15,7 +15,7 @@ class ToolsMainTest {
   }
 
   @Test
-  void splitsSingleArgumentOutsideQuotes() {
+  void commandLinePassedAsOneArgumentIsSplitAtUnquotedWhitespace() {
     assertThat(ToolsMain.splitArguments(new String[] {"simulate --seeds  1..2"}))
         .containsExactly("simulate", "--seeds", "1..2");
     assertThat(

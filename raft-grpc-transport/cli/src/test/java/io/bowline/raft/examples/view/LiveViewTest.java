@@ -72,7 +72,7 @@ class LiveViewTest {
   }
 
   @Test
-  void rejectsOtherMethodsPathsAndHostHeaders() throws IOException {
+  void rejectsNonGetRequestsUnknownPathsAndNonLoopbackHostHeaders() throws IOException {
     assertThat(status("GET /state.json", "localhost:1")).isEqualTo("200");
     assertThat(status("POST /state.json", "localhost")).isEqualTo("405");
     assertThat(status("GET /LiveView.class", "localhost")).isEqualTo("404");

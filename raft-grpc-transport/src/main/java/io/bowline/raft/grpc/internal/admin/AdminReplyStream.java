@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.admin;
 
 import com.google.protobuf.ByteString;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
@@ -117,7 +117,7 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   @Override
   public void onFailure(Throwable why) {
     ended.complete(null);
-    call.close(Status.INTERNAL.withDescription(InputBounds.sanitize(why)), new Metadata());
+    call.close(Status.INTERNAL.withDescription(NetworkInputChecks.sanitize(why)), new Metadata());
   }
 
   @Override

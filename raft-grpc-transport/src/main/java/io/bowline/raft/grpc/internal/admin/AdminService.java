@@ -6,7 +6,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.grpc.Caller;
 import io.bowline.raft.grpc.internal.limit.AcceptedStream;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
 import io.bowline.raft.grpc.internal.peer.TransportContext;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
@@ -79,7 +79,7 @@ public final class AdminService {
   private void onRequest(
       TransportContext context, AcceptedStream inbound, AdminReplyStream stream, byte[] bytes) {
     try {
-      InputBounds.atMost("request bytes", bytes.length, MAX_REQUEST_BYTES);
+      NetworkInputChecks.atMost("request bytes", bytes.length, MAX_REQUEST_BYTES);
       AdminRequest request = AdminRequest.parseFrom(bytes);
       RaftHost served = host;
       if (!inbound.onHello()) {
@@ -95,7 +95,7 @@ public final class AdminService {
         thread.after(0, new AdminCall(context, served, inbound.caller, request, stream)::begin);
       }
     } catch (IOException e) {
-      stream.abort(Status.INVALID_ARGUMENT, InputBounds.sanitize(e));
+      stream.abort(Status.INVALID_ARGUMENT, NetworkInputChecks.sanitize(e));
     }
   }
 
@@ -153,14 +153,15 @@ public final class AdminService {
           execute(groups.values().iterator().next().admin());
         }
       } catch (IllegalArgumentException e) {
-        stream.finish(AdminCodec.refused("INVALID", InputBounds.sanitize(e)));
+        stream.finish(AdminCodec.refused("INVALID", NetworkInputChecks.sanitize(e)));
       } catch (RuntimeException e) {
-        stream.abort(Status.INTERNAL, InputBounds.sanitize(e));
+        stream.abort(Status.INTERNAL, NetworkInputChecks.sanitize(e));
       }
     }
 
     private void logRequest(@Nullable GroupId group) {
-      String summary = InputBounds.sanitize(request.toString().strip().replaceAll("\\s+", " "));
+      String summary =
+          NetworkInputChecks.sanitize(request.toString().strip().replaceAll("\\s+", " "));
       LOG.withContext(served.node(), group)
           .info(
               "admin request: " + summary,

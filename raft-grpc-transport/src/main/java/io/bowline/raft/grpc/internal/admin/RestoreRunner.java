@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.admin;
 
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.grpc.Restorer;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.model.ClusterId;
@@ -72,7 +72,7 @@ public final class RestoreRunner {
               + "' was restored with this node as its only member: start the other nodes "
               + "with join, then add them");
     } catch (Exception | Error e) {
-      return AdminCodec.refused("NOT_RESTORED", InputBounds.sanitize(e));
+      return AdminCodec.refused("NOT_RESTORED", NetworkInputChecks.sanitize(e));
     } finally {
       running.set(false);
     }

@@ -5,7 +5,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.ServiceStatus;
 import io.bowline.raft.SnapshotStatus;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.RefusedView;
@@ -87,7 +87,7 @@ final class StatusCodec {
           RefusedView.newBuilder()
               .setReason(sum.reason())
               .setCount(sum.count())
-              .setLast(InputBounds.sanitize(sum.last().toString())));
+              .setLast(NetworkInputChecks.sanitize(sum.last().toString())));
     }
     for (RecordComponent setting : RaftConfig.class.getRecordComponents()) {
       try {

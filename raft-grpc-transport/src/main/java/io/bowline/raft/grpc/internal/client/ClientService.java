@@ -3,11 +3,11 @@ package io.bowline.raft.grpc.internal.client;
 import com.google.common.hash.Hashing;
 import io.bowline.raft.grpc.Caller;
 import io.bowline.raft.grpc.internal.limit.AcceptedStream;
-import io.bowline.raft.grpc.internal.limit.ConnectionAccount;
-import io.bowline.raft.grpc.internal.limit.ResourcePool;
+import io.bowline.raft.grpc.internal.limit.ConnectionMemoryAccount;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.peer.TransportContext;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
@@ -54,7 +54,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   private final Greetings greetings;
   private final AcceptedStream inbound;
   private final RequestFlowControl flowControl;
-  private final ConnectionAccount.UnsentBytes unsent;
+  private final ConnectionMemoryAccount.UnsentBytes unsent;
   private boolean helloReceived;
   private volatile int maxReplyBytes;
 
@@ -118,7 +118,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
         flowControl.onMessage(received, bytes.length);
       }
     } catch (IOException e) {
-      String reason = InputBounds.sanitize(e);
+      String reason = NetworkInputChecks.sanitize(e);
       warn("invalid message from a client", reason);
       end(Status.INVALID_ARGUMENT, reason);
     } catch (RuntimeException | Error e) {
@@ -170,7 +170,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   /** Closes this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public void onFailure(Throwable why) {
-    String reason = InputBounds.sanitize(why.toString());
+    String reason = NetworkInputChecks.sanitize(why.toString());
     warn("a client's stream failed", reason);
     if (!sendBuffer.abandon(() -> close(Status.INTERNAL, reason))) {
       close(Status.INTERNAL, reason);
@@ -230,7 +230,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
       return new Refusal.Overloaded(
           "unread bytes of this client", context.limits.clientReplyBytes(), queued);
     }
-    ResourcePool pool = context.admission.clients;
+    ConnectionResourcePool pool = context.admission.clients;
     return inbound.connection.account().exceedsUnsentShare()
         ? new Refusal.Overloaded(
             "unread bytes of all clients", pool.maxUnsentBytes(), pool.unsentBytes())

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
@@ -272,7 +272,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   /** Cancels this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public void onFailure(Throwable why) {
-    call.cancel("requests could not be sent: " + InputBounds.sanitize(why.toString()), why);
+    call.cancel("requests could not be sent: " + NetworkInputChecks.sanitize(why.toString()), why);
   }
 
   @Override

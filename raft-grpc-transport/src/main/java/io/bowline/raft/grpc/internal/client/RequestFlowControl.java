@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.limit.AcceptedStream;
 import io.bowline.raft.grpc.internal.limit.AddressRateLimiter;
-import io.bowline.raft.grpc.internal.limit.ResourcePool;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.model.ClientRequest;
@@ -31,7 +31,7 @@ final class RequestFlowControl {
   private static final long REFUSAL_PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final AcceptedStream inbound;
-  private final ResourcePool pool;
+  private final ConnectionResourcePool pool;
   private final TransportLimits limits;
   private final Consumer<List<ClientRequest>> host;
   private final Runnable read;

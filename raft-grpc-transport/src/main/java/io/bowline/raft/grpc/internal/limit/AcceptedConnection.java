@@ -59,8 +59,8 @@ public final class AcceptedConnection {
   private final AddressRateLimiter.Token token;
   private final Map<Integer, AcceptedStream> streams = new HashMap<>();
   private final Set<AcceptedStream> awaitingHello = new LinkedHashSet<>();
-  private @Nullable ResourcePool pool;
-  private volatile @Nullable ConnectionAccount account;
+  private @Nullable ConnectionResourcePool pool;
+  private volatile @Nullable ConnectionMemoryAccount account;
   private Runnable cancelTimeout = () -> {};
   private int openingStreamId;
   private int streamsBeforeHello;
@@ -82,7 +82,7 @@ public final class AcceptedConnection {
   }
 
   /** Returns the memory account, which exists once the first stream has opened. Thread-safe. */
-  public ConnectionAccount account() {
+  public ConnectionMemoryAccount account() {
     return Objects.requireNonNull(account);
   }
 
@@ -146,11 +146,11 @@ public final class AcceptedConnection {
   /**
    * Registers the stream whose headers are being read. Returns null if a stream limit is reached.
    */
-  @Nullable AcceptedStream openStream(ResourcePool target, Caller caller)
+  @Nullable AcceptedStream openStream(ConnectionResourcePool target, Caller caller)
       throws AccessControl.RejectedException {
     if (pool == null) {
       pool = target;
-      account = new ConnectionAccount(target, socket, this::evictStalled);
+      account = new ConnectionMemoryAccount(target, socket, this::evictStalled);
     }
     if (pool != target) {
       throw new AccessControl.RejectedException(
@@ -169,7 +169,7 @@ public final class AcceptedConnection {
     return stream;
   }
 
-  private boolean tryAddStream(ResourcePool target) {
+  private boolean tryAddStream(ConnectionResourcePool target) {
     if (target == admission.reservedPool) {
       return streams.size() < MAX_RESERVED_POOL_STREAMS && target.tryAddStream();
     } else if (!admission.addressLimiter.tryAddStreams(origin(), 1)) {
@@ -225,7 +225,7 @@ public final class AcceptedConnection {
     return !closed;
   }
 
-  private boolean tryJoinPool(ResourcePool target) {
+  private boolean tryJoinPool(ConnectionResourcePool target) {
     if (!target.tryAddConnection(account())) {
       return false;
     } else if (target == admission.clients

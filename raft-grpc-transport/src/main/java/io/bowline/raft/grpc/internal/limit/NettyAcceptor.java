@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.limit;
 
-import io.bowline.raft.grpc.internal.net.InputBounds;
 import io.bowline.raft.grpc.internal.net.NettyEventLoops;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -59,7 +59,7 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
     } catch (AccessControl.RejectedException | RuntimeException refused) {
       connection.unsafe().closeForcibly(); // The channel has no event loop yet.
       admission.warnings.warnUntrusted(
-          "refused a connection", address, InputBounds.sanitize(refused));
+          "refused a connection", address, NetworkInputChecks.sanitize(refused));
       if (++refusals % REFUSALS_PER_PAUSE == 0) {
         pause(context, PAUSE_MILLIS);
       }
@@ -71,7 +71,8 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
   /** Pauses after a failed accept, for example when file descriptors are exhausted. */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    admission.warnings.warnUntrusted("failed to accept a connection", InputBounds.sanitize(cause));
+    admission.warnings.warnUntrusted(
+        "failed to accept a connection", NetworkInputChecks.sanitize(cause));
     pause(context, FAILED_PAUSE_MILLIS);
   }
 

@@ -43,10 +43,10 @@ public final class StreamAdmission {
   public final AddressRateLimiter addressLimiter;
 
   /** The pool for clients and health checks. */
-  public final ResourcePool clients;
+  public final ConnectionResourcePool clients;
 
   /** The pool for peers and operators. It is separate so that clients cannot starve them. */
-  final ResourcePool reservedPool;
+  final ConnectionResourcePool reservedPool;
 
   private final AccessControl accessControl;
 
@@ -60,8 +60,8 @@ public final class StreamAdmission {
     this.warnings = warnings;
     this.addressLimiter =
         new AddressRateLimiter(budget, accessControl.isPlaintext(), timer::nanoTime);
-    this.clients = new ResourcePool(budget, timer);
-    this.reservedPool = new ResourcePool(budget, timer);
+    this.clients = new ConnectionResourcePool(budget, timer);
+    this.reservedPool = new ConnectionResourcePool(budget, timer);
   }
 
   /**

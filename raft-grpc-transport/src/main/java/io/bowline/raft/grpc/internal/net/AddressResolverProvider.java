@@ -139,7 +139,9 @@ public final class AddressResolverProvider extends NameResolverProvider {
         result.setAddressesOrError(StatusOr.fromValue(rotate(found)));
       } else {
         String why =
-            failure == null ? "the lookup returned no result" : InputBounds.sanitize(failure);
+            failure == null
+                ? "the lookup returned no result"
+                : NetworkInputChecks.sanitize(failure);
         result.setAddressesOrError(StatusOr.fromStatus(DnsFailureLog.reportFailure(address, why)));
       }
       listener.onResult(result.build());

@@ -54,7 +54,8 @@ final class GrpcLogBridge {
         && line.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
       Throwable cause = line.getThrown();
       warnings.warnUntrusted(
-          "gRPC", InputBounds.sanitize(line.getMessage() + (cause == null ? "" : ": " + cause)));
+          "gRPC",
+          NetworkInputChecks.sanitize(line.getMessage() + (cause == null ? "" : ": " + cause)));
     }
     return warnings != null;
   }

@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.net.AddressResolverProvider;
-import io.bowline.raft.grpc.internal.net.InputBounds;
 import io.bowline.raft.grpc.internal.net.NettyEventLoops;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.grpc.CallOptions;
@@ -50,7 +50,7 @@ public final class GrpcChannels {
         loops.newChannelBuilder(
             AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
             accessControl.channelCredentials()),
-        InputBounds.MAX_INBOUND_BYTES);
+        NetworkInputChecks.MAX_INBOUND_BYTES);
   }
 
   private static ManagedChannel open(ManagedChannelBuilder<?> builder, int maxMessageBytes) {

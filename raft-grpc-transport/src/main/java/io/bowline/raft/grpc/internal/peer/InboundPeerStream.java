@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.limit.AcceptedStream;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
@@ -114,8 +114,8 @@ public final class InboundPeerStream extends PeerStream {
     GroupWord message = packet.message();
     GroupId group = message.group();
     if (message instanceof GroupWord.Hello hello) {
-      if (bindings.size() >= InputBounds.MAX_GROUPS && !bindings.containsKey(group)) {
-        throw new IOException("over " + InputBounds.MAX_GROUPS + " groups on one stream");
+      if (bindings.size() >= NetworkInputChecks.MAX_GROUPS && !bindings.containsKey(group)) {
+        throw new IOException("over " + NetworkInputChecks.MAX_GROUPS + " groups on one stream");
       }
       if (bindings.size() >= MAX_UNSERVED_GROUPS + context.groups.size() && isUnknownPeer()) {
         String flood =

@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc.internal.peer;
 
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
@@ -140,7 +140,7 @@ final class PeerDialer {
       next.dial();
     } catch (RuntimeException | Error e) {
       context.warnings.warn(
-          "cannot connect to a peer", peer, groups, InputBounds.sanitize(e.toString()));
+          "cannot connect to a peer", peer, groups, NetworkInputChecks.sanitize(e.toString()));
       if (next == null) {
         scheduleReconnect();
       } else {

@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.net.HostPort;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -74,7 +74,7 @@ public final class PeerDialerRegistry {
       HostPort.parse("address of member " + peer, address);
       return true;
     } catch (IllegalArgumentException e) {
-      context.warnings.warn("a member cannot be reached", peer, InputBounds.sanitize(e));
+      context.warnings.warn("a member cannot be reached", peer, NetworkInputChecks.sanitize(e));
       return false;
     }
   }

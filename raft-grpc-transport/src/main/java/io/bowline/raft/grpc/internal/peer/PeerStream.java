@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
@@ -118,7 +118,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
         }
       }
     } catch (IOException e) {
-      String reason = InputBounds.sanitize(e);
+      String reason = NetworkInputChecks.sanitize(e);
       context.warnings.warn("invalid message from a peer", name(), reason);
       abort(reason);
     } catch (RuntimeException | Error e) {
@@ -324,8 +324,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Aborts this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public final void onFailure(Throwable why) {
-    context.warnings.warn("a stream failed", name(), InputBounds.sanitize(why.toString()));
-    abort("failed: " + InputBounds.sanitize(why.toString()));
+    context.warnings.warn("a stream failed", name(), NetworkInputChecks.sanitize(why.toString()));
+    abort("failed: " + NetworkInputChecks.sanitize(why.toString()));
   }
 
   /** Stops all traffic now, and notifies the handler later from the timer thread. */

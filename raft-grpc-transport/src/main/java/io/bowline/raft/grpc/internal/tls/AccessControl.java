@@ -4,7 +4,7 @@ import com.google.common.base.Throwables;
 import io.bowline.raft.grpc.Authenticator;
 import io.bowline.raft.grpc.Authorizer;
 import io.bowline.raft.grpc.Caller;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.transport.LocalNode;
@@ -148,7 +148,7 @@ public final class AccessControl {
       return "the remote side uses plaintext or an unknown protocol";
     }
     return "the remote side was refused, or has refused this node ("
-        + InputBounds.sanitize(cause)
+        + NetworkInputChecks.sanitize(cause)
         + "); "
         + Objects.requireNonNull(tls).describeOwn();
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.tls;
 
 import com.google.common.base.Ascii;
 import io.bowline.raft.grpc.Caller;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -121,6 +121,6 @@ public final class Certificates {
   }
 
   private static String quoted(X500Principal principal) {
-    return "'" + InputBounds.sanitize(Ascii.truncate(principal.getName(), 100, "…")) + "'";
+    return "'" + NetworkInputChecks.sanitize(Ascii.truncate(principal.getName(), 100, "…")) + "'";
   }
 }

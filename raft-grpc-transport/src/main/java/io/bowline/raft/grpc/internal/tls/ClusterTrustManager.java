@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.tls;
 
 import com.google.common.base.Throwables;
 import io.bowline.raft.grpc.Caller;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import java.io.IOException;
 import java.net.Socket;
@@ -110,7 +110,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
       return null;
     } catch (CertificateException e) {
       return "it does not chain to a trusted CA ("
-          + InputBounds.sanitize(Throwables.getRootCause(e))
+          + NetworkInputChecks.sanitize(Throwables.getRootCause(e))
           + ")";
     }
   }

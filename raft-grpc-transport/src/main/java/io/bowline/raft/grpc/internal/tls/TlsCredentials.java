@@ -3,7 +3,7 @@ package io.bowline.raft.grpc.internal.tls;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.model.Problems;
 import java.io.IOException;
@@ -68,7 +68,7 @@ record TlsCredentials(
           problem =
               e.getClass() == GeneralSecurityException.class
                   ? e.getMessage()
-                  : "is corrupt or of the wrong type (" + InputBounds.sanitize(e) + ")";
+                  : "is corrupt or of the wrong type (" + NetworkInputChecks.sanitize(e) + ")";
         }
       }
       problems.unless(false, "%s=%s %s", source.field(), source.path(), problem);

@@ -1,12 +1,12 @@
 package io.bowline.raft.grpc.internal.wire;
 
-import static io.bowline.raft.grpc.internal.net.InputBounds.number;
+import static io.bowline.raft.grpc.internal.net.NetworkInputChecks.number;
 import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.tag;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.AppendEntries;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.CorruptFrameException;
@@ -103,7 +103,7 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
     for (tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
         case AppendEntries.SESSION_FIELD_NUMBER ->
-            replication = InputBounds.nonNegativeInt("replication", in.readUInt32());
+            replication = NetworkInputChecks.nonNegativeInt("replication", in.readUInt32());
         case AppendEntries.PREV_INDEX_FIELD_NUMBER ->
             prevIndex = number("prev_index", in.readUInt64());
         case AppendEntries.PREV_TERM_FIELD_NUMBER ->
@@ -131,7 +131,8 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
     try {
       return EntryBatch.decode(bytes, from, to);
     } catch (CorruptFrameException | IllegalArgumentException e) {
-      throw new IOException("AppendEntries contains corrupt frames: " + InputBounds.sanitize(e), e);
+      throw new IOException(
+          "AppendEntries contains corrupt frames: " + NetworkInputChecks.sanitize(e), e);
     }
   }
 
@@ -140,14 +141,14 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
    * checked checksums and order.
    */
   private static void checkBounds(long term, EntryId prev, EntryBatch entries) throws IOException {
-    InputBounds.atMost("prev_term", prev.term(), term);
+    NetworkInputChecks.atMost("prev_term", prev.term(), term);
     if (entries.isEmpty()) {
       return;
     }
-    long first = InputBounds.positive("index of the first frame", entries.firstIndex());
+    long first = NetworkInputChecks.positive("index of the first frame", entries.firstIndex());
     number("index of the last frame", first + (entries.count() - 1));
-    InputBounds.positive("term of the first frame", entries.termAt(first));
-    InputBounds.atMost("term of the last frame", entries.last().term(), term);
+    NetworkInputChecks.positive("term of the first frame", entries.termAt(first));
+    NetworkInputChecks.atMost("term of the last frame", entries.last().term(), term);
     EntryBatch.Cursor frame = entries.cursor();
     if (frame.next()) {
       number("time of the first frame", frame.time());

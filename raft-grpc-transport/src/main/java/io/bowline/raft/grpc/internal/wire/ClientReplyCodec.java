@@ -5,7 +5,7 @@ import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.tag;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.ClientRefused;
 import io.bowline.raft.grpc.proto.MemberAddresses;
 import io.bowline.raft.grpc.proto.NotYet;
@@ -105,10 +105,11 @@ public final class ClientReplyCodec {
   }
 
   private static ClientReply members(MemberAddresses in) throws IOException {
-    InputBounds.atMost("member address count", in.getAddressesCount(), Membership.MAX_MEMBERS);
+    NetworkInputChecks.atMost(
+        "member address count", in.getAddressesCount(), Membership.MAX_MEMBERS);
     return new ClientReply.Members(
         convertBootstrapId(in.getFounding()),
-        InputBounds.number("index", in.getIndex()),
+        NetworkInputChecks.number("index", in.getIndex()),
         in.getAddressesList());
   }
 
@@ -197,7 +198,8 @@ public final class ClientReplyCodec {
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REPLY_TAG) {
-          InputBounds.atMost("replies per message", replies.size() + 1L, InputBounds.MAX_ITEMS);
+          NetworkInputChecks.atMost(
+              "replies per message", replies.size() + 1L, NetworkInputChecks.MAX_ITEMS);
           replies.add(reply(in, bytes));
         } else if (tag == HELLO_TAG) {
           hello = ServerHello.parseFrom(in.readByteArray());
@@ -206,7 +208,7 @@ public final class ClientReplyCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed reply: " + InputBounds.sanitize(e), e);
+      throw new IOException("malformed reply: " + NetworkInputChecks.sanitize(e), e);
     }
     return new Received(hello, replies);
   }
@@ -222,8 +224,8 @@ public final class ClientReplyCodec {
     io.bowline.raft.grpc.proto.FoundingId founded = null;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
-        case ID -> id = InputBounds.number("id", in.readUInt64());
-        case INDEX -> index = InputBounds.number("index", in.readUInt64());
+        case ID -> id = NetworkInputChecks.number("id", in.readUInt64());
+        case INDEX -> index = NetworkInputChecks.number("index", in.readUInt64());
         case DONE -> done = PeerBatchCodec.payload(in, bytes);
         case UNKNOWN -> unknown = in.readString();
         case FOUNDED ->
@@ -252,23 +254,23 @@ public final class ClientReplyCodec {
           case OVERLOADED ->
               new Refusal.Overloaded(
                   in.getOverloaded().getLimit(),
-                  InputBounds.number("allowed", in.getOverloaded().getAllowed()),
-                  InputBounds.number("now", in.getOverloaded().getNow()));
+                  NetworkInputChecks.number("allowed", in.getOverloaded().getAllowed()),
+                  NetworkInputChecks.number("now", in.getOverloaded().getNow()));
           case NOT_LEADER -> new Refusal.NotLeader();
           case OVERWRITTEN -> new Refusal.Overwritten();
           case DISK_FULL -> new Refusal.DiskFull(in.getDiskFull());
           case TIMED_OUT -> new Refusal.TimedOut(in.getTimedOut());
           case SESSION_EXPIRED ->
               new Refusal.SessionExpired(
-                  InputBounds.number("session_expired", in.getSessionExpired()));
+                  NetworkInputChecks.number("session_expired", in.getSessionExpired()));
           case CLOSED -> new Refusal.Closed(in.getClosed());
           case INVALID -> new Refusal.Invalid(in.getInvalid());
           case NOT_SERVED -> new Refusal.NotServed(in.getNotServed());
           case NOT_FOUNDED -> new Refusal.NotFounded(in.getNotFounded());
           case NOT_YET ->
               new Refusal.NotYet(
-                  InputBounds.number("index", in.getNotYet().getIndex()),
-                  InputBounds.number("applied", in.getNotYet().getApplied()));
+                  NetworkInputChecks.number("index", in.getNotYet().getIndex()),
+                  NetworkInputChecks.number("applied", in.getNotYet().getApplied()));
           case UNCONFIRMED -> new Refusal.Unconfirmed(in.getUnconfirmed());
           case OTHER_FOUNDING ->
               new Refusal.OtherFounding(
@@ -280,7 +282,9 @@ public final class ClientReplyCodec {
     return new ClientReply.Refused(
         id,
         refusal,
-        in.getLeader().isEmpty() ? null : NodeId.of(InputBounds.name("leader", in.getLeader())),
+        in.getLeader().isEmpty()
+            ? null
+            : NodeId.of(NetworkInputChecks.name("leader", in.getLeader())),
         in.getLeaderAddress().isEmpty() ? null : in.getLeaderAddress());
   }
 

@@ -5,7 +5,7 @@ import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.tag;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.Greet;
@@ -235,7 +235,7 @@ public final class ClientRequestCodec {
 
   /** Clamps the timeout to the unsigned wire range. An overdue request gets 0. */
   private static long timeoutNanos(ClientRequest request) {
-    return Math.min(Math.max(0, request.timeoutNanos()), InputBounds.MAX_NUMBER);
+    return Math.min(Math.max(0, request.timeoutNanos()), NetworkInputChecks.MAX_NUMBER);
   }
 
   /** Decodes a request batch. The payloads refer to {@code bytes} without copying. */
@@ -249,7 +249,7 @@ public final class ClientRequestCodec {
       int count = 0;
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REQUEST_TAG) {
-          InputBounds.atMost("requests per message", ++count, InputBounds.MAX_ITEMS);
+          NetworkInputChecks.atMost("requests per message", ++count, NetworkInputChecks.MAX_ITEMS);
           ClientRequest request = request(in, bytes, inherited);
           if (request != null) {
             inherited = inherited.after(request);
@@ -263,7 +263,7 @@ public final class ClientRequestCodec {
         }
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed request: " + InputBounds.sanitize(e), e);
+      throw new IOException("malformed request: " + NetworkInputChecks.sanitize(e), e);
     }
     return new Received(hello, requests, opensSessions);
   }
@@ -291,12 +291,12 @@ public final class ClientRequestCodec {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int field = WireFormat.getTagFieldNumber(tag);
       switch (field) {
-        case ID -> id = InputBounds.number("id", in.readUInt64());
-        case GROUP -> group = GroupId.of(InputBounds.name("group", in.readString()));
-        case TIMEOUT -> timeoutNanos = InputBounds.number("timeout_nanos", in.readUInt64());
-        case SESSION -> session = InputBounds.number("session", in.readUInt64());
-        case SEQUENCE -> sequence = InputBounds.number("sequence", in.readUInt64());
-        case LOWEST -> lowestWanted = InputBounds.number("lowest_wanted", in.readUInt64());
+        case ID -> id = NetworkInputChecks.number("id", in.readUInt64());
+        case GROUP -> group = GroupId.of(NetworkInputChecks.name("group", in.readString()));
+        case TIMEOUT -> timeoutNanos = NetworkInputChecks.number("timeout_nanos", in.readUInt64());
+        case SESSION -> session = NetworkInputChecks.number("session", in.readUInt64());
+        case SEQUENCE -> sequence = NetworkInputChecks.number("sequence", in.readUInt64());
+        case LOWEST -> lowestWanted = NetworkInputChecks.number("lowest_wanted", in.readUInt64());
         case KEY_HIGH -> {
           hasKey = true;
           keyHigh = in.readFixed64();
@@ -414,8 +414,9 @@ public final class ClientRequestCodec {
       case AT_LEAST ->
           new ReadMode.AtLeast(
               new FoundingId(foundingHigh, foundingLow),
-              InputBounds.number("at_least_index", value));
-      case AT_MOST_OLD -> new ReadMode.AtMostOld(InputBounds.positive("at_most_old_nanos", value));
+              NetworkInputChecks.number("at_least_index", value));
+      case AT_MOST_OLD ->
+          new ReadMode.AtMostOld(NetworkInputChecks.positive("at_most_old_nanos", value));
       default -> ReadMode.linearizable();
     };
   }

@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.wire;
 
 import com.google.protobuf.ByteString;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.Directory;
 import io.bowline.raft.grpc.proto.GroupAnswer;
 import io.bowline.raft.grpc.proto.GroupConfirm;
@@ -130,8 +130,8 @@ final class HandshakeCodec {
     return new GroupWord.TooOld(
         group(in.getGroup()),
         number(in.getNumber()),
-        InputBounds.nonNegativeInt("feature_level", in.getFeatureLevel()),
-        InputBounds.nonNegativeInt("application_level", in.getApplicationLevel()));
+        NetworkInputChecks.nonNegativeInt("feature_level", in.getFeatureLevel()),
+        NetworkInputChecks.nonNegativeInt("application_level", in.getApplicationLevel()));
   }
 
   static GroupWord removed(GroupRemoved in) throws IOException {
@@ -139,15 +139,15 @@ final class HandshakeCodec {
         group(in.getGroup()),
         number(in.getNumber()),
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
-        InputBounds.positive("removal index", in.getIndex()));
+        NetworkInputChecks.positive("removal index", in.getIndex()));
   }
 
   private static GroupId group(String name) throws IOException {
-    return GroupId.of(InputBounds.name("group", name));
+    return GroupId.of(NetworkInputChecks.name("group", name));
   }
 
   private static long number(long number) throws IOException {
-    return InputBounds.positive("hello number", number);
+    return NetworkInputChecks.positive("hello number", number);
   }
 
   private static DirectoryState read(Directory in) throws IOException {
@@ -156,9 +156,9 @@ final class HandshakeCodec {
         read(in.getStart()),
         decodeBootstrapState(in),
         in.getListHash(),
-        InputBounds.nonNegativeInt("feature_level", in.getFeatureLevel()),
-        InputBounds.nonNegativeInt("application_level", in.getApplicationLevel()),
-        InputBounds.sanitize(in.getAddress()));
+        NetworkInputChecks.nonNegativeInt("feature_level", in.getFeatureLevel()),
+        NetworkInputChecks.nonNegativeInt("application_level", in.getApplicationLevel()),
+        NetworkInputChecks.sanitize(in.getAddress()));
   }
 
   /**
@@ -166,7 +166,8 @@ final class HandshakeCodec {
    * needs no range check, because it is only compared for equality.
    */
   private static StartPair read(io.bowline.raft.grpc.proto.StartPair in) throws IOException {
-    return new StartPair(InputBounds.positive("boot counter", in.getCounter()), in.getNonce());
+    return new StartPair(
+        NetworkInputChecks.positive("boot counter", in.getCounter()), in.getNonce());
   }
 
   private static int code(Founding.State state) {
@@ -202,7 +203,7 @@ final class HandshakeCodec {
       }
       return record;
     } catch (RuntimeException e) {
-      throw new IOException("malformed bootstrap record: " + InputBounds.sanitize(e), e);
+      throw new IOException("malformed bootstrap record: " + NetworkInputChecks.sanitize(e), e);
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.bowline.raft.grpc.internal.wire;
 
-import static io.bowline.raft.grpc.internal.net.InputBounds.nonNegativeInt;
-import static io.bowline.raft.grpc.internal.net.InputBounds.number;
+import static io.bowline.raft.grpc.internal.net.NetworkInputChecks.nonNegativeInt;
+import static io.bowline.raft.grpc.internal.net.NetworkInputChecks.number;
 import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.requireSender;
 
 import com.google.protobuf.ByteString;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.AppendReply;
 import io.bowline.raft.grpc.proto.Heartbeat;
 import io.bowline.raft.grpc.proto.HeartbeatReply;
@@ -172,22 +172,22 @@ public final class PacketCodec {
         default -> new Packet.Raft(in.getGroup(), message(in, requireSender(from)));
       };
     } catch (IllegalArgumentException e) {
-      throw new IOException("malformed packet: " + InputBounds.sanitize(e), e);
+      throw new IOException("malformed packet: " + NetworkInputChecks.sanitize(e), e);
     }
   }
 
   private static Packet nodeHello(NodeHello in) throws IOException {
     LocalNode node =
         new LocalNode(
-            ClusterId.of(InputBounds.name("cluster", in.getCluster())),
-            NodeId.of(InputBounds.name("node", in.getNode())),
+            ClusterId.of(NetworkInputChecks.name("cluster", in.getCluster())),
+            NodeId.of(NetworkInputChecks.name("node", in.getNode())),
             nonNegativeInt("feature_level", in.getFeatureLevel()),
             nonNegativeInt("max_message_bytes", in.getMaxMessageBytes()));
     return new Packet.NodeHello(in.getProtocol(), node, in.getConnection());
   }
 
   private static Packet handshake(PeerPacket in, GroupWord content) throws IOException {
-    if (in.getGroup() <= 0 || in.getGroup() > InputBounds.MAX_GROUPS) {
+    if (in.getGroup() <= 0 || in.getGroup() > NetworkInputChecks.MAX_GROUPS) {
       throw new IOException(
           "group number out of range: " + Integer.toUnsignedString(in.getGroup()));
     }
@@ -196,8 +196,11 @@ public final class PacketCodec {
 
   private static Packet refused(Refused in) throws IOException {
     GroupId group =
-        in.getGroup().isEmpty() ? null : GroupId.of(InputBounds.name("group", in.getGroup()));
-    return new Packet.Refused(group, InputBounds.sanitize(in.getReason()), in.getNotServed());
+        in.getGroup().isEmpty()
+            ? null
+            : GroupId.of(NetworkInputChecks.name("group", in.getGroup()));
+    return new Packet.Refused(
+        group, NetworkInputChecks.sanitize(in.getReason()), in.getNotServed());
   }
 
   private static Message message(PeerPacket in, NodeId from) throws IOException {
@@ -265,7 +268,7 @@ public final class PacketCodec {
   }
 
   private static Message appendReply(AppendReply in, NodeId from, long term) throws IOException {
-    InputBounds.atMost("runs", in.getRunsCount(), InputBounds.MAX_TERM_RUNS);
+    NetworkInputChecks.atMost("runs", in.getRunsCount(), NetworkInputChecks.MAX_TERM_RUNS);
     List<TermRun> runs = new ArrayList<>(in.getRunsCount());
     for (io.bowline.raft.grpc.proto.TermRun run : in.getRunsList()) {
       runs.add(

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.Membership;
@@ -119,7 +119,7 @@ public final class PeerBatchCodec {
         in.skipField(tag);
         continue;
       }
-      InputBounds.atMost("packets per message", ++count, InputBounds.MAX_ITEMS);
+      NetworkInputChecks.atMost("packets per message", ++count, NetworkInputChecks.MAX_ITEMS);
       int length = in.readRawVarint32();
       int start = in.getTotalBytesRead();
       in.skipRawBytes(length);
@@ -145,7 +145,7 @@ public final class PeerBatchCodec {
     if (body >= SnapshotCodec.CHUNK && body <= SnapshotCodec.STATE_LOST) {
       return SnapshotCodec.decode(bytes, start, length, from);
     }
-    InputBounds.atMost("packet bytes", length, maxPacketBytes(body));
+    NetworkInputChecks.atMost("packet bytes", length, maxPacketBytes(body));
     return PacketCodec.decode(PeerPacket.parser().parseFrom(bytes, start, length), from);
   }
 
@@ -170,8 +170,8 @@ public final class PeerBatchCodec {
           PeerPacket.REST_REPLY_FIELD_NUMBER,
           PeerPacket.READ_INDEX_FIELD_NUMBER,
           PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER ->
-          InputBounds.MAX_CONTROL_MESSAGE_BYTES;
-      default -> InputBounds.MAX_HANDSHAKE_BYTES;
+          NetworkInputChecks.MAX_CONTROL_MESSAGE_BYTES;
+      default -> NetworkInputChecks.MAX_HANDSHAKE_BYTES;
     };
   }
 

@@ -1,11 +1,11 @@
 package io.bowline.raft.grpc.internal.wire;
 
-import static io.bowline.raft.grpc.internal.net.InputBounds.number;
+import static io.bowline.raft.grpc.internal.net.NetworkInputChecks.number;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
@@ -157,13 +157,13 @@ final class SnapshotCodec implements PeerBatchCodec.PacketWriter {
       int field = WireFormat.getTagFieldNumber(tag);
       switch (field) {
         case REPLICATION ->
-            replication = InputBounds.nonNegativeInt("replication", in.readUInt32());
+            replication = NetworkInputChecks.nonNegativeInt("replication", in.readUInt32());
         case ID_HIGH, ID_LOW -> numbers[field] = in.readFixed64();
         case OFFSET, SIZE, LAST_INDEX, LAST_TERM ->
             numbers[field] = number("snapshot offset, size, index or term", in.readUInt64());
         case BYTES -> {
           int length = in.readRawVarint32();
-          InputBounds.atMost("snapshot chunk bytes", length, Message.MAX_CHUNK_BYTES);
+          NetworkInputChecks.atMost("snapshot chunk bytes", length, Message.MAX_CHUNK_BYTES);
           int at = start + in.getTotalBytesRead();
           in.skipRawBytes(length);
           part = Payload.of(bytes, at, length);

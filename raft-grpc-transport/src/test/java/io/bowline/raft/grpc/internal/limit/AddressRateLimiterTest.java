@@ -39,7 +39,7 @@ class AddressRateLimiterTest {
   }
 
   @Test
-  void completedHandshakesReturnTheirTokens() throws Exception {
+  void connectionsThatCompleteTheHandshakeDoNotCountAgainstTheRateLimit() throws Exception {
     for (int i = 0; i < 10_000; i++) {
       limiter.onHello(limiter.admit("a"));
     }
@@ -47,7 +47,7 @@ class AddressRateLimiterTest {
   }
 
   @Test
-  void unknownAddressesCannotDrainPeerTokens() {
+  void floodFromUnknownAddressesDoesNotBlockConnectionsFromPeers() {
     limiter.markKnown("peer");
 
     assertThat(IntStream.range(0, 100_000).map(i -> admitUntilRefused("unknown " + i)).sum())
@@ -56,7 +56,7 @@ class AddressRateLimiterTest {
   }
 
   @Test
-  void bannedAddressIsUnknownAfterBanExpires() throws Exception {
+  void addressIsRateLimitedLikeANewOneAfterItsBanExpires() throws Exception {
     AddressRateLimiter.Token token = limiter.admit("a");
     limiter.onHello(token);
 

@@ -26,7 +26,7 @@ class NettyDecryptThrottleTest {
           });
 
   @Test
-  void connectionBelowThresholdIsNotPaused() {
+  void connectionWithFewUndeliveredBytesIsNotPaused() {
     channel.writeInbound(5_000_000L, 5_000_000L);
 
     assertThat(now).isEqualTo(10_000_000L);
@@ -34,7 +34,7 @@ class NettyDecryptThrottleTest {
   }
 
   @Test
-  void throttledConnectionPausesSevenTimesItsWorkTime() {
+  void throttledConnectionIsPausedForSevenTimesItsProcessingTime() {
     overThreshold = true;
 
     channel.writeInbound(200_000L, 100_000L, 1_000_000L, 100_000L);

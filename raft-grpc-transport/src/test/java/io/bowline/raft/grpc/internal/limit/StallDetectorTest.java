@@ -2,9 +2,9 @@ package io.bowline.raft.grpc.internal.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.grpc.internal.limit.ResourcePool.Sample;
-import io.bowline.raft.grpc.internal.limit.ResourcePool.StallDetector;
-import io.bowline.raft.grpc.internal.limit.ResourcePool.State;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool.Sample;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool.StallDetector;
+import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool.State;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void advancingQueueCausesNoEviction() {
+  void pausedConnectionsAreNotEvictedWhileThoseAheadMakeProgress() {
     fillBorrowQueue(40);
 
     for (int borrower = 0; borrower < 40; borrower++) {
@@ -43,7 +43,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void stalledQueueLosesOneConnectionPerSweep() {
+  void evictsOneConnectionPerCheckWhenAllWaitingConnectionsAreStalled() {
     fillBorrowQueue(40);
 
     assertThat(sweep(StallDetector.MAX_STALLED_SWEEPS)).isEmpty();
@@ -51,7 +51,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void stalledQueueIsEvictedDespiteProgressElsewhere() {
+  void stalledConnectionsAreEvictedEvenIfUnrelatedOnesMakeProgress() {
     fillBorrowQueue(3);
 
     for (int progress = 0; progress < StallDetector.MAX_STALLED_SWEEPS + 3; progress++) {
@@ -64,7 +64,7 @@ class StallDetectorTest {
   }
 
   @Test
-  void nonReadingConnectionIsEvictedWhileQueueAdvances() {
+  void connectionThatReadsNoRepliesIsEvictedEvenIfOthersMakeProgress() {
     pool.put(9, new Sample(State.NOT_READING, 0));
 
     for (int progress = 0; progress <= StallDetector.MAX_STALLED_SWEEPS; progress++) {

@@ -66,7 +66,7 @@ class LoopbackPolicyTest {
         "localhost.test:1",
         "127.0.0.1.test:1"
       })
-  void validationRejectsOtherAddresses(String address) {
+  void validationRejectsNonLoopbackAddresses(String address) {
     assertThatThrownBy(GrpcTransport.builder().listen(address)::build)
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll("listen '" + address, "tls(...)", "plaintext()");
@@ -117,7 +117,7 @@ class LoopbackPolicyTest {
   }
 
   @Test
-  void adminApiIsRefused() throws Exception {
+  void adminApiCannotBeEnabledWithoutChoosingTlsOrPlaintext() throws Exception {
     GrpcTransport transport = GrpcTransport.builder().listen("127.0.0.1:0").build();
     try (RaftHost host =
         RaftHost.builder()

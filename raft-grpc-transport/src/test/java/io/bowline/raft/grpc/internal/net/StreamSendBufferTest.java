@@ -63,7 +63,7 @@ class StreamSendBufferTest {
   }
 
   @Test
-  void smallItemsAreDeferredAndLargeItemsFlush() {
+  void smallItemsWaitForTheEndOfABatchButALargeItemIsSentImmediately() {
     StreamSendBuffer<String> buffer =
         new StreamSendBuffer<>(1 << 20, 1 << 20, String::length, sink);
     DeferredWakeups.run(
@@ -79,7 +79,7 @@ class StreamSendBufferTest {
   }
 
   @Test
-  void clearDiscardsOnlyQueuedItems() {
+  void clearDiscardsQueuedItemsButLaterItemsAreStillSent() {
     sendBuffer.hold();
     sendBuffer.offer("dropped");
     sendBuffer.clear();
@@ -91,7 +91,7 @@ class StreamSendBufferTest {
   }
 
   @Test
-  void finishFlushesQueueAndRunsOnlyFirstAction() {
+  void finishSendsQueuedItemsAndIgnoresASecondFinishCall() {
     List<String> ends = new ArrayList<>();
     sendBuffer.hold();
     sendBuffer.offer("waits");

@@ -141,7 +141,7 @@ class PeerExitDetectorTest {
   }
 
   @Test
-  void exitIsReportedPerGroupAndPerRefusedReconnect() throws IOException {
+  void peerExitIsReportedToEachGroupAndAgainAfterEachRefusedReconnect() throws IOException {
     GroupId second = GroupId.of("second");
     try (TestHost n1 =
         TestHost.start("n1").serve().serve(second, 1).serve(GroupId.of("without"), 1)) {
@@ -194,7 +194,7 @@ class PeerExitDetectorTest {
   }
 
   @Test
-  void closeBeforeHelloIsNotAnExit() throws IOException {
+  void connectionClosedBeforeHandshakeIsNotReportedAsPeerExit() throws IOException {
     try (TestHost n1 = TestHost.start("n1").serve();
         ServerSocket mute = new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"))) {
       n1.transport.peers(

@@ -19,7 +19,8 @@ class ConnectionKindProperties {
   }
 
   @Property(tries = 200)
-  void isReplyMatchesTypeName(@ForAll("messages") Message message) {
+  void messageIsClassifiedAsReplyExactlyWhenItsClassNameEndsInReply(
+      @ForAll("messages") Message message) {
     String name = message.getClass().getSimpleName();
 
     assertThat(ConnectionKind.isReply(message)).as(name).isEqualTo(name.endsWith("Reply"));

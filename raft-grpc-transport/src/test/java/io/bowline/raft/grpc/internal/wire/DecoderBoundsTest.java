@@ -45,7 +45,7 @@ class DecoderBoundsTest {
 
   /** Sets each uint64 field of each golden message to out-of-range values. */
   @Test
-  void everyNumberIsBounded() throws IOException {
+  void rejectsOutOfRangeValueInEveryNumericField() throws IOException {
     int refused = 0;
     for (String line : Files.readAllLines(GOLDEN)) {
       String name = line.substring(0, line.indexOf(':'));
@@ -122,7 +122,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void aFailureNamesTheField() {
+  void decodingErrorNamesTheInvalidField() {
     PeerPacket packet =
         PeerPacket.newBuilder().setHeartbeat(Heartbeat.newBuilder().setRound(-1)).build();
 
@@ -132,7 +132,7 @@ class DecoderBoundsTest {
   }
 
   @Test
-  void packetRunAndRequestCountsAreLimited() {
+  void rejectsMessagesWithTooManyPacketsRequestsOrTermRanges() {
     PeerBatch.Builder packets = PeerBatch.newBuilder();
     ClientBatch.Builder requests = ClientBatch.newBuilder();
     AppendReply.Builder runs = AppendReply.newBuilder();

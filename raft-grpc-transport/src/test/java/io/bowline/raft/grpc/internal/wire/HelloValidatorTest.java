@@ -100,7 +100,7 @@ class HelloValidatorTest {
   }
 
   @Test
-  void anotherProtocolIsRefused() {
+  void peerWithDifferentProtocolVersionIsRefused() {
     LocalNode own = new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1000);
     LocalNode other = new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1000);
 
@@ -166,7 +166,7 @@ class HelloValidatorTest {
   }
 
   @Test
-  void restoredCopyDoesNotReceiveOriginalsReplies() throws IOException {
+  void staleCopyOfANodeDoesNotReceiveRepliesMeantForTheRealNode() throws IOException {
     TestHost n2 = start("n2").serve();
     n2.refusalPolicy = directory -> directory.start().counter() < 5 ? "a restored copy" : null;
     TestHost real = start("n1");
@@ -248,7 +248,7 @@ class HelloValidatorTest {
   }
 
   @Test
-  void groupsShareConnectionsAndAreKeptApart() throws IOException {
+  void groupsShareConnectionsWithoutReceivingEachOthersMessages() throws IOException {
     GroupId second = GroupId.of("second");
     TestHost n1 = start("n1").serve();
     TestHost n2 = start("n2");

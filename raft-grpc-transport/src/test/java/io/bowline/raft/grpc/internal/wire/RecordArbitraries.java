@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc.internal.wire;
 
-import io.bowline.raft.grpc.internal.net.InputBounds;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -57,13 +57,16 @@ final class RecordArbitraries {
     }
     Class<?> raw = (Class<?>) type;
     if (raw == long.class) {
-      return Arbitraries.longs().between(0, InputBounds.MAX_NUMBER);
+      return Arbitraries.longs().between(0, NetworkInputChecks.MAX_NUMBER);
     } else if (raw == int.class) {
       return Arbitraries.integers().between(0, Integer.MAX_VALUE);
     } else if (raw == boolean.class) {
       return Arbitraries.of(true, false);
     } else if (raw == String.class) {
-      return Arbitraries.strings().ofMinLength(1).ofMaxLength(100).map(InputBounds::sanitize);
+      return Arbitraries.strings()
+          .ofMinLength(1)
+          .ofMaxLength(100)
+          .map(NetworkInputChecks::sanitize);
     } else if (raw == NodeId.class) {
       return NAMES.map(NodeId::of);
     } else if (raw == GroupId.class) {
@@ -89,7 +92,8 @@ final class RecordArbitraries {
           .map(ReadMode.AtMostOld::new);
     } else if (raw == Packet.Handshake.class) {
       return Combinators.combine(
-              Arbitraries.integers().between(1, InputBounds.MAX_GROUPS), any(GroupWord.class))
+              Arbitraries.integers().between(1, NetworkInputChecks.MAX_GROUPS),
+              any(GroupWord.class))
           .as((number, handshake) -> new Packet.Handshake(number, (GroupWord) handshake));
     } else if (raw == Message.AppendEntries.class) {
       return append();
@@ -103,7 +107,7 @@ final class RecordArbitraries {
   }
 
   private static Arbitrary<Long> positiveNumbers() {
-    return Arbitraries.longs().between(1, InputBounds.MAX_NUMBER);
+    return Arbitraries.longs().between(1, NetworkInputChecks.MAX_NUMBER);
   }
 
   /**
@@ -112,7 +116,7 @@ final class RecordArbitraries {
   private static Arbitrary<Message.AppendEntries> append() {
     return Combinators.combine(
             NAMES.map(NodeId::of),
-            Arbitraries.longs().between(1L << 40, InputBounds.MAX_NUMBER),
+            Arbitraries.longs().between(1L << 40, NetworkInputChecks.MAX_NUMBER),
             Arbitraries.integers().between(0, Integer.MAX_VALUE),
             Arbitraries.longs().between(0, 1L << 40),
             batch(),

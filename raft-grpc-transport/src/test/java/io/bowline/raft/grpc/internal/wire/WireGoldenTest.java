@@ -231,7 +231,7 @@ class WireGoldenTest {
   }
 
   @Test
-  void everyCaseHasASample() {
+  void everyMessageTypeHasAGoldenSample() {
     assertThat(packets().stream().map(WireGoldenTest::name).collect(Collectors.toSet()))
         .containsAll(names(Message.class))
         .containsAll(names(GroupWord.class))

@@ -109,7 +109,8 @@ class WireRoundTripProperties {
   }
 
   @Property(tries = 100)
-  void readAndDrainProduceSameBytes(@ForAll("messages") Message message) throws IOException {
+  void outgoingMessageYieldsTheSameBytesThroughReadAndDrainTo(@ForAll("messages") Message message)
+      throws IOException {
     Packet packet = new Packet.Raft(3, message);
     OutgoingMessage read = PeerBatchCodec.encode(List.of(packet));
     int announced = read.available();

@@ -103,7 +103,7 @@ final class HuntCommand implements Callable<Integer> {
     if (html != null && bugs.size() != 1) {
       throw usageError("--html=" + html + " needs exactly one bug: select it with --only=ID");
     }
-    Map<String, HuntResult> known = readResults();
+    Map<String, BugDetectionResult> known = readResults();
     if (fresh) {
       bugs.forEach(bug -> known.remove(bug.id()));
       write(known);
@@ -111,22 +111,23 @@ final class HuntCommand implements Callable<Integer> {
     Path work = results.resolveSibling("hunted");
     huntRemaining(bugs, known, work);
     Path file = html;
-    HuntResult result = known.get(bugs.get(0).id());
+    BugDetectionResult result = known.get(bugs.get(0).id());
     if (file != null && result != null && result.found()) {
-      new BugHunter(root, work, blocks, limitSeconds, line -> {})
+      new SeededBugRunner(root, work, blocks, limitSeconds, line -> {})
           .writeTimeline(bugs.get(0), result, file);
     }
     return print(bugs, known);
   }
 
-  private void huntRemaining(List<SeededBug> bugs, Map<String, HuntResult> known, Path work)
+  private void huntRemaining(List<SeededBug> bugs, Map<String, BugDetectionResult> known, Path work)
       throws InterruptedException, ExecutionException {
     List<SeededBug> unknown =
         bugs.stream().filter(bug -> !isCurrentResult(bug, known.get(bug.id()))).toList();
     try (ProgressBar bar = ProgressBars.bar("hunt", bugs.size(), "");
         WorkerPool threads = new WorkerPool(workers)) {
       bar.stepTo(bugs.size() - unknown.size());
-      BugHunter hunt = new BugHunter(root, work, blocks, limitSeconds, bar::setExtraMessage);
+      SeededBugRunner hunt =
+          new SeededBugRunner(root, work, blocks, limitSeconds, bar::setExtraMessage);
       for (SeededBug bug : unknown) {
         threads.start(
             () -> {
@@ -138,18 +139,18 @@ final class HuntCommand implements Callable<Integer> {
     }
   }
 
-  private static boolean isCurrentResult(SeededBug bug, @Nullable HuntResult result) {
-    return result != null && result.edit().equals(HuntResult.patchChecksum(bug));
+  private static boolean isCurrentResult(SeededBug bug, @Nullable BugDetectionResult result) {
+    return result != null && result.edit().equals(BugDetectionResult.patchChecksum(bug));
   }
 
-  private synchronized void saveResult(Map<String, HuntResult> known, HuntResult result)
-      throws IOException {
+  private synchronized void saveResult(
+      Map<String, BugDetectionResult> known, BugDetectionResult result) throws IOException {
     known.put(result.id(), result);
     write(known);
   }
 
   private List<SeededBug> selectedBugs() throws IOException {
-    String problem = BugHunter.validateRoot(root);
+    String problem = SeededBugRunner.validateRoot(root);
     if (problem != null) {
       throw usageError(problem);
     }
@@ -175,12 +176,12 @@ final class HuntCommand implements Callable<Integer> {
     return new CommandLine.ParameterException(spec.commandLine(), what);
   }
 
-  private Map<String, HuntResult> readResults() throws IOException {
-    Map<String, HuntResult> known = new LinkedHashMap<>();
+  private Map<String, BugDetectionResult> readResults() throws IOException {
+    Map<String, BugDetectionResult> known = new LinkedHashMap<>();
     if (Files.exists(results)) {
       try {
         for (String line : Files.readAllLines(results)) {
-          HuntResult result = HuntResult.parse(line);
+          BugDetectionResult result = BugDetectionResult.parse(line);
           known.put(result.id(), result);
         }
       } catch (IllegalArgumentException e) {
@@ -190,24 +191,24 @@ final class HuntCommand implements Callable<Integer> {
     return known;
   }
 
-  private void write(Map<String, HuntResult> known) throws IOException {
+  private void write(Map<String, BugDetectionResult> known) throws IOException {
     Path parent = results.toAbsolutePath().getParent();
     if (parent != null) {
       Files.createDirectories(parent);
     }
     Files.write(
         results,
-        known.values().stream().map(HuntResult::line).toList(),
+        known.values().stream().map(BugDetectionResult::line).toList(),
         StandardOpenOption.CREATE,
         StandardOpenOption.TRUNCATE_EXISTING,
         StandardOpenOption.WRITE);
   }
 
-  private static int print(List<SeededBug> bugs, Map<String, HuntResult> known) {
-    System.out.println(HuntResult.HEADER);
+  private static int print(List<SeededBug> bugs, Map<String, BugDetectionResult> known) {
+    System.out.println(BugDetectionResult.HEADER);
     int found = 0;
     for (SeededBug bug : bugs) {
-      HuntResult result = known.get(bug.id());
+      BugDetectionResult result = known.get(bug.id());
       if (result != null) {
         System.out.println(result.row(bug.title()));
         found += result.found() ? 1 : 0;

@@ -20,7 +20,7 @@ final class MutantRunner implements AutoCloseable {
 
   private final Path root;
   private final Path work;
-  private final BugHunter hunt;
+  private final SeededBugRunner hunt;
   private final SwitchableMutants switchable;
   private final SeedCoverage coverage;
   private final @Nullable UnitTestRunner tests;
@@ -32,7 +32,7 @@ final class MutantRunner implements AutoCloseable {
   MutantRunner(
       Path root,
       Path work,
-      BugHunter hunt,
+      SeededBugRunner hunt,
       SwitchableMutants switchable,
       SeedCoverage coverage,
       @Nullable UnitTestRunner tests) {
@@ -56,7 +56,7 @@ final class MutantRunner implements AutoCloseable {
           ? classify(mutant, hunt.hunt(mutant.key(), "", classes), classes, number)
           : result(mutant, Verdict.NONE, "", 0);
     } finally {
-      BugHunter.delete(classes);
+      SeededBugRunner.delete(classes);
     }
   }
 
@@ -64,17 +64,18 @@ final class MutantRunner implements AutoCloseable {
       throws IOException, InterruptedException {
     List<Long> seeds = coverage.seedsReaching(mutant);
     int first = Math.min(FIRST_RUNS, seeds.size());
-    HuntResult begun = simulateSwitchable(mutant, number, seeds.subList(0, first));
+    BugDetectionResult begun = simulateSwitchable(mutant, number, seeds.subList(0, first));
     MutantResult early = classify(mutant, begun, switchable.classes(), number);
     if (early.verdict() != Verdict.LIVED) {
       return early;
     }
-    HuntResult rest = simulateSwitchable(mutant, number, seeds.subList(first, seeds.size()));
+    BugDetectionResult rest =
+        simulateSwitchable(mutant, number, seeds.subList(first, seeds.size()));
     double seconds = begun.medianSeconds() + rest.medianSeconds();
     return result(mutant, rest.found() ? Verdict.SEEN : Verdict.LIVED, rest.check(), seconds);
   }
 
-  private HuntResult simulateSwitchable(Mutant mutant, int number, List<Long> seeds)
+  private BugDetectionResult simulateSwitchable(Mutant mutant, int number, List<Long> seeds)
       throws IOException, InterruptedException {
     ChildJvm child = warmJvm;
     if (child == null) {
@@ -82,15 +83,15 @@ final class MutantRunner implements AutoCloseable {
       warmJvm = child;
     }
     child.send(number + seeds.stream().map(seed -> " " + seed).collect(Collectors.joining()));
-    HuntResult hunted = hunt.collectResult(mutant.key(), "", child);
-    if (hunted.check().equals(BugHunter.HANGS)) {
+    BugDetectionResult hunted = hunt.collectResult(mutant.key(), "", child);
+    if (hunted.check().equals(SeededBugRunner.HANGS)) {
       child.close();
       warmJvm = null;
     }
     return hunted;
   }
 
-  private MutantResult classify(Mutant mutant, HuntResult hunted, Path classes, int number)
+  private MutantResult classify(Mutant mutant, BugDetectionResult hunted, Path classes, int number)
       throws IOException, InterruptedException {
     double seconds = hunted.medianSeconds();
     if (hunted.found()) {

@@ -117,7 +117,7 @@ final class MutantsCommand implements Callable<Integer> {
   }
 
   private List<Path> folders() {
-    String problem = BugHunter.validateRoot(root);
+    String problem = SeededBugRunner.validateRoot(root);
     if (problem != null) {
       throw usageError(problem);
     }
@@ -170,7 +170,7 @@ final class MutantsCommand implements Callable<Integer> {
   private void hunt(MutantSample sample)
       throws IOException, InterruptedException, ExecutionException {
     Path work = results.resolveSibling("mutated");
-    BugHunter hunt = new BugHunter(root, work, 1, limitSeconds, line -> {});
+    SeededBugRunner hunt = new SeededBugRunner(root, work, 1, limitSeconds, line -> {});
     try (ProgressBar bar = ProgressBars.bar("mutants", size, "");
         WorkerPool threads = new WorkerPool(workers)) {
       bar.setExtraMessage("compiles");
@@ -194,7 +194,7 @@ final class MutantsCommand implements Callable<Integer> {
       threads.await();
       bar.stepTo(sample.finishedCount());
     } finally {
-      BugHunter.delete(work);
+      SeededBugRunner.delete(work);
     }
   }
 

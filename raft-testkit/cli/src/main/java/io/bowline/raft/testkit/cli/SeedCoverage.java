@@ -21,17 +21,19 @@ final class SeedCoverage {
    * @throws IllegalStateException if the campaign fails, because every mutant would then count as
    *     killed
    */
-  static SeedCoverage measure(BugHunter hunt, SwitchableMutants switchable)
+  static SeedCoverage measure(SeededBugRunner hunt, SwitchableMutants switchable)
       throws IOException, InterruptedException {
     SeedCoverage reach = new SeedCoverage();
     try (ChildJvm child = hunt.start(switchable.classes())) {
-      for (long seed = BugHunter.firstSeedOf(1); ; seed++) {
+      for (long seed = SeededBugRunner.firstSeedOf(1); ; seed++) {
         List<String> fields = child.receive();
-        if (fields == null || fields.isEmpty() || fields.get(0).equals(HuntProbe.FOUND)) {
+        if (fields == null
+            || fields.isEmpty()
+            || fields.get(0).equals(SeededBugSimulationProcess.FOUND)) {
           throw new IllegalStateException(
               "the campaign fails without any mutant; see simulate --replay " + seed);
         }
-        if (fields.get(0).equals(HuntProbe.NOTHING)) {
+        if (fields.get(0).equals(SeededBugSimulationProcess.NOTHING)) {
           return reach;
         }
         for (String key : switchable.keys(fields.get(4))) {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
     name = "simulate",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    subcommands = MergeCommand.class,
+    subcommands = MergeSummariesCommand.class,
     description = {
       "Runs the production code in a deterministic simulator with fault injection.",
       "Each seed defines one run, and every event is checked.",

@@ -30,7 +30,7 @@ final class SwitchableMutants {
   /** Compiles the mutants together, skipping any that overlap another or do not compile. */
   static SwitchableMutants compile(Path root, Path classes, List<Mutant> mutants)
       throws IOException {
-    BugHunter.delete(classes);
+    SeededBugRunner.delete(classes);
     SwitchableMutants all = new SwitchableMutants(classes);
     Map<String, List<Mutant>> files = new LinkedHashMap<>();
     for (Mutant mutant : mutants) {

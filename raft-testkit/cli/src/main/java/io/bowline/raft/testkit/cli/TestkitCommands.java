@@ -8,6 +8,6 @@ import picocli.CommandLine.Command;
       SimulateCommand.class,
       HuntCommand.class,
       MutantsCommand.class,
-      SpeedCommand.class
+      SimulatorSpeedCommand.class
     })
 public final class TestkitCommands {}

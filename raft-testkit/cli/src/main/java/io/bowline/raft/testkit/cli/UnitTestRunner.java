@@ -79,7 +79,7 @@ final class UnitTestRunner {
 
   private void measureBaseline(SwitchableMutants switchable, Map<String, Long> checksums)
       throws IOException, InterruptedException {
-    List<String> main = new ArrayList<>(List.of(TestSurvey.class.getName()));
+    List<String> main = new ArrayList<>(List.of(TestCoverageProcess.class.getName()));
     main.addAll(checksums.keySet());
     try (ChildJvm child = start(switchable.classes(), main)) {
       for (Map.Entry<String, Long> one : checksums.entrySet()) {
@@ -133,13 +133,14 @@ final class UnitTestRunner {
         List.of(
             "-XX:TieredStopAtLevel=1", // the JVM is too short-lived to benefit from C2
             "-D" + MutantSwitch.PROPERTY + "=" + number,
-            TestProbe.class.getName());
+            MutantUnitTestProcess.class.getName());
     try (ChildJvm child = start(mutated, main)) {
       for (MutantCoverageCache.Test test : selectTests(mutant)) {
         child.send((START_MILLIS + TIMEOUT_FACTOR * test.millis()) + " " + test.id());
         List<String> fields = child.receive();
-        String verdict = fields == null || fields.isEmpty() ? TestProbe.HANGS : fields.get(0);
-        if (!verdict.equals(TestProbe.PASSES)) {
+        String verdict =
+            fields == null || fields.isEmpty() ? MutantUnitTestProcess.HANGS : fields.get(0);
+        if (!verdict.equals(MutantUnitTestProcess.PASSES)) {
           return test.name() + " " + verdict;
         }
       }

@@ -24,9 +24,9 @@ class HuntCommandTest {
   void detectsBugAndReusesSavedResult() throws IOException {
     Path results = temp.resolve("hunt.tsv");
 
-    Output first = hunt(results);
+    CommandOutput first = hunt(results);
     List<String> kept = Files.readAllLines(results);
-    Output second = hunt(results);
+    CommandOutput second = hunt(results);
 
     assertThat(first.exit()).as(first.out() + first.err()).isZero();
     assertThat(first.out()).contains("| E8 |", "1 of 1 found");
@@ -36,12 +36,13 @@ class HuntCommandTest {
     assertThat(temp.resolve("hunted/E8")).doesNotExist();
   }
 
-  private static Output hunt(Path results) {
-    return Output.of("hunt", "--root", ROOT, "--only", "E8", "--results", results.toString());
+  private static CommandOutput hunt(Path results) {
+    return CommandOutput.of(
+        "hunt", "--root", ROOT, "--only", "E8", "--results", results.toString());
   }
 
   @Test
-  void reportsUndetectedBugWithSeedCount() throws IOException {
+  void reportsHowManySeedsWereTriedWhenBugIsNotDetected() throws IOException {
     Path catalogue = temp.resolve("bugs");
     Files.createDirectories(catalogue);
     Files.writeString(
@@ -55,8 +56,8 @@ class HuntCommandTest {
         +other.term < term ||
         """);
 
-    Output output =
-        Output.of(
+    CommandOutput output =
+        CommandOutput.of(
             "hunt",
             "--root=" + ROOT,
             "--catalogue=" + catalogue.toAbsolutePath(),
@@ -68,7 +69,7 @@ class HuntCommandTest {
   }
 
   @Test
-  void usageErrorsNameOptionValueAndRemedy() throws IOException {
+  void usageErrorsStateTheOptionItsValueAndHowToFixIt() throws IOException {
     Path broken = temp.resolve("broken.tsv");
     Files.writeString(broken, "no result\n");
 
@@ -84,7 +85,7 @@ class HuntCommandTest {
     String[] all = new String[args.length + 1];
     all[0] = "hunt";
     System.arraycopy(args, 0, all, 1, args.length);
-    Output output = Output.of(all);
+    CommandOutput output = CommandOutput.of(all);
 
     assertThat(output.exit()).as(expected).isEqualTo(2);
     assertThat(output.err()).contains(expected);

@@ -28,7 +28,7 @@ class MutantsCommandTest {
   }
 
   /** Runs a short mutation test. The given option and value pairs override the defaults. */
-  private Output mutants(String... given) throws IOException {
+  private CommandOutput mutants(String... given) throws IOException {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("--root", root().toString());
     options.put("--packages", "model");
@@ -41,14 +41,14 @@ class MutantsCommandTest {
     }
     List<String> args = new ArrayList<>(List.of("mutants"));
     options.forEach((name, value) -> args.addAll(List.of(name, value)));
-    return Output.of(args.toArray(new String[0]));
+    return CommandOutput.of(args.toArray(new String[0]));
   }
 
   @Test
   void reusesSavedResults() throws IOException {
-    Output first = mutants("--sample", "2");
+    CommandOutput first = mutants("--sample", "2");
     List<String> two = Files.readAllLines(temp.resolve("r.tsv"));
-    Output same = mutants("--sample", "2");
+    CommandOutput same = mutants("--sample", "2");
     List<String> still = Files.readAllLines(temp.resolve("r.tsv"));
     mutants("--sample", "3");
     List<String> three = Files.readAllLines(temp.resolve("r.tsv"));
@@ -70,7 +70,7 @@ class MutantsCommandTest {
     }
     Files.writeString(temp.resolve("same"), judged + "in A.gone\n-a\n+b\nbecause it was\n");
 
-    Output output = mutants("--sample", "3", "--equivalent", "same");
+    CommandOutput output = mutants("--sample", "3", "--equivalent", "same");
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out())
@@ -79,7 +79,7 @@ class MutantsCommandTest {
   }
 
   @Test
-  void usageErrorsNameOptionValueAndRemedy() throws IOException {
+  void usageErrorsStateTheOptionItsValueAndHowToFixIt() throws IOException {
     Files.writeString(temp.resolve("broken"), "no result\n");
 
     assertThat(mutants("--sample", "0").err()).contains("--sample, --limit and --workers");
@@ -87,7 +87,7 @@ class MutantsCommandTest {
     assertThat(mutants("--tests", "none/here").err()).contains("--tests=", "use none");
     assertThat(mutants("--equivalent", "broken").err())
         .contains("broken:1: 'no result' is not a valid line");
-    Output results = mutants("--results", temp.resolve("broken").toString());
+    CommandOutput results = mutants("--results", temp.resolve("broken").toString());
     assertThat(results.err()).contains("name another file");
     assertThat(results.exit()).isEqualTo(2);
   }

@@ -68,7 +68,7 @@ class MutatorTest {
   }
 
   @Test
-  void mutantReplacesOnlyItsOwnRange() throws IOException {
+  void applyingMutantLeavesTheRestOfTheSourceUnchanged() throws IOException {
     String text = "class A {\n  boolean yes(int of) {\n    return of > 1;\n  }\n}\n";
 
     assertThat(mutants(text).stream().map(mutant -> mutant.apply(text)))
@@ -96,7 +96,7 @@ class MutatorTest {
    * combined.
    */
   @Test
-  void switchableMutantKeepsOriginalCode() throws IOException {
+  void mutantBehindRuntimeSwitchKeepsOriginalCodeAsTheOtherBranch() throws IOException {
     String text = "class A {\n  boolean yes(int of) {\n    go();\n    return of > 1;\n  }\n}\n";
     List<Mutant> all = mutants(text);
     Mutant dropped = all.get(0);

@@ -16,9 +16,9 @@ class SimulateCommandTest {
   @TempDir Path temp;
 
   @Test
-  void passingSeedRangePrintsSummary() {
-    Output output =
-        Output.of("simulate", "--seeds", "0x60..0x61", "--nodes", "3", "--workers", "2");
+  void printsSummaryWhenAllSeedsPass() {
+    CommandOutput output =
+        CommandOutput.of("simulate", "--seeds", "0x60..0x61", "--nodes", "3", "--workers", "2");
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out())
@@ -26,8 +26,9 @@ class SimulateCommandTest {
   }
 
   @Test
-  void injectsFaultsOnlyInSelectedAreas() {
-    Output output = Output.of("simulate", "--seeds", "1..3", "--only", "clock,cli", "--nodes", "3");
+  void injectsOnlyTheSelectedCategoriesOfFault() {
+    CommandOutput output =
+        CommandOutput.of("simulate", "--seeds", "1..3", "--only", "clock,cli", "--nodes", "3");
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out()).doesNotContain("Partition", "PowerCut", "DiskFull");
@@ -36,8 +37,8 @@ class SimulateCommandTest {
   @Test
   void replayWritesHtmlTimeline() throws IOException {
     Path html = temp.resolve("made/61.html");
-    Output output =
-        Output.of("simulate", "--replay", "0x61", "--nodes", "3", "--html", html.toString());
+    CommandOutput output =
+        CommandOutput.of("simulate", "--replay", "0x61", "--nodes", "3", "--html", html.toString());
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out()).contains("seed 0x61: 3 nodes", "all checks passed", "timeline");
@@ -49,7 +50,7 @@ class SimulateCommandTest {
     Path plan = temp.resolve("kept.plan");
     Files.writeString(
         plan, "# seed=0x61 nodes=3 clients=1 operations=5\n1s for 1s Crash node=n1\n");
-    Output output = Output.of("simulate", "--replay", plan.toString());
+    CommandOutput output = CommandOutput.of("simulate", "--replay", plan.toString());
 
     assertThat(output.exit()).as(output.out() + output.err()).isZero();
     assertThat(output.out()).contains("3 nodes, 1 clients");
@@ -74,8 +75,8 @@ class SimulateCommandTest {
         "simulate --colour|--colour",
         "paint|paint"
       })
-  void usageErrorsNameOptionValueAndRemedy(String line, String expected) {
-    Output output = Output.of(line.split(" ", -1));
+  void usageErrorsStateTheOptionItsValueAndHowToFixIt(String line, String expected) {
+    CommandOutput output = CommandOutput.of(line.split(" ", -1));
 
     assertThat(output.exit()).isEqualTo(2);
     assertThat(output.err()).contains(expected);

@@ -131,7 +131,7 @@ public final class DurableStateModel {
   /**
    * Sets whether the current disk writes are identity or peer metadata, which this model ignores.
    */
-  public void writingMetadata(boolean now) {
+  public void setWritingMetadata(boolean now) {
     writingMetadata = now;
   }
 

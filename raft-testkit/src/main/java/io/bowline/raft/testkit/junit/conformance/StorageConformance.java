@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
  * whether it survives process kills and power cuts; tests that do not apply are skipped with a
  * reason. All random choices use fixed seeds, so failures are reproducible.
  */
-public abstract class StorageConformance extends StorageCrashRules {
+public abstract class StorageConformance extends StorageCrashContract {
   private static final int MAX_DISK_OPERATIONS = 2_000;
   private static final int LARGE_ENTRY_BYTES = 24_000;
 

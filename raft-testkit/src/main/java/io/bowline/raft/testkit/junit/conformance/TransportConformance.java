@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
  * the transport to report the drops that it knows about. They simulate slow peers and broken
  * connections with a {@link Cable} proxy.
  */
-public abstract class TransportConformance extends TransportHostMessageRules {
+public abstract class TransportConformance extends TransportHostMessageContract {
   private static final int CHUNK_BYTES = 16 << 10;
 
   /** Creates the test instance; JUnit calls this once per test. */

@@ -57,7 +57,7 @@ class SessionModelTest {
   }
 
   @Test
-  void repeatedCommandCachesOneReply() {
+  void retriedCommandDoesNotCacheASecondReply() {
     long opened = entry(EntryType.SESSION_OPEN, 1, KEY.payload());
     long answered = command(1, 1);
 

@@ -23,12 +23,12 @@ final class CrashUnsafeStorages {
       List.of(
           FaultyStorage.of(
               "loses small entries on a process kill",
-              () -> new LosesSmallEntries(StorageIdentityRules.StopMode.KILL),
+              () -> new LosesSmallEntries(StorageIdentityContract.StopMode.KILL),
               "completedWritesSurviveProcessKill",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "loses small entries on a power cut",
-              () -> new LosesSmallEntries(StorageIdentityRules.StopMode.POWER_CUT),
+              () -> new LosesSmallEntries(StorageIdentityContract.StopMode.POWER_CUT),
               "completedWritesSurvivePowerCut",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(
@@ -94,10 +94,10 @@ final class CrashUnsafeStorages {
   }
 
   private static final class LosesSmallEntries extends RebuildableMedium {
-    private final StorageIdentityRules.StopMode when;
+    private final StorageIdentityContract.StopMode when;
     private boolean appended;
 
-    LosesSmallEntries(StorageIdentityRules.StopMode when) {
+    LosesSmallEntries(StorageIdentityContract.StopMode when) {
       this.when = when;
     }
 
@@ -128,7 +128,7 @@ final class CrashUnsafeStorages {
     @Override
     public void killProcess() {
       super.killProcess();
-      if (when == StorageIdentityRules.StopMode.KILL) {
+      if (when == StorageIdentityContract.StopMode.KILL) {
         lose();
       }
     }
@@ -136,7 +136,7 @@ final class CrashUnsafeStorages {
     @Override
     public void powerCut() {
       super.powerCut();
-      if (when == StorageIdentityRules.StopMode.POWER_CUT) {
+      if (when == StorageIdentityContract.StopMode.POWER_CUT) {
         lose();
       }
     }

@@ -45,13 +45,13 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
   static final String CRASH_TRIGGER = "last-word";
 
   private final Counters counters = new Counters();
-  private final PaddedCounters snapshots;
+  private final CountersWithPaddedSnapshots snapshots;
   private final Path crashMarker;
   private volatile @Nullable RaftNode<Command, List<Count>> node;
 
   private ChaosNode(Path crashMarker, long paddingBytes) {
     this.crashMarker = crashMarker;
-    this.snapshots = new PaddedCounters(counters, paddingBytes);
+    this.snapshots = new CountersWithPaddedSnapshots(counters, paddingBytes);
   }
 
   public static void main(String[] args) throws Exception {
@@ -68,7 +68,8 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().advertise(address);
     GrpcTransport transport =
         builder.listen(options.values().getOrDefault("listen", address)).build();
-    RoutedTransport routed = new RoutedTransport(transport, addresses(options.text("routes")));
+    ProxyRoutingTransport routed =
+        new ProxyRoutingTransport(transport, addresses(options.text("routes")));
     try (RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("counter"))

@@ -33,7 +33,7 @@ class IsolatedLeaderTest {
 
   @Test
   @Tag("long")
-  void tenIsolatedLeadersServeNoReadAndAcknowledgeNoWrite() throws Exception {
+  void isolatedLeaderServesNoReadAndAcknowledgesNoWriteInEachOfTenRounds() throws Exception {
     isolate(new ProxyNetwork(ChaosCluster.SIZE), 10);
   }
 

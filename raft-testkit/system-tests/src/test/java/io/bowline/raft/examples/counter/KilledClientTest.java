@@ -60,7 +60,7 @@ class KilledClientTest {
     List<String> arguments =
         List.of(session.toString(), String.join(",", cluster.nodes.addresses()));
     return NodeProcess.start(
-        LocalCluster.java(List.of("-Xmx64m"), PersistentClient.class.getName(), arguments),
+        LocalCluster.java(List.of("-Xmx64m"), SessionResumingClient.class.getName(), arguments),
         session.resolveSibling("client.log"));
   }
 }

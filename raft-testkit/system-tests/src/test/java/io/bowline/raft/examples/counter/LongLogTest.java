@@ -25,7 +25,7 @@ class LongLogTest {
   private static final int MAX_OPEN_FILES = 256;
 
   @Test
-  void restartedNodeMeetsDeadlinesDuringReplayAndServesAfterIt() throws Exception {
+  void callsEndByTheirDeadlineDuringLogReplayAndSucceedAfterwards() throws Exception {
     Duration timeout = Duration.ofSeconds(3);
     try (StressCluster cluster =
         new StressCluster("long-log", "-Xmx96m").withOptions("timeout=" + timeout.toMillis())) {

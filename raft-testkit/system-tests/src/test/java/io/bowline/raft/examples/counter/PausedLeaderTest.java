@@ -24,7 +24,7 @@ class PausedLeaderTest {
 
   @Test
   @Tag("long")
-  void tenPausedLeadersAreReplacedSoon() throws Exception {
+  void pausedLeaderIsReplacedPromptlyInEachOfTenRounds() throws Exception {
     pause(10);
   }
 

@@ -113,7 +113,7 @@ class ReadinessProbeTest {
   }
 
   @Test
-  void discoveryDeadlocksWithGroupReadinessButNotProcessReadiness() throws Exception {
+  void dnsDiscoveryDeadlocksOnlyWhenReadinessRequiresAServingGroup() throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         Probe probe = new Probe(network);
         ChaosCluster cluster = HostNameClusters.of("ready-names", network, 1)) {
@@ -139,7 +139,7 @@ class ReadinessProbeTest {
   }
 
   @Test
-  void orderedColdStartBlocksAtFirstNodeWithGroupReadiness() throws Exception {
+  void startingNodesOneByOneBlocksWhenReadinessRequiresAServingGroup() throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         Probe probe = new Probe(network);
         ChaosCluster cluster = HostNameClusters.of("rolling", network, 1)) {

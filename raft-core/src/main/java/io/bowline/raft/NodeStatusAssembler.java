@@ -1,0 +1,140 @@
+package io.bowline.raft;
+
+import io.bowline.raft.MemberStatus.Replication;
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Builds a {@link NodeStatus} from the state of the core and the runtime. */
+record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
+
+  NodeStatus status() {
+    // Read the halt reason before the applied index, so that the status of a halted node never
+    // shows an applied index from before the halt.
+    String haltReason = runtime.haltedBecause();
+    return new NodeStatus(
+        core.self(),
+        core.role(),
+        core.term(),
+        core.leader(),
+        core.last().index(),
+        core.durableIndex(),
+        core.commitIndex(),
+        runtime.lastApplied(),
+        core.membershipIndex(),
+        core.effective(),
+        core.role() == NodeRole.LEADER
+            ? core.effective().members().stream().map(this::member).toList()
+            : List.of(),
+        runtime.removedAt(),
+        runtime.bootstrapStatus(),
+        snapshots(),
+        service(),
+        runtime.observer().incarnation(),
+        haltReason);
+  }
+
+  private ServiceStatus service() {
+    NodeObserver observer = runtime.observer();
+    NodeObserver.CommitTimes times = observer.commitTimes();
+    return new ServiceStatus(
+        Optional.ofNullable(observer.notServingReason()),
+        observer.sessionCount(),
+        runtime.refusals().totals().stream()
+            .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
+            .toList(),
+        times.count(),
+        Duration.ofNanos(times.nanos()),
+        observer.applicationLevel(),
+        config);
+  }
+
+  private MemberStatus member(Member member) {
+    return core.peers().stream()
+        .filter(peer -> member.is(peer.to()))
+        .findFirst()
+        .map(peer -> follower(member, peer))
+        .orElseGet(() -> leader(member));
+  }
+
+  private MemberStatus leader(Member member) {
+    return new MemberStatus(
+        member,
+        true,
+        Optional.of(Duration.ZERO),
+        core.durableIndex(),
+        runtime.lastApplied(),
+        0,
+        0,
+        Replication.LEADER,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  private MemberStatus follower(Member member, CoreStatus.Replication peer) {
+    Optional<CoreStatus.Condition> condition = Optional.ofNullable(peer.condition());
+    Optional<Duration> sinceResponse =
+        condition.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
+    boolean alive =
+        sinceResponse.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
+    long lag = core.last().index() - peer.matchIndex();
+    return new MemberStatus(
+        member,
+        alive,
+        sinceResponse,
+        peer.matchIndex(),
+        condition.map(CoreStatus.Condition::applied).orElse(0L),
+        lag,
+        lag == 0 ? 0 : runtime.logBytesFrom(peer.matchIndex() + 1),
+        Replication.valueOf(peer.state().toUpperCase(Locale.ROOT)),
+        runtime.snapshots().inProgress().stream()
+            .filter(
+                work -> work.kind() == SnapshotWork.Kind.SENDING && member.id().equals(work.peer()))
+            .findFirst(),
+        alive ? condition.flatMap(NodeStatusAssembler::trouble) : unresponsiveReason(member, peer));
+  }
+
+  private static Optional<String> trouble(CoreStatus.Condition condition) {
+    if (condition.stateLost()) {
+      return Optional.of(
+          "the member's snapshots are corrupt; it is waiting for one from the leader");
+    }
+    return condition.full()
+        ? Optional.of("the member's disk is full, so it accepts no entries")
+        : Optional.empty();
+  }
+
+  private Optional<String> unresponsiveReason(Member member, CoreStatus.Replication peer) {
+    Incarnation other = peer.unexpectedIncarnation();
+    return other == null
+        ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
+        : Optional.of(
+            "another incarnation, "
+                + other
+                + ", is using this member's ID. To admit it, replace the member");
+  }
+
+  private SnapshotStatus snapshots() {
+    SnapshotProgress progress = runtime.snapshots();
+    SnapshotProgress.Newest newest = progress.newest();
+    SnapshotStatus.Newest newestStatus = null;
+    if (newest != null) {
+      newestStatus =
+          new SnapshotStatus.Newest(
+              newest.index(),
+              newest.bytes(),
+              Duration.ofNanos(nowNanos - newest.atNanos()),
+              Duration.ofNanos(newest.tookNanos()));
+    }
+    return new SnapshotStatus(newestStatus, runtime.logBytes(), progress.inProgress());
+  }
+}

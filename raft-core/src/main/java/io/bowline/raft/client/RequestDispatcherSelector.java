@@ -1,0 +1,104 @@
+package io.bowline.raft.client;
+
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes each call or connection event to its dispatcher. One dispatcher follows the leader. If
+ * {@code readFrom} is set, a second handles reads that any member can serve. Both share the
+ * in-flight limits and the pinned bootstrap ID. Owned by the client loop.
+ */
+final class RequestDispatcherSelector {
+  private final RequestDispatcher leaderDispatcher;
+  private final @Nullable RequestDispatcher readDispatcher;
+
+  RequestDispatcherSelector(
+      ClientLimits limits,
+      ClientTransport transport,
+      ClientLoop loop,
+      ClientEnvironment environment,
+      InFlightLimiter budget,
+      ClientCounters counters) {
+    RandomGenerator random = environment.random();
+    long now = environment.nanoTime();
+    PinnedGroupIdentity pinned = new PinnedGroupIdentity();
+    ConnectionRouter toLeader =
+        new ConnectionRouter(limits, null, transport, loop, random, counters, now);
+    this.leaderDispatcher =
+        new RequestDispatcher(limits, toLeader, pinned, budget, counters, random);
+    String nearest = limits.readFrom();
+    if (nearest == null) {
+      this.readDispatcher = null;
+    } else {
+      PreferredReadNode preferred = new PreferredReadNode(nearest, limits.attemptTimeoutNanos());
+      ConnectionRouter toPreferred =
+          new ConnectionRouter(limits, preferred, transport, loop, random, counters, now);
+      this.readDispatcher =
+          new RequestDispatcher(limits, toPreferred, pinned.sibling(), budget, counters, random);
+    }
+  }
+
+  RequestDispatcher of(PendingCall call) {
+    return readDispatcher == null || call.needsLeader() ? leaderDispatcher : readDispatcher;
+  }
+
+  RequestDispatcher of(NodeConnection link) {
+    return readDispatcher == null || !link.isForReads ? leaderDispatcher : readDispatcher;
+  }
+
+  void beginIteration(long nowNanos) {
+    leaderDispatcher.beginIteration(nowNanos);
+    if (readDispatcher != null) {
+      readDispatcher.beginIteration(nowNanos);
+    }
+  }
+
+  void dispatch() {
+    leaderDispatcher.dispatch();
+    if (readDispatcher != null) {
+      readDispatcher.dispatch();
+    }
+  }
+
+  long untilNextNanos() {
+    return Math.min(
+        leaderDispatcher.untilNextNanos(),
+        readDispatcher == null ? Long.MAX_VALUE : readDispatcher.untilNextNanos());
+  }
+
+  List<PendingCall> takeCompleted() {
+    List<PendingCall> ended = leaderDispatcher.takeCompleted();
+    List<PendingCall> reads = readDispatcher == null ? List.of() : readDispatcher.takeCompleted();
+    if (ended.isEmpty()) {
+      return reads;
+    }
+    if (!reads.isEmpty()) {
+      ended.addAll(reads);
+    }
+    return ended;
+  }
+
+  void close(String reason) {
+    leaderDispatcher.close(reason);
+    if (readDispatcher != null) {
+      readDispatcher.close(reason);
+    }
+  }
+
+  /** Aborts both dispatchers, even if the first throws, so that no caller is left waiting. */
+  void abort(String reason) {
+    try {
+      leaderDispatcher.abort(reason);
+    } finally {
+      if (readDispatcher != null) {
+        readDispatcher.abort(reason);
+      }
+    }
+  }
+
+  boolean isTerminated() {
+    return leaderDispatcher.isTerminated()
+        && (readDispatcher == null || readDispatcher.isTerminated());
+  }
+}

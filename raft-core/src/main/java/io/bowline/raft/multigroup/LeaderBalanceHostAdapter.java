@@ -1,0 +1,180 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.multigroup.OpenGroups.Replica;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the leader balancer to this host's groups: reports the groups that the host leads and
+ * starts leadership transfers.
+ *
+ * <p>Thread-safe. Each group's state is read on that group's Raft stage.
+ */
+final class LeaderBalanceHostAdapter implements LeaderBalanceAgent.Groups {
+  /**
+   * The cached leadership report of a group. It can be reused until the group wakes from
+   * quiescence, because an idle group does not change.
+   */
+  private record Sample(
+      Replica node, long quiescencePeriod, long commitIndex, long atNanos, LeaderReport report) {}
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final OpenGroups openGroups;
+  private volatile Map<GroupId, Sample> previousSamples = Map.of();
+
+  LeaderBalanceHostAdapter(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
+    this.self = self;
+    this.environment = environment;
+    this.openGroups = openGroups;
+  }
+
+  @Override
+  public Set<NodeId> hosts() {
+    return openGroups.peerHosts();
+  }
+
+  @Override
+  public void report(Consumer<List<LeaderReport>> receiver) {
+    Map<GroupId, Sample> next = new TreeMap<>();
+    List<Replica> changed = new ArrayList<>();
+    long now = environment.nanoTime();
+    for (Replica node : openGroups.replicas()) {
+      Sample last = previousSamples.get(node.group());
+      if (last != null
+          && last.node().equals(node)
+          && last.quiescencePeriod() != 0
+          && last.quiescencePeriod() == node.runtime().observer().quiescencePeriod()
+          && last.report().load() == 0) {
+        next.put(
+            node.group(),
+            new Sample(node, last.quiescencePeriod(), last.commitIndex(), now, last.report()));
+      } else if (self.equals(node.runtime().view().leader())) {
+        changed.add(node);
+      }
+    }
+    sampleNext(changed.iterator(), next, receiver);
+  }
+
+  /**
+   * Samples the groups one at a time, so that client requests never queue behind all of the
+   * samples.
+   */
+  private void sampleNext(
+      Iterator<Replica> remaining,
+      Map<GroupId, Sample> next,
+      Consumer<List<LeaderReport>> receiver) {
+    if (!remaining.hasNext()) {
+      previousSamples = next;
+      receiver.accept(next.values().stream().map(Sample::report).toList());
+      return;
+    }
+    Replica node = remaining.next();
+    node.runtime()
+        .statusOnRaftStage(
+            core -> {
+              if (core.role() == NodeRole.LEADER) {
+                long now = environment.nanoTime();
+                LeaderReport report =
+                    new LeaderReport(
+                        node.group(),
+                        self,
+                        core.term(),
+                        commitsPerSecond(previousSamples.get(node.group()), core, now),
+                        successors(node, core));
+                next.put(
+                    node.group(),
+                    new Sample(
+                        node,
+                        node.runtime().observer().quiescencePeriod(),
+                        core.commitIndex(),
+                        now,
+                        report));
+              }
+              sampleNext(remaining, next, receiver);
+            });
+  }
+
+  private static int commitsPerSecond(@Nullable Sample last, CoreStatus core, long now) {
+    return last == null || last.report().term() != core.term()
+        ? 0
+        : (int)
+            (Math.max(0, core.commitIndex() - last.commitIndex())
+                * 1e9
+                / Math.max(1, now - last.atNanos()));
+  }
+
+  /**
+   * Returns the voters that could take over leadership. Voters with a lower priority are excluded,
+   * because they would transfer it back (protocol 29).
+   */
+  private List<NodeId> successors(Replica node, CoreStatus core) {
+    Membership members = core.effective();
+    Member leader = members.member(self);
+    if (leader == null
+        || node.runtime().adminRequests().isChangingMembers()
+        || members.isJoint()
+        || core.membershipIndex() > core.commitIndex()) {
+      return List.of();
+    }
+    List<NodeId> successors = new ArrayList<>();
+    for (CoreStatus.Replication peer : core.peers()) {
+      Member other = members.member(peer.to());
+      if (other != null
+          && other.role().votes()
+          && other.priority() >= leader.priority()
+          && isHealthy(node, peer)) {
+        successors.add(other.id());
+      }
+    }
+    return successors;
+  }
+
+  private boolean isHealthy(Replica node, CoreStatus.Replication peer) {
+    CoreStatus.Condition condition = peer.condition();
+    return condition != null
+        && !condition.full()
+        && !condition.stateLost()
+        && peer.state().equals("replicate")
+        && environment.nanoTime() - condition.heardNanos() < node.electionTimeoutNanos();
+  }
+
+  @Override
+  public void transferLeadership(HostMessage.StartTransfer move, LongConsumer receiver) {
+    Replica node = openGroups.replica(move.group());
+    if (node == null) {
+      receiver.accept(0);
+      return;
+    }
+    node.runtime()
+        .statusOnRaftStage(
+            core -> {
+              if (core.term() == move.term() && successors(node, core).contains(move.to())) {
+                node.runtime()
+                    .adminRequests()
+                    .transferLeadership(
+                        move.to(),
+                        outcome ->
+                            receiver.accept(
+                                outcome instanceof TransferOutcome.Done done ? done.term() : 0));
+              } else {
+                receiver.accept(0);
+              }
+            });
+  }
+}

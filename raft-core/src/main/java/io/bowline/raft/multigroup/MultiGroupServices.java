@@ -1,0 +1,163 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.runtime.HostResources;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.log.CacheBudget;
+import io.bowline.raft.transport.Transport;
+import java.time.Duration;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns the services that all groups of a host share: coalesced heartbeats, the cache budget, leader
+ * balancing and remote group requests. It also sends their host messages and dispatches incoming
+ * ones.
+ *
+ * <p>Thread-safe.
+ */
+public final class MultiGroupServices implements HostMessageSender {
+  /** Executes incoming requests to create or destroy a replica on this host. */
+  public interface RequestHandler {
+    void onPlainRequest(NodeId from, HostMessage.Request request);
+
+    void onGuardedRequest(NodeId from, HostMessage.Guarded guarded);
+  }
+
+  public final ReplicaRequestSender groupRequests;
+  public final ReplicaRequestGuard requestGuard;
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final GuardedLogger log;
+  private final CoalescedHeartbeats heartbeats;
+  private final RequestHandler requestHandler;
+  private final HostResources resources;
+  private final @Nullable Duration quiesceAfter;
+  private volatile @Nullable LeaderBalanceAgent balancing;
+  private volatile boolean lastSendFailed; // suppresses repeated warnings until a send succeeds
+
+  public MultiGroupServices(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      GuardedLogger log,
+      @Nullable Duration quiesceAfter,
+      long cacheBytes,
+      BiFunction<ReplicaRequestGuard, HostMessageSender, RequestHandler> handlerFactory) {
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.log = log;
+    this.quiesceAfter = quiesceAfter;
+    this.heartbeats = new CoalescedHeartbeats(environment, this);
+    this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
+    this.groupRequests = new ReplicaRequestSender(environment, this);
+    this.requestGuard =
+        new ReplicaRequestGuard(
+            environment::nanoTime, environment.random("request nonces").nextLong());
+    this.requestHandler = handlerFactory.apply(requestGuard, this);
+  }
+
+  /**
+   * Validates the host's settings. {@code balancing} is null unless leader balancing is enabled.
+   */
+  public static void check(
+      Problems problems,
+      @Nullable Duration quiesceAfter,
+      long cacheBytes,
+      @Nullable Transport balancing) {
+    problems.within("cacheBytes", cacheBytes, 0, 1L << 34);
+    problems.within(
+        "quiesceAfter",
+        quiesceAfter == null ? Duration.ZERO : quiesceAfter,
+        Duration.ZERO,
+        Duration.ofDays(1));
+    problems.unless(
+        balancing == null || balancing.supportsHostMessages(),
+        "balanceLeaders requires a transport that supports host messages, such as GrpcTransport");
+  }
+
+  public void startBalancing(OpenGroups openGroups) {
+    balancing =
+        new LeaderBalanceAgent(
+            self, environment, this, new LeaderBalanceHostAdapter(self, environment, openGroups));
+  }
+
+  /** Returns the idle time after which a group quiesces, or 0 if it never does. */
+  public long quiesceAfterNanos(Duration electionTimeout, boolean usesSharedLog) {
+    if (quiesceAfter == null && !usesSharedLog) {
+      return 0;
+    }
+    return !transport.supportsHostMessages()
+        ? 0
+        : (quiesceAfter == null ? electionTimeout : quiesceAfter).toNanos();
+  }
+
+  public @Nullable HostResources sharedResources(Duration electionTimeout, boolean usesSharedLog) {
+    return quiesceAfterNanos(electionTimeout, usesSharedLog) > 0 ? resources : null;
+  }
+
+  @Override
+  public void send(NodeId to, HostMessage message) {
+    Throwable failure =
+        UserCodeGuard.attempt(
+            () -> {
+              if (to.equals(self)) {
+                Runnable unused =
+                    environment.schedule(environment.nanoTime(), () -> onMessage(to, message));
+              } else {
+                transport.sendHostMessage(to, HostMessageCodec.encode(message));
+              }
+            });
+    if (failure != null && !lastSendFailed) {
+      log.withContext(self, null)
+          .warn(
+              failure,
+              "the transport threw while sending a host message; messages to other "
+                  + "hosts are being dropped");
+    }
+    lastSendFailed = failure != null;
+  }
+
+  public void onMessage(NodeId from, @Nullable HostMessage message) {
+    LeaderBalanceAgent balancer = balancing;
+    if (message instanceof HostMessage.Probe roll) {
+      heartbeats.onProbe(from, roll);
+    } else if (message instanceof HostMessage.ProbeReply answer) {
+      heartbeats.onProbeReply(from, answer);
+    } else if (message instanceof HostMessage.Request request) {
+      requestHandler.onPlainRequest(from, request);
+    } else if (message instanceof HostMessage.Guarded guarded) {
+      requestHandler.onGuardedRequest(from, guarded);
+    } else if (message instanceof HostMessage.Challenge challenge) {
+      groupRequests.onChallenge(from, challenge);
+    } else if (message instanceof HostMessage.Reply answer) {
+      groupRequests.onReply(from, answer);
+    } else if (message != null && balancer != null) {
+      balancer.onMessage(from, message);
+    }
+  }
+
+  /**
+   * Announces the shutdown to the transport and stops background work. Call it before closing the
+   * groups.
+   */
+  public void stop() {
+    // Neither an exception nor an interrupt from the transport may keep the groups from closing.
+    Throwable failure = UserCodeGuard.attempt(transport::leaving);
+    if (failure != null) {
+      log.withContext(self, null)
+          .warn(failure, "Transport.leaving threw; the host continues to close");
+    }
+    LeaderBalanceAgent balancer = balancing;
+    if (balancer != null) {
+      balancer.stop();
+    }
+    groupRequests.stop();
+  }
+}

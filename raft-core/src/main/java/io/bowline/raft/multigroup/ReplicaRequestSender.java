@@ -1,0 +1,173 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests to create or destroy a replica, and retries each until it is answered or times
+ * out.
+ *
+ * <p>A request takes two round trips. The receiver answers the first {@link HostMessage.Guarded}
+ * with a {@link HostMessage.Challenge}, and acts when the sender repeats the challenge's nonce and
+ * incarnation. {@link ReplicaRequestGuard} explains why.
+ *
+ * <p>Older releases ignore guarded requests, so each attempt also sends the plain request. A tag in
+ * the request ID makes current releases ignore that copy. No version is negotiated, so a lost
+ * message can never cause two current hosts to fall back to the plain request.
+ *
+ * <p>Thread-safe.
+ */
+public final class ReplicaRequestSender {
+  private static final long RETRY_NANOS = 500_000_000L;
+
+  /**
+   * The upper half of every request ID. It tells the receiver that the sender supports the
+   * challenge exchange. Older releases start their IDs at 64 random bits, so they are very unlikely
+   * to match it.
+   */
+  private static final long GUARDED_TAG = 0x4752_4431L;
+
+  /** An unanswered request. The enclosing instance guards the mutable fields. */
+  private static final class Pending {
+    final NodeId host;
+    final HostMessage.Request request;
+    final long startedNanos;
+    final long timeoutNanos;
+    final CompletableFuture<String> problem = new CompletableFuture<>();
+
+    /**
+     * The nonce in the receiver's latest challenge, which retries repeat to prove that they are
+     * recent. Null before the first challenge.
+     */
+    HostMessage.@Nullable Nonce nonce;
+
+    /**
+     * The replica that the receiver named in its first challenge. It is never updated, so a retry
+     * cannot affect a replica that was created later.
+     */
+    @Nullable Incarnation incarnation;
+
+    Pending(NodeId host, HostMessage.Request request, long startedNanos, long timeoutNanos) {
+      this.host = host;
+      this.request = request;
+      this.startedNanos = startedNanos;
+      this.timeoutNanos = timeoutNanos;
+    }
+  }
+
+  private final NodeEnvironment environment;
+  private final HostMessageSender sender;
+  private final Map<Long, Pending> pendingById = new TreeMap<>();
+  private int sequence;
+
+  /** Creates the sender of a host that has just started. */
+  public ReplicaRequestSender(NodeEnvironment environment, HostMessageSender sender) {
+    this.environment = environment;
+    this.sender = sender;
+    this.sequence = environment.random("errands").nextInt();
+  }
+
+  /**
+   * Whether this request is the duplicate that a sender adds for older releases, which cannot
+   * decode {@link HostMessage.Guarded}.
+   */
+  public static boolean isCompatibilityCopy(HostMessage.Request request) {
+    return request.requestId() >>> Integer.SIZE == GUARDED_TAG;
+  }
+
+  /**
+   * Sends a request to a host.
+   *
+   * @param request builds the request from its ID
+   * @return completes on any thread with the error message, which is empty on success
+   */
+  public CompletableFuture<String> send(
+      NodeId host, LongFunction<HostMessage.Request> request, long timeoutNanos) {
+    long id;
+    Pending pending;
+    synchronized (this) {
+      id = (GUARDED_TAG << Integer.SIZE) | Integer.toUnsignedLong(++sequence);
+      pending = new Pending(host, request.apply(id), environment.nanoTime(), timeoutNanos);
+      pendingById.put(id, pending);
+    }
+    attempt(id);
+    return pending.problem;
+  }
+
+  private void attempt(long id) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(id);
+    }
+    if (pending == null) {
+      return;
+    }
+    if (environment.nanoTime() - pending.startedNanos >= pending.timeoutNanos) {
+      fail(
+          pending,
+          "the host has not answered, and may have carried out the request. Check that it is running"
+              + " and shares a group with this host");
+      return;
+    }
+    sender.send(pending.host, guarded(pending));
+    sender.send(pending.host, pending.request);
+    Runnable unused = environment.schedule(environment.nanoTime() + RETRY_NANOS, () -> attempt(id));
+  }
+
+  private synchronized HostMessage.Guarded guarded(Pending pending) {
+    long age = environment.nanoTime() - pending.startedNanos;
+    return new HostMessage.Guarded(age, pending.nonce, pending.incarnation, pending.request);
+  }
+
+  /** Repeats a pending request with the receiver's nonce. */
+  public void onChallenge(NodeId from, HostMessage.Challenge challenge) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(challenge.requestId());
+      if (pending == null || !pending.host.equals(from)) {
+        return;
+      }
+      boolean isFirst = pending.nonce == null;
+      pending.nonce = challenge.nonce();
+      if (!isFirst) {
+        // Wait for the next retry. Otherwise expired nonces would multiply messages on a slow link.
+        return;
+      }
+      pending.incarnation = challenge.incarnation();
+    }
+    sender.send(from, guarded(pending));
+  }
+
+  /** Completes a pending request, if the answer comes from the host that it was sent to. */
+  public void onReply(NodeId from, HostMessage.Reply answer) {
+    Pending pending;
+    synchronized (this) {
+      pending = pendingById.get(answer.requestId());
+      if (pending == null || !pending.host.equals(from)) {
+        return;
+      }
+      pendingById.remove(answer.requestId());
+    }
+    pending.problem.complete(answer.problem());
+  }
+
+  /** Fails all pending requests because this host is closing. */
+  public void stop() {
+    Map<Long, Pending> all;
+    synchronized (this) {
+      all = new TreeMap<>(pendingById);
+    }
+    all.values()
+        .forEach(pending -> fail(pending, "this host was closed before the answer arrived"));
+  }
+
+  private void fail(Pending pending, String problem) {
+    onReply(pending.host, new HostMessage.Reply(pending.request.requestId(), problem));
+  }
+}

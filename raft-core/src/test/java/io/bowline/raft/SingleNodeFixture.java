@@ -1,0 +1,114 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.Polling.await;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.storage.directory.StorageFixture;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/**
+ * A single-node group with a {@link StateMachineWithHooks}, stored in memory by default. The node
+ * is leader when the constructor returns.
+ */
+final class SingleNodeFixture implements AutoCloseable {
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final List<String> halted = new CopyOnWriteArrayList<>();
+  private final RaftHost host;
+  final StateMachineWithHooks machine = new StateMachineWithHooks();
+  final RaftNode<String, Long> node;
+
+  SingleNodeFixture(RaftConfig config) throws Exception {
+    this(config, builder -> builder.storage(StorageFixture.on(new CrashDisk())), host -> {});
+  }
+
+  /** Stores the log in files on the given disk. */
+  SingleNodeFixture(RaftConfig config, Path directory, Disk disk) throws Exception {
+    this(config, builder -> builder.directory(directory), host -> host.disk(disk));
+  }
+
+  private SingleNodeFixture(
+      RaftConfig config,
+      Consumer<GroupBuilder<String, Long>> configureStorage,
+      Consumer<RaftHost.Builder> configureHost)
+      throws Exception {
+    NodeId self = NodeId.of("n1");
+    RaftHost.Builder builder =
+        RaftHost.builder()
+            .cluster(ClusterId.of("test"))
+            .node(self)
+            .transport(network.transport("local:1"));
+    configureHost.accept(builder);
+    host = builder.open();
+    GroupBuilder<String, Long> group =
+        host.group(GroupId.of("counts"), machine)
+            .commands(machine.commands())
+            .replies(machine.replies())
+            .config(config)
+            .listener(
+                new RaftListener() {
+                  @Override
+                  public void halted(String reason) {
+                    halted.add(reason);
+                  }
+                });
+    configureStorage.accept(group);
+    node = group.bootstrap(Membership.of(Member.voter(self, "local:1")));
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
+    // Wait for a status call, which completes after the earlier proposal's callback. The test then
+    // starts with no pending proposals.
+    node.status().orTimeout(20, SECONDS).join();
+  }
+
+  static RaftConfig.Builder config() {
+    return RaftConfig.builder()
+        .heartbeatInterval(Duration.ofMillis(30))
+        .electionTimeout(Duration.ofMillis(300))
+        .proposalTimeout(Duration.ofSeconds(1))
+        .tailCacheBytes(0);
+  }
+
+  List<String> halted() {
+    return halted;
+  }
+
+  static <R> Outcome<R> outcome(CompletableFuture<Outcome<R>> call) {
+    return call.orTimeout(20, SECONDS).join();
+  }
+
+  static <R> R committed(CompletableFuture<Outcome<R>> call) {
+    Outcome<R> outcome = outcome(call);
+    assertThat(outcome).isInstanceOf(Outcome.Committed.class);
+    return ((Outcome.Committed<R>) outcome).reply();
+  }
+
+  static Refusal refused(CompletableFuture<? extends Outcome<?>> call) {
+    Outcome<?> outcome = call.orTimeout(20, SECONDS).join();
+    assertThat(outcome).isInstanceOf(Outcome.NotCommitted.class);
+    return ((Outcome.NotCommitted<?>) outcome).refusal();
+  }
+
+  @Override
+  public void close() {
+    host.close();
+    network.close();
+  }
+}

@@ -1,0 +1,31 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Locates test cases from other Raft projects in {@code -Dbowline.testdata=DIR}. The default is
+ * {@code shared/testdata} next to the project; tests are skipped if that default folder is missing.
+ */
+final class ExternalTestCases {
+  private ExternalTestCases() {}
+
+  /** Returns the files of one category, sorted by name. */
+  static List<Path> files(String kind) throws IOException {
+    String given = System.getProperty("bowline.testdata");
+    Path root = Path.of("..");
+    Path folder = root.resolve(given == null ? "../shared/testdata" : given).resolve(kind);
+    assumeTrue(given != null || Files.isDirectory(folder), "no folder ../shared/testdata");
+    try (Stream<Path> all = Files.list(folder)) {
+      List<Path> files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
+      assertThat(files).as("cases in " + folder).isNotEmpty();
+      return files;
+    }
+  }
+}

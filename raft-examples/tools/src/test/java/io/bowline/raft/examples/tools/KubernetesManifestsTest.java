@@ -1,0 +1,135 @@
+package io.bowline.raft.examples.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
+import picocli.CommandLine;
+
+/** Validates the manifests against the Kubernetes model, and their commands against the CLI. */
+class KubernetesManifestsTest {
+  /** Rejects unknown fields, which the model would otherwise accept as additional properties. */
+  private static final ObjectMapper STRICT =
+      new ObjectMapper()
+          .setAnnotationIntrospector(
+              new JacksonAnnotationIntrospector() {
+                private static final long serialVersionUID = 1L;
+
+                @Override
+                public Boolean hasAnySetter(Annotated any) {
+                  return false;
+                }
+              });
+
+  private static final String VISITS = "../../spring-boot-service/kubernetes/visits.yaml";
+
+  private static String text(String file) throws IOException {
+    return Files.readString(Path.of("kubernetes", file));
+  }
+
+  private static List<Object> read(String yaml) {
+    return StreamSupport.stream(new Yaml().loadAll(yaml).spliterator(), false)
+        .map(KubernetesManifestsTest::resource)
+        .toList();
+  }
+
+  private static Object resource(Object document) {
+    Class<?> kind =
+        Stream.of(
+                Job.class,
+                PersistentVolumeClaim.class,
+                ConfigMap.class,
+                Service.class,
+                PodDisruptionBudget.class,
+                StatefulSet.class)
+            .filter(known -> known.getSimpleName().equals(((Map<?, ?>) document).get("kind")))
+            .findFirst()
+            .orElseThrow();
+    return STRICT.convertValue(document, kind);
+  }
+
+  private static CommandLine.ParseResult command(Job job) {
+    List<String> words = job.getSpec().getTemplate().getSpec().getContainers().get(0).getArgs();
+    return ToolsMain.commandLine().parseArgs(words.toArray(String[]::new)).subcommand();
+  }
+
+  @Test
+  void simulationJobRunsOnePodForEachPartOfTheSeedRange() throws IOException {
+    Job campaign = (Job) read(text("campaign.yaml")).get(1);
+
+    assertThat(campaign.getSpec().getCompletionMode()).isEqualTo("Indexed");
+    assertThat(command(campaign).matchedOptionValue("--parts", 0))
+        .isEqualTo(campaign.getSpec().getCompletions());
+  }
+
+  @Test
+  void mergeJobReadsTheDirectoryWhereSimulationPodsWriteSummaries() throws IOException {
+    Job campaign = (Job) read(text("campaign.yaml")).get(1);
+    Job merge = (Job) read(text("merge.yaml")).get(0);
+
+    Path written = command(campaign).matchedOptionValue("--summary", Path.of(""));
+    assertThat(command(merge).subcommand().matchedPositionalValue(0, Path.of("none")))
+        .isEqualTo(written);
+    assertThat(merge.getSpec().getTemplate().getSpec().getVolumes())
+        .isEqualTo(campaign.getSpec().getTemplate().getSpec().getVolumes());
+  }
+
+  @Test
+  void podsStartInParallelHaveDnsNamesBeforeReadyAndTransferLeadershipOnStop() throws IOException {
+    List<Object> all = read(text(VISITS));
+    Service peers = (Service) all.get(1);
+    StatefulSet members = (StatefulSet) all.get(4);
+    String hook =
+        members
+            .getSpec()
+            .getTemplate()
+            .getSpec()
+            .getContainers()
+            .get(0)
+            .getLifecycle()
+            .getPreStop()
+            .getExec()
+            .getCommand()
+            .get(2);
+
+    assertThat(peers.getMetadata().getName()).isEqualTo(members.getSpec().getServiceName());
+    assertThat(peers.getSpec().getPublishNotReadyAddresses()).isTrue();
+    assertThat(members.getSpec().getPodManagementPolicy()).isEqualTo("Parallel");
+    assertThat(((PodDisruptionBudget) all.get(3)).getSpec().getSelector())
+        .isEqualTo(members.getSpec().getSelector());
+    assertThat(
+            ToolsMain.commandLine()
+                .parseArgs(hook.replaceAll(".*tools.jar |;.*", "").split(" ", -1))
+                .subcommand()
+                .subcommand()
+                .commandSpec()
+                .name())
+        .isEqualTo("hand-over");
+  }
+
+  @Test
+  void rejectsMisspelledField() throws IOException {
+    assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
+        .hasMessageContaining("beforeStop");
+    String misspelt = text("campaign.yaml").replace("mountPath", "mountedAt");
+
+    assertThatThrownBy(() -> read(misspelt)).hasMessageContaining("mountedAt");
+  }
+}

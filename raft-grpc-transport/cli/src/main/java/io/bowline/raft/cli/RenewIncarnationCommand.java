@@ -1,0 +1,63 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.Renewal;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * The {@code renew} command, which gives a stopped node's data directory a new incarnation (its
+ * unique ID), so that it can join its group as a new replica.
+ */
+@Command(
+    name = "renew",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Gives a data directory a new incarnation and keeps its log.",
+      "Use it for a replica that was removed, fenced or excluded from its group, or"
+          + " that lost its term and vote. Stop the node, renew it, start it, then add it"
+          + " to the group.",
+      "Exit code: 0 renewed, 1 refused (nothing changed), 2 read or write error."
+    })
+final class RenewIncarnationCommand implements Callable<Integer> {
+  private static final int RENEWED = 0;
+  private static final int REFUSED = 1;
+  private static final int FAILED = 2;
+
+  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
+  Path directory = Path.of("");
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    try {
+      Renewal.Renewed renewed = Renewal.renew(new FileDisk(), directory, new SecureRandom());
+      FoundingId founding = renewed.identity().founding().id();
+      ResultFields.of(renewed.identity())
+          .add("was", renewed.was())
+          .add("founding", founding == null ? "none" : founding)
+          .add("last", renewed.last())
+          .add(
+              "next",
+              "start the node, then run bowline admin add (or replace, if its ID is"
+                  + " still a member)")
+          .print(false);
+      return RENEWED;
+    } catch (DirectoryRefusedException e) {
+      EscapingPrinter.printError(spec, e.reason() + ": " + e.getMessage());
+      return REFUSED;
+    } catch (StorageException e) {
+      EscapingPrinter.printError(spec, e.getMessage());
+      return FAILED;
+    }
+  }
+}

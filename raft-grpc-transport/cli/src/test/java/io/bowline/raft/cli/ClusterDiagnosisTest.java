@@ -1,0 +1,99 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.MemberView;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Triggers each {@code doctor} finding by changing one value in a healthy cluster's status. */
+class ClusterDiagnosisTest {
+  private static HostView.Builder host(String id) {
+    GroupView.Builder group =
+        GroupView.newBuilder()
+            .setGroup("g")
+            .setIncarnation("of " + id)
+            .setFounding("f")
+            .putConfig("electionTimeout", "PT1S")
+            .setUsableBytes(10L << 30);
+    for (String member : List.of("n1", "n2", "n3")) {
+      MemberView.Builder view =
+          group.addMembersBuilder().setId(member).setRole("VOTER").setIncarnation("of " + member);
+      if (id.equals("n1")) {
+        view.getReplicationBuilder().setAlive(true);
+      }
+    }
+    return HostView.newBuilder()
+        .setCluster("shop")
+        .setNode(id)
+        .setVersion("1.0")
+        .setCertificateDays(60)
+        .addGroups(id.equals("n1") ? group.setMayFail(1) : group);
+  }
+
+  /** Returns the findings after applying {@code change} to the leader's status. */
+  private static List<String> findings(long clockAheadMillis, Consumer<HostView.Builder> change) {
+    HostView.Builder leader = host("n1");
+    change.accept(leader);
+    return ClusterDiagnosis.of(
+        new Survey(
+            List.of(
+                new Survey.Answer("a:1", leader.build(), "", clockAheadMillis),
+                new Survey.Answer("b:1", host("n2").build(), "", 0),
+                new Survey.Answer("c:1", host("n3").build(), "", 0))));
+  }
+
+  private static void assertHostFinding(String expected, Consumer<HostView.Builder> change) {
+    assertThat(findings(0, change)).singleElement().asString().contains(expected);
+  }
+
+  private static void assertGroupFinding(String expected, Consumer<GroupView.Builder> change) {
+    assertHostFinding(expected, host -> change.accept(host.getGroupsBuilder(0)));
+  }
+
+  @Test
+  void healthyClusterHasNoFindings() {
+    assertThat(findings(100, host -> {})).isEmpty();
+  }
+
+  @Test
+  void reportsHostProblems() {
+    assertThat(findings(-2_500, host -> {}))
+        .singleElement()
+        .asString()
+        .contains("clock of n1 is 2.5 s behind");
+    assertHostFinding("expires in 3.0 days", host -> host.setCertificateDays(3));
+    assertHostFinding("1.1 at feature level 0 on n1", host -> host.setVersion("1.1"));
+    assertHostFinding("staging on n1", host -> host.setCluster("staging"));
+  }
+
+  @Test
+  void reportsGroupProblems() {
+    assertGroupFinding("no leader", GroupView.Builder::clearMayFail);
+    assertGroupFinding("one more of its 3 voters", group -> group.setMayFail(0));
+    assertGroupFinding("two groups", group -> group.setFounding("another"));
+    assertGroupFinding("application levels", group -> group.setApplicationLevel(2));
+    assertGroupFinding(
+        "PT1S on n2 and n3, PT5S on n1", group -> group.putConfig("electionTimeout", "PT5S"));
+    assertGroupFinding("100.0 MiB free", group -> group.setUsableBytes(100 << 20));
+    assertGroupFinding("has not applied 200000", group -> group.setCommitIndex(200_000));
+    assertGroupFinding("is not serving (it is stuck)", group -> group.setTrouble("it is stuck"));
+  }
+
+  @Test
+  void reportsMemberProblems() {
+    assertGroupFinding(
+        "n2 of group g is not responding",
+        group -> group.getMembersBuilder(1).getReplicationBuilder().setAlive(false));
+    assertGroupFinding(
+        "n2 of group g lags by",
+        group -> group.getMembersBuilder(1).getReplicationBuilder().setLagBytes(1 << 30));
+    assertGroupFinding(
+        "n3 of group g is running but is not a member",
+        group -> group.getMembersBuilder(2).setIncarnation("a lost one"));
+  }
+}

@@ -1,0 +1,101 @@
+package io.bowline.raft.testkit.cli;
+
+import io.bowline.raft.testkit.campaign.SeededBug;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.zip.CRC32;
+
+/**
+ * The detection result for one bug, stored as a line of the results file.
+ *
+ * @param id the bug's ID
+ * @param edit checksum of the bug's patch, used to detect outdated results
+ * @param check the first check that failed, or empty if the bug was not detected
+ * @param seeds number of seeds run in each block
+ * @param seconds CPU time used in each block
+ * @param slow whether the hunt stopped early, as it does after a first block of over a minute, or
+ *     only one block was requested
+ * @param message the first failure's message
+ */
+record BugDetectionResult(
+    String id,
+    String edit,
+    String check,
+    List<Long> seeds,
+    List<Double> seconds,
+    boolean slow,
+    String message) {
+
+  boolean found() {
+    return !check.isEmpty();
+  }
+
+  long medianSeeds() {
+    List<Long> sorted = new ArrayList<>(seeds);
+    Collections.sort(sorted);
+    return sorted.isEmpty() ? 0 : sorted.get(sorted.size() / 2);
+  }
+
+  double medianSeconds() {
+    List<Double> sorted = new ArrayList<>(seconds);
+    Collections.sort(sorted);
+    return sorted.isEmpty() ? 0 : sorted.get(sorted.size() / 2);
+  }
+
+  static String patchChecksum(SeededBug bug) {
+    CRC32 crc = new CRC32();
+    crc.update(bug.edits().toString().getBytes(java.nio.charset.StandardCharsets.UTF_8));
+    return String.format(Locale.ROOT, "%08x", crc.getValue());
+  }
+
+  String line() {
+    return String.join(
+        "\t", id, edit, check, joined(seeds), joined(seconds), Boolean.toString(slow), message);
+  }
+
+  private static String joined(List<?> values) {
+    return String.join(",", values.stream().map(String::valueOf).toList());
+  }
+
+  /** Parses the output of {@link #line}. */
+  static BugDetectionResult parse(String line) {
+    String[] parts = line.split("\t", -1);
+    if (parts.length != 7) {
+      throw new IllegalArgumentException("'" + line + "' is not a valid hunt result");
+    }
+    return new BugDetectionResult(
+        parts[0],
+        parts[1],
+        parts[2],
+        splitList(parts[3]).stream().map(Long::valueOf).toList(),
+        splitList(parts[4]).stream().map(Double::valueOf).toList(),
+        Boolean.parseBoolean(parts[5]),
+        parts[6]);
+  }
+
+  private static List<String> splitList(String text) {
+    return text.isEmpty() ? List.of() : Arrays.asList(text.split(",", -1));
+  }
+
+  static final String HEADER =
+      "| bug | description | detected by | seeds, median of the blocks | seconds |\n"
+          + "|---|---|---|---|---|";
+
+  /** Formats this result as a Markdown table row. */
+  String row(String title) {
+    String needed =
+        found() ? String.format(Locale.ROOT, "%,d", medianSeeds()) : "not in " + medianSeeds();
+    return String.format(
+        Locale.ROOT,
+        "| %s | %s | %s | %s%s | %.1f |",
+        id,
+        title,
+        found() ? "`" + check + "`" : "nobody",
+        needed,
+        slow ? " (one block)" : "",
+        medianSeconds());
+  }
+}

@@ -1,0 +1,107 @@
+package io.bowline.raft.testkit.checks;
+
+import io.bowline.raft.testkit.disk.LastLogBlock;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Checks the metadata stored with a node's log entries. The commit index stored with each write
+ * (the commit hint) must keep up with the applied index. An idle log must end in a sync block: an
+ * empty block which shows recovery that all earlier entries were fsynced (durability D-c).
+ */
+public final class LogBlockMetadataChecks {
+  private final Simulation simulation;
+  private final SimulatedDisk disk;
+  private final int slot;
+  private long applied;
+  private long commitHint;
+  private boolean written;
+  private long readBacks;
+
+  LogBlockMetadataChecks(Simulation simulation, SimulatedDisk disk, int slot) {
+    this.simulation = simulation;
+    this.disk = disk;
+    this.slot = slot;
+  }
+
+  private SimulationFailure fail(String check, String what) {
+    return simulation.failure(check, Names.id(slot) + " " + what);
+  }
+
+  /** Resets the state when a new process opens the log. */
+  void opened() {
+    applied = 0;
+    commitHint = 0;
+    written = false;
+  }
+
+  /** Records the node's applied index. */
+  void applied(long index) {
+    applied = index;
+  }
+
+  /** Returns the applied index of the current process. */
+  public long applied() {
+    return applied;
+  }
+
+  /** Counts one read of entries from storage. */
+  void onLogRead() {
+    readBacks++;
+  }
+
+  /** Returns the number of log reads from storage, across restarts. */
+  public long readBacks() {
+    return readBacks;
+  }
+
+  /**
+   * Checks that the commit index stored with an append does not lag the applied index, and records
+   * it.
+   */
+  void checkCommitHint(long commitIndex, long durable) {
+    // Cap the applied index at the durable index, because a restored snapshot may be ahead of the
+    // log.
+    if (commitIndex < Math.min(applied, durable)) {
+      throw fail(
+          "HINTS_KEEP_UP",
+          "wrote commit hint " + commitIndex + ", below its applied index " + applied);
+    }
+    commitHint = commitIndex;
+    written = true;
+  }
+
+  /**
+   * Checks that an idle log ends in a sync block, which records that all entries up to index {@code
+   * last} were fsynced.
+   */
+  public void requireDurabilityProof(Path directory, long last) {
+    if (!written) {
+      return;
+    }
+    try {
+      LastLogBlock newest = LastLogBlock.of(disk, directory);
+      boolean proven =
+          // An empty segment needs no sync block, because the previous segment's footer serves the
+          // same purpose.
+          newest == null
+              || (newest.isSyncBlock() && newest.last() == last && newest.commit() >= commitHint);
+      if (!proven) {
+        throw fail(
+            "IDLE_IS_PROVEN",
+            "is idle, but its last block "
+                + newest
+                + " does not prove last index "
+                + last
+                + " and commit hint "
+                + commitHint);
+      }
+    } catch (IOException e) {
+      throw fail("IDLE_IS_PROVEN", "is idle with an unreadable log: " + e);
+    }
+  }
+}

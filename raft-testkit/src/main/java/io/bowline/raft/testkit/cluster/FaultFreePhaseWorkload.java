@@ -1,0 +1,237 @@
+package io.bowline.raft.testkit.cluster;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.RaftSession;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Caller;
+import io.bowline.raft.testkit.checks.FaultFreeCallListener.Kind;
+import io.bowline.raft.testkit.checks.RecordedCall;
+import io.bowline.raft.testkit.checks.ServiceRunContext;
+import io.bowline.raft.testkit.simulation.Event;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exercises one node's API during fault-free phases: direct calls, calls from callbacks, large
+ * commands, session commands and their retries. Followers are called too and must name the leader.
+ */
+final class FaultFreePhaseWorkload<C, R> {
+  private static final int ROUNDS_PER_TIMEOUT = 4;
+  private static final long MAX_PADDING_BYTES = 256 << 10;
+
+  private final ServiceRunContext<C, R> service;
+  private final Simulation simulation;
+  private final CheckedCallHistory<C, R> history;
+  private final int slot;
+  private final Life life;
+  private final RaftNode<C, R> node;
+  private final Prng random;
+  private final FaultFreePhases phases;
+  private final long pauseNanos;
+  private final int largeBytes;
+  private @Nullable RaftSession<C, R> session;
+
+  /**
+   * Creates the workload for one node process.
+   *
+   * @param settings used to size large commands so that they exceed one batch
+   */
+  FaultFreePhaseWorkload(
+      Cluster cluster,
+      ServiceRunContext<C, R> service,
+      NodeSettings settings,
+      int slot,
+      Life life,
+      RaftNode<C, R> node,
+      Prng random) {
+    this.service = service;
+    this.simulation = service.simulation();
+    this.history = service.history();
+    this.slot = slot;
+    this.life = life;
+    this.node = node;
+    this.random = random;
+    this.phases = cluster.faultFreePhases();
+    this.pauseNanos = phases.maxElectionTimeoutNanos() / ROUNDS_PER_TIMEOUT;
+    boolean largeCommandsFit =
+        settings.maxUncommittedBytes() > 2 * MAX_PADDING_BYTES
+            && cluster.nodes().stream()
+                .allMatch(each -> each.settings().maxReceivedBytes() > 8 * MAX_PADDING_BYTES);
+    this.largeBytes =
+        largeCommandsFit ? (int) Math.min(MAX_PADDING_BYTES, 2 * settings.maxBatchBytes()) : 0;
+  }
+
+  /**
+   * Starts the workload with a new session, because the previous phase's session may have expired.
+   */
+  void startPhase() {
+    session = null;
+    scheduleRound();
+  }
+
+  /** Schedules rounds of calls until the fault-free phase ends. */
+  private void scheduleRound() {
+    simulation.at(
+        simulation.now() + random.nextLong(pauseNanos),
+        new Event(Event.Kind.CLIENT, life) {
+          @Override
+          public void happen() {
+            if (phases.isActive() && !history.isEnded()) {
+              simulation.run(() -> runRound());
+              scheduleRound();
+            }
+          }
+        });
+  }
+
+  private void runRound() {
+    submit(Kind.READ, Caller.NODE, node::read, FaultFreePhaseWorkload::nothing);
+    readInRandomMode();
+    submit(Kind.WRITE, Caller.NODE, node::propose, this::submitFromCallback);
+    if (largeBytes > 0 && random.nextInt(4) == 0) {
+      service.commands().pad(largeBytes);
+      submit(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreePhaseWorkload::nothing);
+      // Reset the padding, or a command that was refused before encoding would pass it on to the
+      // next one.
+      service.commands().pad(0);
+    }
+    if (session == null) {
+      openSession();
+    } else {
+      proposeInSession(session);
+    }
+  }
+
+  private void readInRandomMode() {
+    if (history.isEnded()) {
+      return;
+    }
+    RecordedCall<C> call = history.invokedInAnyMode(slot, true, random);
+    send(
+        call,
+        value -> call.isQuery() ? node.read(value, call.mode()) : node.propose(value),
+        FaultFreePhaseWorkload::nothing);
+  }
+
+  private void submitFromCallback() {
+    submit(Kind.READ, Caller.CALLBACK, node::read, FaultFreePhaseWorkload::nothing);
+    submit(Kind.WRITE, Caller.CALLBACK, node::propose, FaultFreePhaseWorkload::nothing);
+  }
+
+  private @Nullable RecordedCall<C> submit(
+      Kind kind,
+      Caller caller,
+      Function<C, CompletableFuture<Outcome<R>>> operation,
+      Runnable then) {
+    if (history.isEnded()) {
+      return null;
+    }
+    RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
+    if (kind == Kind.READ && !call.isQuery()) {
+      // The service has no queries, so a command was generated instead of the read.
+      operation = node::propose;
+    } else {
+      call.classify(kind, caller);
+    }
+    send(call, operation, then);
+    return call;
+  }
+
+  private void send(
+      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> operation, Runnable then) {
+    call.setTimeout(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
+    CompletableFuture<Outcome<R>> future = operation.apply(call.value());
+    history.sent(call);
+    CompletableFuture<?> unused =
+        future.whenComplete(
+            (outcome, thrown) -> {
+              if (!life.isDead()) {
+                history.returned(call, outcome, thrown);
+                forgetExpired(outcome);
+                if (outcome instanceof Outcome.Committed) {
+                  then.run();
+                }
+              }
+            });
+  }
+
+  private static void nothing() {}
+
+  private void forgetExpired(Outcome<?> outcome) {
+    if (outcome instanceof Outcome.NotCommitted<?> not
+        && not.refusal() instanceof Refusal.SessionExpired) {
+      session = null;
+    }
+  }
+
+  private void openSession() {
+    FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.OPENING, slot);
+    CompletableFuture<?> unused =
+        node.openSession()
+            .whenComplete(
+                (outcome, thrown) -> {
+                  if (!life.isDead() && asked != null) {
+                    asked.ended(outcome);
+                  }
+                  if (outcome instanceof Outcome.Committed<RaftSession<C, R>> done) {
+                    session = done.reply();
+                  }
+                });
+  }
+
+  /**
+   * Proposes a command in a session and repeats it after it commits. Both replies must be equal.
+   */
+  private void proposeInSession(RaftSession<C, R> in) {
+    long sequence = in.nextSequence();
+    List<@Nullable RecordedCall<C>> first = new ArrayList<>();
+    first.add(
+        submit(
+            Kind.WRITE_IN_SESSION,
+            Caller.NODE,
+            value -> forgetOnFailure(in, sequence, in.propose(sequence, value)),
+            () -> retry(in, sequence, first.get(0))));
+  }
+
+  /**
+   * Releases the sequence number if the command does not succeed, because it will not be retried.
+   */
+  private CompletableFuture<Outcome<R>> forgetOnFailure(
+      RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
+    return asked.whenComplete(
+        (outcome, thrown) -> {
+          if (!(outcome instanceof Outcome.Committed)) {
+            in.forget(sequence);
+          }
+        });
+  }
+
+  private void retry(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
+    if (call == null) {
+      return;
+    }
+    FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
+    service.commands().serial(call.serial());
+    CompletableFuture<?> unused =
+        in.propose(sequence, call.value())
+            .whenComplete(
+                (outcome, thrown) -> {
+                  in.forget(sequence);
+                  if (!life.isDead()) {
+                    history.returnedAgain(call, outcome);
+                    if (asked != null) {
+                      asked.ended(outcome);
+                    }
+                  }
+                });
+  }
+}

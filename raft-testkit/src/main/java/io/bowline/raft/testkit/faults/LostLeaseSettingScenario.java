@@ -1,0 +1,114 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.disk.SimulatedFile;
+import io.bowline.raft.testkit.simulation.Names;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Runs the steps of {@link LeadershipFault.LostLeaseBound}.
+ *
+ * <ol>
+ *   <li>An operator enables leases.
+ *   <li>The voter compacts that membership entry, so only its snapshots hold the lease bound.
+ *   <li>Another follower is cut off from the leader and starts to ask for votes.
+ *   <li>The voter restarts during a lease, with all snapshot headers corrupt.
+ * </ol>
+ */
+final class LostLeaseSettingScenario {
+  private static final Path SNAPSHOTS = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
+  private static final long LEASE_NANOS = 2_000_000_000L;
+  private static final long POLL_NANOS = 100_000_000L;
+  private static final long DRAIN_NANOS = 300_000_000L;
+
+  private final Cluster cluster;
+  private final int leader;
+  private final int voter;
+  private final ScenarioFaultInjector injector;
+
+  private LostLeaseSettingScenario(Cluster cluster, int leader, int voter) {
+    this.cluster = cluster;
+    this.leader = leader;
+    this.voter = voter;
+    this.injector = new ScenarioFaultInjector(cluster, leader);
+  }
+
+  /** Starts the fault if the cluster's state allows it, and returns the action that ends it. */
+  static Runnable inject(Cluster cluster, int voter) {
+    int leader = cluster.leaderSlot();
+    ReferenceMembershipHistory.Committed current = cluster.operators().readMembership();
+    if (leader < 0 || leader == voter || current == null || cluster.size() < 3) {
+      return () -> {};
+    }
+    GroupSettings settings = current.membership().settings();
+    if (settings.leaseBoundNanos() == 0) {
+      MemberChange enable =
+          new MemberChange.Settings(ClusterSettings.withLeases(settings, LEASE_NANOS));
+      cluster.operators().submit(List.of(enable), Duration.ofSeconds(2));
+    }
+    LostLeaseSettingScenario fault = new LostLeaseSettingScenario(cluster, leader, voter);
+    fault.compact();
+    return fault.injector::end;
+  }
+
+  private void compact() {
+    ReferenceMembershipHistory.Committed current = cluster.operators().readMembership();
+    if (current == null
+        || cluster.leaderSlot() != leader
+        || cluster.faultFreePhases().faultsSuppressed()) {
+      return;
+    }
+    if (current.membership().settings().leaseBoundNanos() > 0
+        && cluster.protocol().retainedLogs().compactedIndex(voter) > current.index()) {
+      startElection();
+    } else {
+      cluster.node(leader).triggerCompaction();
+      cluster.node(voter).triggerCompaction();
+      injector.schedule(POLL_NANOS, this::compact);
+    }
+  }
+
+  private void startElection() {
+    int candidate =
+        IntStream.range(0, cluster.size())
+            .filter(slot -> slot != leader && slot != voter)
+            .findFirst()
+            .orElseThrow();
+    // Further writes would leave the candidate's log too short to win a vote.
+    injector.blockWrites(true);
+    injector.schedule(DRAIN_NANOS, () -> injector.setLinkBlocked(candidate, true));
+    injector.schedule(
+        DRAIN_NANOS + 2 * cluster.faultFreePhases().maxElectionTimeoutNanos(),
+        this::restartWithoutSnapshots);
+  }
+
+  private void restartWithoutSnapshots() {
+    if (cluster.node(voter).isUp() && cluster.mayCorruptDisk(voter)) {
+      injector.setIsolated(true);
+      cluster.crash(voter);
+      corruptSnapshotHeaders(cluster.node(voter).disk());
+      cluster.protocol().corruptionBudget().lostState(voter);
+      cluster.restart(voter);
+    }
+    injector.schedule(LEASE_NANOS, injector::end);
+  }
+
+  private static void corruptSnapshotHeaders(SimulatedDisk disk) {
+    for (String name : disk.list(SNAPSHOTS)) {
+      SimulatedFile file = disk.fileAt(SNAPSHOTS.resolve(name));
+      if (name.endsWith(".snapshot") && file != null && file.size() > 0) {
+        file.damage(0, new byte[] {1}, true);
+      }
+    }
+    disk.counts().snapshotsCorrupted++;
+  }
+}

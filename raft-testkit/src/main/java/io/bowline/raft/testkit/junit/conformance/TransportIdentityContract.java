@@ -1,0 +1,260 @@
+package io.bowline.raft.testkit.junit.conformance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.GroupWord;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that each stream is bound to one replica (identity 5, 12, 15). Handshake messages arrive in
+ * order, no Raft message is delivered before the peer is admitted, and a message never reaches
+ * another incarnation of the same node ID.
+ */
+abstract class TransportIdentityContract extends TransportDeliveryContract {
+  private static final long SECOND_INCARNATION = 2;
+
+  @Test
+  final void handshakePrecedesRaftMessages() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    n2.setPeers(n1);
+    awaitConnected(n1, n2);
+    awaitConnected(n2, n1);
+
+    requireHandshake(n1, n2);
+    requireHandshake(n2, n1);
+  }
+
+  private static void requireHandshake(TransportTestHost host, TransportTestHost other) {
+    Map<GroupLink, List<Class<?>>> handshakeTypes = new HashMap<>();
+    Map<GroupLink, Long> numbers = new HashMap<>();
+    for (TransportTestHost.Event.HandshakeReceived one :
+        host.events(TransportTestHost.Event.HandshakeReceived.class)) {
+      GroupLink link = one.link();
+      handshakeTypes.computeIfAbsent(link, l -> new ArrayList<>()).add(one.message().getClass());
+      assertEquals(other.id, link.peer(), "sender of the handshake message");
+      assertEquals(TransportTestHost.GROUP, link.group());
+      long number = numbers.computeIfAbsent(link, l -> one.message().number());
+      assertEquals(
+          number,
+          one.message().number(),
+          "each handshake message must repeat the number of the Hello");
+    }
+    assertEquals(4, handshakeTypes.size(), "expected two outbound and two inbound connections");
+    handshakeTypes.forEach(
+        (link, types) ->
+            assertEquals(
+                link.isDialled()
+                    ? List.of(GroupWord.Answer.class, GroupWord.Confirmed.class)
+                    : List.of(GroupWord.Hello.class, GroupWord.Confirm.class),
+                types,
+                () -> "handshake messages on " + link));
+    assertEquals(
+        List.of(other.peer(TransportTestHost.GROUP)),
+        host.connected(),
+        "the outbound replication stream must connect exactly once");
+    assertInstanceOf(
+        TransportTestHost.Event.Admitted.class,
+        firstAdmissionOrMessage(host),
+        "the peer must be admitted before any message is delivered");
+    for (TransportTestHost.Event.Received one : host.received()) {
+      assertEquals(other.peer(TransportTestHost.GROUP), one.from(), "sending replica");
+    }
+  }
+
+  /** Returns the first event that is a peer admission or a received Raft message. */
+  private static TransportTestHost.Event firstAdmissionOrMessage(TransportTestHost host) {
+    return host.events().stream()
+        .filter(
+            t ->
+                t instanceof TransportTestHost.Event.Admitted
+                    || t instanceof TransportTestHost.Event.Received)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  final void noMessagesFlowBeforePeerIsAdmitted() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.admitsAt = GroupWord.Answer.class; // n1 admits n2 early, while n2 never admits n1.
+    n2.admitsAt = null;
+
+    n1.setPeers(n2);
+
+    awaitUntil("n1 can send after admitting n2", () -> n1.send(n2, n1.heartbeat(1)));
+    assertFalse(
+        await(
+            () ->
+                n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)) || !n2.received().isEmpty(),
+            aWhile()),
+        "n2 sent or received a message without admitting the peer");
+  }
+
+  @Test
+  final void replyGoesToRequestingIncarnation() throws IOException {
+    TransportTestHost n2 = start("n2").openGroup();
+    TransportTestHost first = start("n1").openGroup();
+    first.setPeers(n2);
+    n2.setPeers(first);
+    awaitConnected(first, n2);
+    TransportTestHost second = start("n1").openGroup(TransportTestHost.GROUP, SECOND_INCARNATION);
+    second.setPeers(n2);
+    awaitUntil("the second incarnation is admitted", () -> second.send(n2, second.heartbeat(2)));
+    awaitUntil(
+        "the heartbeat is attributed to the second incarnation", () -> isFrom(n2, 2, second));
+
+    assertTrue(n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)));
+    assertTrue(n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
+
+    awaitUntil(
+        "each incarnation receives its reply",
+        () -> first.messages().size() + second.messages().size() == 2);
+    assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 11)), first.messages());
+    assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 12)), second.messages());
+  }
+
+  private static boolean isFrom(TransportTestHost host, long round, TransportTestHost sender) {
+    for (TransportTestHost.Event.Received one : host.received()) {
+      if (one.message() instanceof Message.Heartbeat beat && beat.round() == round) {
+        return one.from().equals(sender.peer(TransportTestHost.GROUP));
+      }
+    }
+    return false;
+  }
+
+  @Test
+  final void handshakeFromOtherIncarnationKeepsExistingStreams() throws IOException {
+    TransportTestHost n2 = start("n2").openGroup();
+    TransportTestHost first = start("n1").openGroup();
+    first.setPeers(n2);
+    n2.setPeers(first);
+    awaitConnected(first, n2);
+    TransportTestHost second = start("n1").openGroup(TransportTestHost.GROUP, SECOND_INCARNATION);
+    second.setPeers(n2);
+    awaitUntil("the second incarnation is admitted", () -> second.send(n2, second.heartbeat(2)));
+
+    second.close();
+
+    awaitUntil(
+        "sends to the closed second incarnation fail",
+        () -> !n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
+    assertTrue(
+        n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)),
+        "the first incarnation became unreachable");
+    awaitUntil("the first incarnation receives its reply", () -> !first.messages().isEmpty());
+    assertEquals(
+        List.of(),
+        first.events(TransportTestHost.Event.Closed.class),
+        "a stream of the first incarnation was closed");
+  }
+
+  @Test
+  final void newStreamFromSameReplicaClosesOldStream() throws IOException {
+    TransportTestHost n2 = start("n2").openGroup();
+    TransportTestHost older = start("n1").openGroup();
+    older.setPeers(n2);
+    n2.setPeers(older);
+    awaitConnected(older, n2);
+    // Simulates a reconnect before n2 notices the disconnect.
+    TransportTestHost newer = start("n1").openGroup();
+
+    newer.setPeers(n2);
+
+    awaitUntil(
+        "the older replication stream is closed",
+        () ->
+            older.events(TransportTestHost.Event.Closed.class).stream()
+                .anyMatch(t -> t.link().isForEntries()));
+    newer.close();
+    awaitUntil("the older transport reconnects", () -> older.connected().size() >= 2);
+    awaitUntil(
+        "a heartbeat arrives after reconnecting",
+        () -> older.send(n2, older.heartbeat(9)) && n2.rounds().contains(9L));
+    awaitUntil(
+        "a reply arrives after reconnecting",
+        () ->
+            n2.send(older, new Message.HeartbeatReply(n2.id, 1, 1, 9))
+                && older.messages().contains(new Message.HeartbeatReply(n2.id, 1, 1, 9)));
+  }
+
+  @Test
+  final void resetClosesAndReconnectsOnlyTargetReplica() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
+    Peer other =
+        new Peer(n1.id, TransportTestHost.replicaState(n1.id, SECOND_INCARNATION).incarnation());
+    n2.transport.reset(TransportTestHost.GROUP, other, "invalid message from another incarnation");
+    assertFalse(
+        await(() -> !n1.events(TransportTestHost.Event.Closed.class).isEmpty(), aWhile()),
+        "the reset closed the streams of a different incarnation");
+
+    n2.transport.reset(TransportTestHost.GROUP, n1.peer(TransportTestHost.GROUP), "invalid term");
+
+    awaitUntil(
+        "both streams close on n1",
+        () -> n1.events(TransportTestHost.Event.Closed.class).size() >= 2);
+    awaitUntil(
+        "both streams close on n2",
+        () -> n2.events(TransportTestHost.Event.Closed.class).size() >= 2);
+    awaitUntil("n1 reconnects", () -> n1.connected().size() >= 2);
+    awaitUntil(
+        "a heartbeat arrives after reconnecting",
+        () -> n1.send(n2, n1.heartbeat(3)) && n2.rounds().contains(3L));
+    awaitUntil(
+        "entries can be sent after reconnecting", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
+    awaitRejectionLoggedOnBothSides("invalid term");
+  }
+
+  @Test
+  final void handshakeCompletesWhenGroupOpensLater() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2");
+    n1.setPeers(n2);
+    awaitUntil(
+        "the control link opens",
+        () ->
+            n1.events(TransportTestHost.Event.Opened.class).stream()
+                .anyMatch(one -> !one.link().isForEntries()));
+    assertFalse(
+        await(() -> n1.send(n2, n1.heartbeat(1)), aWhile()),
+        "a send succeeded for a group that the peer has not opened");
+    assertEquals(List.of(), n2.events(), "the handler was called for a group that is not open");
+
+    n2.openGroup();
+
+    awaitUntil(
+        "a heartbeat arrives after the group opens",
+        () -> n1.send(n2, n1.heartbeat(2)) && n2.rounds().contains(2L));
+  }
+
+  @Test
+  final void triesNextAddressWhenFirstIsUnreachable() throws IOException {
+    assumeReal();
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost moved = start("n3").openGroup();
+    String staleAddress = moved.transport.address();
+    moved.close();
+    TransportTestHost n2 = start("n2").openGroup();
+
+    n1.transport.peers(
+        TransportTestHost.GROUP, Map.of(n2.id, List.of(staleAddress, n2.transport.address())));
+
+    awaitConnected(n1, n2);
+  }
+}

@@ -1,0 +1,180 @@
+package io.bowline.raft.testkit.service;
+
+import io.bowline.raft.testkit.linearizability.Operation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconstructs one account's command order from the hash chains in its replies. Each command's
+ * reply determines the preceding chain value, and commands with unknown outcomes are tried in the
+ * gaps. The result is a tree, because contradictory replies give one value two successors.
+ */
+final class LedgerOrderReconstructor {
+  private static final int MAX_TRIES = 200_000;
+
+  /** A chain value's predecessor, and the number of commands that the value covers. */
+  private record Link(long before, int length) {}
+
+  private final Map<Long, Link> links = new LinkedHashMap<>();
+  private final Map<Long, List<Long>> answered = new LinkedHashMap<>();
+  private final Set<Long> wanted = new LinkedHashSet<>();
+  private final long[] candidates; // serials of commands with unknown outcomes
+  private final boolean[] taken;
+  private final long[] path;
+  private final Set<Long> serials = new LinkedHashSet<>();
+  private int tries;
+
+  LedgerOrderReconstructor(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
+    Set<Long> open = new LinkedHashSet<>();
+    for (Operation<Request<LedgerOp>, LedgerAnswer> operation : history) {
+      LedgerAnswer output = operation.output();
+      long serial = operation.input().value().serial();
+      if (output != null) {
+        wanted.add(output.chain());
+      }
+      if (!operation.input().query()) {
+        serials.add(serial);
+        if (output == null) {
+          open.add(serial);
+        } else {
+          long before = LedgerAnswer.chainBefore(output.chain(), serial);
+          wanted.add(before);
+          answered.computeIfAbsent(before, chain -> new ArrayList<>()).add(output.chain());
+        }
+      }
+    }
+    this.candidates = open.stream().mapToLong(Long::longValue).toArray();
+    this.taken = new boolean[candidates.length];
+    this.path = new long[candidates.length];
+    links.put(LedgerAnswer.EMPTY.chain(), new Link(0, 0));
+    followReplies(List.of(LedgerAnswer.EMPTY.chain()));
+    fillGaps();
+  }
+
+  /** Links all chain values that replies connect to the given known values. */
+  private void followReplies(List<Long> from) {
+    Deque<Long> ends = new ArrayDeque<>(from);
+    while (!ends.isEmpty()) {
+      long end = ends.remove();
+      for (long next : answered.getOrDefault(end, List.of())) {
+        if (link(end, next)) {
+          ends.add(next);
+        }
+      }
+    }
+  }
+
+  private boolean link(long before, long chain) {
+    Link known = links.get(before);
+    return known != null && links.putIfAbsent(chain, new Link(before, known.length() + 1)) == null;
+  }
+
+  /**
+   * Tries to bridge each gap with any single command, or with a sequence of commands of unknown
+   * outcome.
+   */
+  private void fillGaps() {
+    List<Long> ends = new ArrayList<>(links.keySet());
+    for (int i = 0; i < ends.size() && !isComplete(); i++) {
+      int before = links.size();
+      for (long serial : serials) {
+        tryLink(ends.get(i), LedgerAnswer.chainAfter(ends.get(i), serial));
+      }
+      fillGaps(ends.get(i), ends.get(i), 0);
+      if (links.size() > before) {
+        List<Long> all = new ArrayList<>(links.keySet());
+        ends.addAll(all.subList(before, all.size()));
+      }
+    }
+  }
+
+  private boolean isComplete() {
+    return links.keySet().containsAll(wanted);
+  }
+
+  private boolean tryLink(long end, long chain) {
+    tries++;
+    if (wanted.contains(chain) && link(end, chain)) {
+      followReplies(List.of(chain));
+      return true;
+    }
+    return false;
+  }
+
+  /**
+   * Tries all sequences of unused unknown-outcome commands from {@code chain}, with {@code depth}
+   * commands already chosen.
+   */
+  private void fillGaps(long end, long chain, int depth) {
+    for (int i = 0; i < candidates.length; i++) {
+      if (tries > MAX_TRIES) {
+        return;
+      }
+      if (taken[i]) {
+        continue;
+      }
+      long next = LedgerAnswer.chainAfter(chain, candidates[i]);
+      tries++;
+      taken[i] = true;
+      path[depth] = candidates[i];
+      if (wanted.contains(next) && !links.containsKey(next)) {
+        linkAll(end, depth + 1);
+      } else {
+        fillGaps(end, next, depth + 1);
+      }
+      taken[i] = false;
+    }
+  }
+
+  private void linkAll(long end, int length) {
+    long chain = end;
+    for (int i = 0; i < length; i++) {
+      long next = LedgerAnswer.chainAfter(chain, path[i]);
+      link(chain, next);
+      chain = next;
+    }
+    followReplies(List.of(chain));
+  }
+
+  /**
+   * Returns the path from the empty chain that passes through all given chain values.
+   *
+   * @return {@code null} if there is no such path
+   */
+  @Nullable List<Long> pathThrough(Set<Long> chains) {
+    long longest = 0;
+    for (long chain : chains) {
+      if (length(chain) > length(longest)) {
+        longest = chain;
+      }
+    }
+    List<Long> way = new ArrayList<>(List.of(longest));
+    Link link = links.get(longest);
+    while (link != null && link.length() > 0) {
+      way.add(link.before());
+      link = links.get(link.before());
+    }
+    Collections.reverse(way);
+    Set<Long> onTheWay = new LinkedHashSet<>(way);
+    for (long chain : chains) {
+      boolean unknown = !links.containsKey(chain) && tries > MAX_TRIES;
+      if (!unknown && !onTheWay.contains(chain)) {
+        return null;
+      }
+    }
+    return way;
+  }
+
+  private int length(long chain) {
+    Link link = links.get(chain);
+    return link == null ? -1 : link.length();
+  }
+}

@@ -1,0 +1,187 @@
+package io.bowline.raft.testkit.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.NestedTestRun;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class SimTestAnnotationTest {
+  private static final String BROKEN = "INVARIANT broken at step ";
+
+  @TempDir private Path pictures;
+
+  @BeforeEach
+  void writeDiagramsToTempDirectory() {
+    System.setProperty("bowline.pictures", pictures.toString());
+  }
+
+  @AfterEach
+  void clearSystemProperties() {
+    System.clearProperty("bowline.pictures");
+    System.clearProperty(SimTestExtension.SEED);
+    System.clearProperty(SimTestExtension.SEEDS);
+  }
+
+  @Test
+  void eachSeedRunsAsSeparateTest() {
+    NestedTestRun sound = NestedTestRun.run(Examples.Passing.class);
+
+    assertThat(sound.names()).containsExactly("seed 0x40", "seed 0x41", "seed 0x42");
+    assertThat(sound.failed()).isEmpty();
+  }
+
+  @Test
+  void unmetAssumptionDoesNotSkipLaterSeeds() {
+    assertThat(NestedTestRun.run(Examples.Aborted.class).names())
+        .containsExactly("seed 0x1", "seed 0x2");
+  }
+
+  @Test
+  void stateCallsAreReportedPerRunAndPrintedOnce() {
+    PrintStream console = System.out;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(printed, true, UTF_8));
+    NestedTestRun run;
+    try {
+      run = NestedTestRun.run(Examples.Passing.class);
+    } finally {
+      System.setOut(console);
+    }
+
+    assertThat(run.reportEntries())
+        .hasSize(3)
+        .allSatisfy(
+            entry ->
+                assertThat(entry.get("bowline.stateCalls"))
+                    .containsPattern("snapshots=\\d+, restores=\\d+"));
+    assertThat(printed.toString(UTF_8))
+        .containsOnlyOnce("Passing.moneyIsKept:")
+        .containsPattern("runs=3 snapshots=\\d+ restores=\\d+");
+  }
+
+  @Test
+  void systemPropertyOverridesSeedCount() {
+    System.setProperty(SimTestExtension.SEEDS, "1");
+
+    assertThat(NestedTestRun.run(Examples.Passing.class).names()).containsExactly("seed 0x40");
+  }
+
+  @Test
+  void failureIncludesReplayCommandShrunkPlanAndDiagram() throws IOException {
+    NestedTestRun broken = NestedTestRun.run(Examples.Broken.class);
+
+    String seed = broken.failed().get(0).substring("seed ".length());
+    List<String> lines = broken.message().lines().toList();
+    assertThat(lines.get(0))
+        .startsWith(BROKEN)
+        .contains("seed " + seed, "nonzero total balance: 1");
+    assertThat(lines.get(1))
+        .startsWith("replay   mvn -q -pl raft-testkit -am ")
+        .endsWith(" test -Dtest='Examples$Broken#moneyIsKept' -Dbowline.seed=" + seed);
+    assertThat(lines.get(2))
+        .matches("shrunk   0 of \\d+ faults suffice \\(\\d+ replays\\); to keep it:");
+    assertThat(lines.get(3))
+        .contains("@SimTest(seeds = 1, firstSeed = 0x")
+        .endsWith("faults = {})");
+    assertThat(lines.get(4)).startsWith("picture  ").endsWith(".html");
+    Path picture = Path.of(lines.get(4).substring("picture  ".length()));
+    assertThat(Files.readString(picture)).startsWith("<!doctype html>").contains("INVARIANT");
+  }
+
+  @Test
+  void nondeterministicRunIsReportedAndNotShrunk() {
+    assertThat(NestedTestRun.run(Examples.Nondeterministic.class).message())
+        .startsWith("the same plan does not repeat: the service is nondeterministic")
+        .containsPattern("STATE_MACHINE_EQUALITY .* replied \\d+ at .*; n\\d had replied \\d+")
+        .doesNotContain("shrunk", "replay ");
+  }
+
+  @Test
+  void wrongReplyIsReportedWithExpectedAndActualValuesAndADiagram() throws IOException {
+    String message = NestedTestRun.run(Examples.Modelled.class).message();
+
+    assertThat(message)
+        .containsPattern(
+            "MODEL .* was answered \\d+; before it the model has the state \\d+ and answers \\d+");
+    Path picture =
+        Path.of(message.substring(message.indexOf("picture ") + "picture ".length()).strip());
+    assertThat(Files.readString(picture))
+        .containsPattern("COMMITTED at \\d+: \\d+")
+        .containsPattern("node n1, group \\w+, term \\d+: role changed");
+  }
+
+  @Test
+  void stopsAfterFirstFailingSeed() {
+    NestedTestRun broken = NestedTestRun.run(Examples.Broken.class);
+
+    assertThat(broken.failed()).containsExactly(broken.names().get(broken.names().size() - 1));
+  }
+
+  @Test
+  void reportedSeedReproducesFailure() {
+    NestedTestRun first = NestedTestRun.run(Examples.Broken.class);
+    String failed = first.failed().get(0);
+
+    System.setProperty(SimTestExtension.SEED, failed.substring("seed ".length()));
+    NestedTestRun again = NestedTestRun.run(Examples.Broken.class);
+
+    assertThat(again.names()).containsExactly(failed);
+    assertThat(again.message()).isEqualTo(first.message());
+  }
+
+  @Test
+  void assertionFailureInTestMethodIncludesSeed() {
+    NestedTestRun own = NestedTestRun.run(Examples.BrokenInItself.class);
+
+    assertThat(own.message())
+        .startsWith("with seed 0x1: [asked]")
+        .contains("\nreplay   mvn ", "-Dtest='Examples$BrokenInItself#nobodyAsks'")
+        .endsWith("-Dbowline.seed=0x1");
+  }
+
+  @Test
+  void failsWhenNoSimulationIsRun() {
+    NestedTestRun idle = NestedTestRun.run(Examples.Idle.class);
+
+    assertThat(idle.names()).hasSize(1);
+    assertThat(idle.message()).startsWith("no simulation ran");
+  }
+
+  @Test
+  void workloadExceptionIsReportedWithSeed() {
+    NestedTestRun throwing = NestedTestRun.run(Examples.Throwing.class);
+
+    assertThat(throwing.message())
+        .startsWith("UNCAUGHT: java.lang.IllegalStateException: workload failed")
+        .contains("-Dbowline.seed=0x1", "\npicture  ");
+  }
+
+  @Test
+  void explicitScheduleReplacesRandomFaults() {
+    NestedTestRun pinned = NestedTestRun.run(Examples.Pinned.class);
+
+    assertThat(pinned.names()).hasSize(1);
+    assertThat(pinned.failed()).isEmpty();
+  }
+
+  @Test
+  void randomlyChosenSeedsDifferBetweenTestRuns() {
+    NestedTestRun first = NestedTestRun.run(Examples.Fresh.class);
+    NestedTestRun second = NestedTestRun.run(Examples.Fresh.class);
+
+    assertThat(first.failed()).isEmpty();
+    assertThat(first.names()).hasSize(3).isNotEqualTo(second.names());
+  }
+}
