@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,12 @@ final class SeededBugRunner {
 
   /** Reported in place of a check name when a run hangs or the child JVM exits early. */
   static final String HANGS = "HANGS";
+
+  /**
+   * Matches a member declaration or a constant. Other classes may depend on these, so a bug that
+   * edits one recompiles the whole module. Any other bug recompiles only its own files.
+   */
+  private static final Pattern DECLARATION = Pattern.compile("(?m)^  \\w|static final");
 
   private final Path root;
   private final Path workDirectory;
@@ -90,7 +97,10 @@ final class SeededBugRunner {
 
   private void compile(SeededBug bug, Path classes) throws IOException {
     try (MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath())) {
-      String errors = compiler.compileModule(bug, root, classes);
+      String errors =
+          bug.edits().stream().anyMatch(edit -> DECLARATION.matcher(edit.find()).find())
+              ? compiler.compileModule(bug, root, classes)
+              : compiler.compile(bug.apply(root), classes);
       if (!errors.isEmpty()) {
         throw new IllegalStateException(bug.id() + " does not compile: " + errors);
       }
