@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.junit.conformance.FaultyTransports.Factory;
 import io.bowline.raft.testkit.junit.conformance.FaultyTransports.FaultyTransport;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
@@ -29,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FaultyTransportsTest {
   private static final int PARALLEL_RUNS = 4; // The runs mostly wait, so they need little CPU.
 
-  private static final ThreadLocal<Factory> UNDER_TEST =
+  private static final ThreadLocal<FaultyTransports.Factory> UNDER_TEST =
       ThreadLocal.withInitial(() -> LoopbackTransport::new);
   private static final Map<FaultyTransport, ConformanceRun> RUNS = new ConcurrentHashMap<>();
 
