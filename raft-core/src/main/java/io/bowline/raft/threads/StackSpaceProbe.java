@@ -12,15 +12,30 @@ public final class StackSpaceProbe {
    */
   private static final int FRAMES = 128;
 
+  /**
+   * Also covers loading a class, which a rarely used path may trigger. That is too slow to check in
+   * every process, so it applies only after a probe has overflowed and shown that callers run near
+   * their limit.
+   */
+  private static final int FRAMES_AFTER_OVERFLOW = 6 * FRAMES;
+
+  private static volatile int requiredFrames = FRAMES;
+
   private StackSpaceProbe() {}
 
   /**
-   * Throws {@link StackOverflowError} if too little stack remains. Takes less than 0.2 µs.
+   * Throws {@link StackOverflowError} if too little stack remains. Takes less than 0.2 µs until the
+   * first overflow.
    *
    * @return a meaningless value that depends on every frame, so that the JIT cannot remove them
    */
   public static long require() {
-    return descend(FRAMES, 1, 2, 3);
+    try {
+      return descend(requiredFrames, 1, 2, 3);
+    } catch (StackOverflowError overflow) {
+      requiredFrames = FRAMES_AFTER_OVERFLOW;
+      throw overflow;
+    }
   }
 
   private static long descend(int frames, long a, long b, long c) {
