@@ -85,7 +85,7 @@ public final class MultiGroupServices implements HostMessageSender {
   public void startBalancing(OpenGroups openGroups) {
     balancing =
         new LeaderBalanceAgent(
-            self, environment, this, new LeaderBalanceHostAdapter(self, environment, openGroups));
+            self, environment, this, new LocalLeadershipReporter(self, environment, openGroups));
   }
 
   /** Returns the idle time after which a group quiesces, or 0 if it never does. */

@@ -35,7 +35,7 @@ final class MergeSummariesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<CampaignPartSummary> parts;
+    List<SeedRangeSummary> parts;
     try {
       parts = read();
     } catch (IOException e) {
@@ -47,25 +47,25 @@ final class MergeSummariesCommand implements Callable<Integer> {
     List<String> problems = new ArrayList<>();
     for (int part = 0; part < parts.get(0).parts(); part++) {
       int wanted = part;
-      Optional<CampaignPartSummary> found =
+      Optional<SeedRangeSummary> found =
           parts.stream().filter(one -> one.part() == wanted).findFirst();
       if (found.isEmpty()) {
         problems.add("part " + part + " has no summary: run it again");
       }
       found
-          .map(CampaignPartSummary::failure)
+          .map(SeedRangeSummary::failure)
           .ifPresent(failure -> problems.add("part " + wanted + ": " + failure));
     }
     problems.forEach(System.out::println);
     return problems.isEmpty() && sum.passed() ? 0 : 1;
   }
 
-  private List<CampaignPartSummary> read() throws IOException {
-    List<CampaignPartSummary> parts = new ArrayList<>();
+  private List<SeedRangeSummary> read() throws IOException {
+    List<SeedRangeSummary> parts = new ArrayList<>();
     try (Stream<Path> files =
         Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
       for (Path file : files.filter(one -> one.toString().endsWith(".json")).sorted().toList()) {
-        CampaignPartSummary next = CampaignPartSummary.read(file);
+        SeedRangeSummary next = SeedRangeSummary.read(file);
         if (parts.stream()
             .anyMatch(other -> !other.isSameCampaign(next) || other.part() == next.part())) {
           throw new IOException(
@@ -87,23 +87,23 @@ final class MergeSummariesCommand implements Callable<Integer> {
    * Returns the report, including the hash, that a single process would have produced. The wall
    * time is the slowest part's.
    */
-  private static CampaignReport sum(List<CampaignPartSummary> parts) {
+  private static CampaignReport sum(List<SeedRangeSummary> parts) {
     return new CampaignReport(
         parts.get(0).first(),
         parts.get(0).last(),
-        parts.stream().mapToLong(CampaignPartSummary::runs).sum(),
-        parts.stream().mapToLong(CampaignPartSummary::simulatedNanos).sum(),
-        parts.stream().mapToLong(CampaignPartSummary::events).sum(),
-        parts.stream().mapToLong(CampaignPartSummary::operations).sum(),
-        sum(parts, CampaignPartSummary::faults),
-        sum(parts, CampaignPartSummary::marks),
+        parts.stream().mapToLong(SeedRangeSummary::runs).sum(),
+        parts.stream().mapToLong(SeedRangeSummary::simulatedNanos).sum(),
+        parts.stream().mapToLong(SeedRangeSummary::events).sum(),
+        parts.stream().mapToLong(SeedRangeSummary::operations).sum(),
+        sum(parts, SeedRangeSummary::faults),
+        sum(parts, SeedRangeSummary::marks),
         parts.stream().mapToLong(part -> Long.parseUnsignedLong(part.hash(), 16)).sum(),
-        parts.stream().mapToLong(CampaignPartSummary::wallNanos).max().orElseThrow(),
+        parts.stream().mapToLong(SeedRangeSummary::wallNanos).max().orElseThrow(),
         null);
   }
 
   private static SortedMap<String, Long> sum(
-      List<CampaignPartSummary> parts, Function<CampaignPartSummary, Map<String, Long>> counts) {
+      List<SeedRangeSummary> parts, Function<SeedRangeSummary, Map<String, Long>> counts) {
     SortedMap<String, Long> sum = new TreeMap<>();
     parts.forEach(
         part -> counts.apply(part).forEach((name, count) -> sum.merge(name, count, Long::sum)));

@@ -211,8 +211,8 @@ final class SimulateCommand implements Callable<Integer> {
               + "0 and --parts minus 1");
     }
     return new long[] {
-      CampaignPartSummary.firstSeedOf(all[0], all[1], part, parts),
-      CampaignPartSummary.firstSeedOf(all[0], all[1], part + 1, parts) - 1
+      SeedRangeSummary.firstSeedOf(all[0], all[1], part, parts),
+      SeedRangeSummary.firstSeedOf(all[0], all[1], part + 1, parts) - 1
     };
   }
 
@@ -222,7 +222,7 @@ final class SimulateCommand implements Callable<Integer> {
       String options =
           (nodes == 0 ? "" : " --nodes " + nodes)
               + (only.isEmpty() ? "" : " --only " + String.join(",", only));
-      CampaignPartSummary.of(all[0], all[1], parts == 1 ? 0 : part, parts, options, report)
+      SeedRangeSummary.of(all[0], all[1], parts == 1 ? 0 : part, parts, options, report)
           .write(summary);
     }
   }

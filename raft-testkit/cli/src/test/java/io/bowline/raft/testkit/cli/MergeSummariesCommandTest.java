@@ -59,8 +59,8 @@ class MergeSummariesCommandTest {
         .isEqualTo(sums(simulate()));
   }
 
-  private static CampaignPartSummary summary(int part, int parts, @Nullable String failure) {
-    return new CampaignPartSummary(
+  private static SeedRangeSummary summary(int part, int parts, @Nullable String failure) {
+    return new SeedRangeSummary(
         1, 9, part, parts, "", 1, 1, 1, 1, new TreeMap<>(), new TreeMap<>(), "1", 1, failure);
   }
 

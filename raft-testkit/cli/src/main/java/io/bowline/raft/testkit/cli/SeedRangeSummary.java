@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param options other options that affect the runs, equal in all parts of a campaign
  * @param failure the failure message and replay command, or null if no check failed
  */
-record CampaignPartSummary(
+record SeedRangeSummary(
     long first,
     long last,
     int part,
@@ -48,7 +48,7 @@ record CampaignPartSummary(
     return first + seeds / parts * part + Math.min(part, seeds % parts);
   }
 
-  static CampaignPartSummary of(
+  static SeedRangeSummary of(
       long first, long last, int part, int parts, String options, CampaignReport report) {
     CampaignFailure seen = report.failure();
     String failure =
@@ -60,7 +60,7 @@ record CampaignPartSummary(
                 seen.message(),
                 seen.plan().seed(),
                 options);
-    return new CampaignPartSummary(
+    return new SeedRangeSummary(
         first,
         last,
         part,
@@ -78,7 +78,7 @@ record CampaignPartSummary(
   }
 
   /** Returns whether {@code other} belongs to the same campaign. */
-  boolean isSameCampaign(CampaignPartSummary other) {
+  boolean isSameCampaign(SeedRangeSummary other) {
     return first == other.first
         && last == other.last
         && parts == other.parts
@@ -93,9 +93,9 @@ record CampaignPartSummary(
     Files.move(temp, directory.resolve("part-" + part + ".json"), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  static CampaignPartSummary read(Path file) throws IOException {
+  static SeedRangeSummary read(Path file) throws IOException {
     try {
-      CampaignPartSummary read = GSON.fromJson(Files.readString(file), CampaignPartSummary.class);
+      SeedRangeSummary read = GSON.fromJson(Files.readString(file), SeedRangeSummary.class);
       if (read != null
           && Stream.of(read.options, read.faults, read.marks, read.hash).allMatch(Objects::nonNull)
           && read.hash.matches("[0-9a-f]{1,16}")

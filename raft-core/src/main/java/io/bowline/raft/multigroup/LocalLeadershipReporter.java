@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Each group's state is read on that group's Raft stage.
  */
-final class LeaderBalanceHostAdapter implements LeaderBalanceAgent.Groups {
+final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
   /**
    * The cached leadership report of a group. It can be reused until the group wakes from
    * quiescence, because an idle group does not change.
@@ -38,7 +38,7 @@ final class LeaderBalanceHostAdapter implements LeaderBalanceAgent.Groups {
   private final OpenGroups openGroups;
   private volatile Map<GroupId, Sample> previousSamples = Map.of();
 
-  LeaderBalanceHostAdapter(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
+  LocalLeadershipReporter(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
     this.self = self;
     this.environment = environment;
     this.openGroups = openGroups;
