@@ -158,7 +158,9 @@ public final class GrpcAdmin implements AutoCloseable {
       return exchange.execute(channel, options);
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.ABORTED && channels.remove(address, channel)) {
-        channel.shutdown(); // The next call reconnects immediately, with the latest certificate.
+        // Discard the failed channel, so that the next call connects afresh with the latest
+        // certificate.
+        channel.shutdown();
       }
       throw new IOException(
           GrpcChannels.wasRefused(e.getStatus())
@@ -179,7 +181,7 @@ public final class GrpcAdmin implements AutoCloseable {
       }
       receiver.accept(reply);
     }
-    throw new IOException("the node ended the call without an outcome");
+    throw new IOException("the node ended the call without reporting the result of the request");
   }
 
   /** Cancels the calls in progress and closes all connections. */

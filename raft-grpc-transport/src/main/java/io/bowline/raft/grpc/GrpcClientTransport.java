@@ -125,7 +125,7 @@ public final class GrpcClientTransport implements ClientTransport {
     return connection;
   }
 
-  /** A connection that failed before it was dialed. */
+  /** Stands in for a connection that failed before any network attempt was made. */
   private static final class FailedConnection implements Connection {
     @Override
     public boolean send(List<ClientRequest> batch) {
@@ -185,7 +185,8 @@ public final class GrpcClientTransport implements ClientTransport {
     }
 
     /**
-     * Enables TLS. The transport connects only to nodes of the cluster that {@code files} names.
+     * Enables TLS. The transport then accepts only nodes whose certificate has the same cluster ID
+     * as {@code files}.
      */
     public Builder tls(Tls files) {
       tls = files;

@@ -42,8 +42,8 @@ final class GrpcListener {
   private static final long IDLE_SECONDS = 60;
 
   /**
-   * Accept queue length. Short enough that a connection queued during a flood is accepted before
-   * its caller times out.
+   * Length of the kernel's accept queue. It is kept short so that, during a connection flood, a
+   * legitimate caller reaches the front of the queue before it times out.
    */
   private static final int BACKLOG = 1_024;
 
@@ -65,7 +65,7 @@ final class GrpcListener {
     HealthStatusManager health = new HealthStatusManager();
     Server server =
         NettyServerBuilder.forAddress(
-                // Not insecure: NettyAcceptor adds TLS if it is configured.
+                // Despite these credentials, NettyAcceptor adds TLS if it is configured.
                 resolve(listen), InsecureServerCredentials.create())
             .bossEventLoopGroup(context.loops.acceptor)
             .workerEventLoopGroup(context.loops.workers)
@@ -73,7 +73,8 @@ final class GrpcListener {
             .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
             .decompressorRegistry(GrpcChannels.NO_DECOMPRESSORS)
             .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
-            .directExecutor() // Safe on the event loop, because the callbacks only enqueue work.
+            // Callbacks may run on Netty's event loop, because they only enqueue work.
+            .directExecutor()
             .maxInboundMessageSize(NetworkInputChecks.MAX_INBOUND_BYTES)
             .permitKeepAliveTime(GrpcChannels.KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)

@@ -166,8 +166,8 @@ public final class GrpcTransport implements Transport {
     if (!closed && started.groups.add(group)) {
       requireListener().setHealth(group, false);
       requireDialers().refresh(group);
-      // Use the timer thread: the caller may hold a lock that the handler needs to process a
-      // hello.
+      // Deliver the handshake messages that peers sent before the group opened. Do so on the timer
+      // thread, because the caller may hold a lock that the host needs to process them.
       started.after(0, () -> groupOpened(started, group));
     }
   }

@@ -31,8 +31,9 @@ public record Survey(List<Answer> answers) {
    *
    * @param host the node's status, or null if the query failed
    * @param failure the error message, or an empty string on success
-   * @param clockAheadMillis the smallest offset of the node's clock from the local clock that fits
-   *     the response; positive if it is ahead, negative if it is behind
+   * @param clockAheadMillis how far the node's clock is ahead of the local clock, or negative if it
+   *     is behind. Network delay makes the offset uncertain, so this is the possible value closest
+   *     to zero
    */
   public record Answer(
       String address, @Nullable HostView host, String failure, long clockAheadMillis) {}

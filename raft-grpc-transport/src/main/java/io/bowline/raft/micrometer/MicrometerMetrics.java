@@ -180,7 +180,9 @@ public final class MicrometerMetrics implements RaftMetrics {
     private <M extends Meter> M track(M meter) {
       registered.add(meter);
       if (closed) {
-        registry.remove(meter); // The sink was closed during registration.
+        // Another thread closed this node's metrics while the meter was being registered, so
+        // remove it again.
+        registry.remove(meter);
       }
       return meter;
     }

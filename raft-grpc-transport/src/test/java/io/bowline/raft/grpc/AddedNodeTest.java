@@ -76,7 +76,8 @@ class AddedNodeTest {
   }
 
   /**
-   * The client sends nothing during the membership change, and its only configured node shuts down.
+   * A client must find a newly added node even though it sent no requests during the membership
+   * change and the only node that it was configured with has shut down.
    */
   @Test
   void idleClientLearnsOfReplacementNode() throws Exception {

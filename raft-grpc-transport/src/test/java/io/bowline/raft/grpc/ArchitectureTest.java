@@ -20,7 +20,7 @@ class ArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
   private static final String INTERNAL = RAFT + ".grpc.internal";
 
-  /** Each internal package may use only those before it. */
+  /** The internal packages in dependency order. Each may use only those listed before it. */
   private static final List<String> PACKAGE_ORDER =
       List.of("net", "wire", "tls", "limit", "peer", "client", "admin");
 

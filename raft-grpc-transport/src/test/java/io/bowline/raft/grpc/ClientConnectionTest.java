@@ -297,7 +297,8 @@ class ClientConnectionTest {
       await().until(() -> listener.opened);
       cable.holdAfter(1 << 20);
 
-      // 4,000 replies of 64 KiB would take 256 MiB. The node queues only a little over 16 MiB.
+      // 4,000 replies of 64 KiB would take 256 MiB, far more than the roughly 16 MiB that the node
+      // queues for one client.
       for (long id = 1; id <= 4_000; id++) {
         connection.send(List.of(command(id, 1)));
       }

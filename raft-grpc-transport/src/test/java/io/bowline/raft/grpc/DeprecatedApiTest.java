@@ -48,7 +48,8 @@ class DeprecatedApiTest {
   @TempDir Path directory;
 
   /**
-   * Creates a group on a remote host, because that sends a host-to-host message in each direction.
+   * The renamed transport methods carry host-to-host messages. The test exercises them by creating
+   * a group on a remote host, which sends such a message in each direction.
    */
   @Test
   void transportWrappersWorkWithEitherDeprecatedOrNewMethodNames() throws Exception {
@@ -134,8 +135,9 @@ class DeprecatedApiTest {
   }
 
   /**
-   * Returns a decorator that neither overrides nor calls the {@code unknown} methods, like a class
-   * written against the other set of names. A transport decorates its handler in the same way.
+   * Returns a wrapper that forwards all methods except those in {@code unknown}, which keep their
+   * default implementation. This imitates a user's class that knows only the deprecated method
+   * names, or only the new ones. A wrapped transport also wraps its {@code TransportHandler}.
    */
   private static <T> T decorator(Class<T> type, T delegate, Set<String> unknown) {
     InvocationHandler calls =

@@ -279,8 +279,8 @@ class FloodTest {
   }
 
   /**
-   * The messages arrive interleaved and together exceed the memory budget. If the server paused
-   * every connection at an equal share of it, no message would complete.
+   * Several large messages arrive interleaved and together exceed the server's memory budget. If
+   * the server paused every connection at an equal share of that budget, no message would complete.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
@@ -289,7 +289,8 @@ class FloodTest {
         Stream.generate(GrpcClientTransport::plaintext).limit(connections).toList();
     open.addAll(transports);
     List<RecordingListener> all = Stream.generate(RecordingListener::new).limit(40).toList();
-    // Connect one at a time: a new address may have only 16 connections that await their hello.
+    // Connect one at a time, because the server allows a new address only 16 unfinished
+    // handshakes.
     List<ClientTransport.Connection> streams = new ArrayList<>();
     for (RecordingListener listener : all) {
       streams.add(
@@ -300,7 +301,8 @@ class FloodTest {
         List.of(
             new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, Payload.of(new byte[4 << 20])));
     ConnectionResourcePool pool = node.transport.admission().clients;
-    pool.addReceived(64 << 20); // Simulate other connections holding all but 1 MiB.
+    // Simulate other connections that use all but 1 MiB of the server's memory budget.
+    pool.addReceived(64 << 20);
 
     streams.forEach(stream -> stream.send(large));
 

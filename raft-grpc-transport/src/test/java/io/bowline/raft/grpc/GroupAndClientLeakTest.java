@@ -189,7 +189,10 @@ class GroupAndClientLeakTest {
     }
   }
 
-  /** A missing or abstract class has no instances, so its leak check would always pass. */
+  /**
+   * The leak tests count live instances by class name. A missing or abstract class has no
+   * instances, so a wrong name would make them pass without checking anything.
+   */
   @Test
   void countedClassesExistAndAreConcrete() {
     assertThat(Stream.concat(GROUP_CLASSES.stream(), CLIENT_CLASSES.stream()))
@@ -216,7 +219,9 @@ class GroupAndClientLeakTest {
   private void assertGroupsDoNotLeak(int groups) throws Exception {
     // Exclude objects that other tests left behind.
     Map<String, Long> baseline = LiveResourceCounts.of(GROUP_CLASSES);
-    runGroupLifecycle(GroupId.of("first")); // Warm up the resources that hosts create only once.
+    // Run one group first, so that resources that a host creates only once are not mistaken for
+    // leaks.
+    runGroupLifecycle(GroupId.of("first"));
     int threads = LiveResourceCounts.threads();
     long files = LiveResourceCounts.files();
 

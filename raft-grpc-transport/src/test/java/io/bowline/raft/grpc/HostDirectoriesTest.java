@@ -45,7 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three hosts with two host directories each, over gRPC and real disks. */
+/**
+ * Tests three hosts that each spread their groups over two storage directories, using gRPC and real
+ * disks.
+ */
 @Timeout(120)
 @Tag("slow")
 class HostDirectoriesTest {
@@ -77,7 +80,10 @@ class HostDirectoriesTest {
     }
   }
 
-  /** Runs a test hook before each fsync in n1's "bad" directory. */
+  /**
+   * A disk that lets a test inject a fault before each fsync in the directory named "bad" on node
+   * n1.
+   */
   private final class FaultyDisk extends ForwardingDisk {
     FaultyDisk() {
       super(new FileDisk());
@@ -218,8 +224,9 @@ class HostDirectoriesTest {
   }
 
   /**
-   * More groups are blocked on the hung directory than there are log writer threads, so the test
-   * fails if each blocked group occupies a thread.
+   * Makes fsync hang in one storage directory and expects groups in the other to keep working. The
+   * hung directory has more groups than there are log writer threads, so the test fails if each
+   * blocked group occupies a thread.
    */
   @Test
   void hungDirectoryDoesNotBlockOthers() throws ClassNotFoundException {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HostHealthTest {
   private static final GroupId GROUP = GroupId.of("slow");
 
-  /** Blocks on its first command until released. */
+  /** A state machine that blocks while applying its first command, until the test releases it. */
   private static final class BlockingStateMachine implements StateMachine<String, Long> {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);

@@ -70,7 +70,8 @@ class InconsistentMessageTest {
     Message inconsistent =
         new Message.AppendReply(n2.id, 1, 1, false, 5, 9, List.of(new TermRun(3, 2, 1)));
 
-    await().until(() -> n2.send(n1, inconsistent)); // Replies use the stream that n1 opened.
+    // Retry until n1 has connected, because n2 can send a reply only on a stream that n1 opened.
+    await().until(() -> n2.send(n1, inconsistent));
 
     String reason = "AppendReply is inconsistent: " + inconsistent.problem();
     await().until(() -> !warnings.containing("invalid message from a peer", reason).isEmpty());

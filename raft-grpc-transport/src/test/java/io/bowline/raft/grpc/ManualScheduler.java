@@ -42,7 +42,10 @@ public final class ManualScheduler implements Scheduler {
     return Duration.ofNanos(maxDelayNanos);
   }
 
-  /** Advances in small steps, so that real sockets make progress in between. */
+  /**
+   * Advances the clock until the condition holds. The steps are small, so that real sockets make
+   * progress in between.
+   */
   public void advanceUntil(Callable<Boolean> condition) {
     await()
         .pollInterval(Duration.ofMillis(2))
@@ -59,8 +62,9 @@ public final class ManualScheduler implements Scheduler {
   }
 
   /**
-   * Advances only while a task is due within {@code horizon}, so that slow sockets cost no virtual
-   * time.
+   * Waits for the condition, advancing the clock only while a task is due within {@code horizon}.
+   * Short timers therefore fire, but waiting for a slow real socket does not trigger longer
+   * timeouts.
    */
   void runShortTimersUntil(Duration horizon, Callable<Boolean> condition) {
     await()

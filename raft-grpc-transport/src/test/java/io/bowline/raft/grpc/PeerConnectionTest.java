@@ -53,8 +53,8 @@ class PeerConnectionTest {
   }
 
   /**
-   * Stalls the entries connection and sends until the queue is full. Returns the number of batches
-   * accepted.
+   * Stalls the connection that carries log entries, and sends batches until its send queue is full.
+   * Returns the number of batches accepted.
    */
   private int fill() {
     cable.holdAfter(1 << 20);
@@ -155,7 +155,8 @@ class PeerConnectionTest {
     ManualScheduler stoppedClock = new ManualScheduler();
     try (TestHost n4 = TestHost.start("n4", stoppedClock).serve()) {
       n4.transport.peers(TestHost.GROUP, Map.of(NodeId.of("n3"), List.of(address)));
-      // The control and entries connections both start a backoff, which never elapses.
+      // Wait until both connections to the peer have scheduled a reconnect. The clock is stopped,
+      // so these timers never fire.
       await().until(() -> stoppedClock.tasksDueWithin(Duration.ofMillis(50)) == 2);
 
       try (TestHost n3 =

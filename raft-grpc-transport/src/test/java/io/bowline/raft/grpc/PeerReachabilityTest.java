@@ -232,8 +232,8 @@ class PeerReachabilityTest {
   }
 
   /**
-   * A hung attempt takes 2 s to time out. The new address must not wait for it or for other old
-   * addresses.
+   * Changes a peer's address while a connection attempt to the old one hangs. The new address must
+   * be tried at once, without waiting for the 2 s timeout or trying other old addresses first.
    */
   @Test
   void newPeerAddressIsTriedWithoutWaitingForAHungConnectionAttempt() throws IOException {

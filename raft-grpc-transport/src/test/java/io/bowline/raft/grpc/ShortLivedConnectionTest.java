@@ -72,8 +72,8 @@ class ShortLivedConnectionTest {
       int before = there.attempts.get();
       clock.advanceGradually(Duration.ofSeconds(10));
       clock.advanceUntil(() -> there.attempts.get() > before);
-      // Each of two connections retries about once per maximum backoff, and once more when the
-      // peer connects.
+      // With a working backoff, attempts are rare: each of the two connections to the peer retries
+      // about once per 2 s, plus once when the peer connects in the other direction.
       assertThat(there.attempts.get() - before).isLessThan(40);
 
       there.heal();

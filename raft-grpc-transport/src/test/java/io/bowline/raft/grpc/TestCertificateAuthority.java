@@ -53,7 +53,10 @@ final class TestCertificateAuthority {
   private final KeyPair keys = generateKeyPair("EC");
   private final String pem;
 
-  /** The PEM certificates that follow an issued leaf; empty for a root CA. */
+  /**
+   * The intermediate CA certificates, in PEM format, that are appended to each certificate that
+   * this CA issues. Empty for a root CA.
+   */
   private final String intermediates;
 
   TestCertificateAuthority(String name) throws Exception {
@@ -83,7 +86,10 @@ final class TestCertificateAuthority {
     return new TestCertificateAuthority(this, name, from, to, uris);
   }
 
-  /** Writes this subordinate's own chain and key. */
+  /**
+   * Writes this intermediate CA's own certificate chain and key, so that a test can use them as a
+   * node's or client's credentials.
+   */
   PemFiles asLeaf(Path directory) throws IOException {
     return write(directory, intermediates, keys);
   }

@@ -93,7 +93,10 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     return host;
   }
 
-  /** Returns the replica state of a node with the given boot counter. */
+  /**
+   * Returns the state that a replica reports in a group handshake. {@code start} is the number of
+   * times that its node has started.
+   */
   static DirectoryState replicaState(String node, long start) {
     return new DirectoryState(
         new Incarnation(node.hashCode(), start),
@@ -232,7 +235,10 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     replies.reply(answers);
   }
 
-  /** Answers the held requests and stops holding new ones. */
+  /**
+   * Answers the client requests that this host has deliberately left unanswered, and stops delaying
+   * new ones.
+   */
   void answerHeld() {
     holdAnswers = false;
     for (Runnable next = held.poll(); next != null; next = held.poll()) {

@@ -92,7 +92,8 @@ public final class TransportBench {
   private static Rate measure(double seconds, AtomicLong done) {
     OperatingSystemMXBean process =
         (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    LockSupport.parkNanos((long) (seconds * 2e8)); // Let the window fill before measuring.
+    // Let the number of messages in flight reach its limit before measuring.
+    LockSupport.parkNanos((long) (seconds * 2e8));
     long before = done.get();
     long cpu = process.getProcessCpuTime();
     long start = System.nanoTime();
@@ -130,7 +131,7 @@ public final class TransportBench {
       transport.openGroup(GROUP);
     }
 
-    /** Runs queued tasks in batches, as a runtime stage does. */
+    /** Runs queued tasks in batches, to imitate the worker threads of a real node. */
     private void work() {
       List<Runnable> batch = new ArrayList<>();
       try {

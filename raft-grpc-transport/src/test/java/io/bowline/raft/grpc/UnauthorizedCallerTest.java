@@ -202,8 +202,9 @@ class UnauthorizedCallerTest {
   }
 
   /**
-   * Sends a peer hello as n2 with arbitrary credentials, which GrpcTransport would not allow.
-   * Returns why the stream closed.
+   * Starts a peer handshake that claims to be from n2, with arbitrary TLS credentials. It bypasses
+   * GrpcTransport, which refuses to start with another identity's certificate. Returns why the
+   * stream closed.
    */
   private String helloAsN2(TestHost node, Tls with) throws Exception {
     AccessControl accessControl =

@@ -63,7 +63,8 @@ class MicrometerMetricsTest {
     RaftMetrics.Sink again = open();
     again.set("bowline.commit.index", 9);
     again.set("bowline.peer.lag.entries", NodeId.of("n2"), 4);
-    sink.set("bowline.commit.index", 6); // A late update to the old sink.
+    // Update a metric through the node's previous sink, which must no longer have any effect.
+    sink.set("bowline.commit.index", 6);
 
     assertThat(registry.get("bowline.commit.index").gauge().value()).isEqualTo(9);
     assertThat(registry.get("bowline.peer.lag.entries").gauge().value()).isEqualTo(4);

@@ -41,7 +41,8 @@ final class AdminCommand extends MembershipChangeCommands {
   }
 
   @Command(description = "Prints new events until Ctrl-C.")
-  @SuppressWarnings("try") // the resource works in the background and is only closed here
+  // The try-with-resources variable is unused because the resource works in the background.
+  @SuppressWarnings("try")
   int events(@Mixin WatchOption watch) throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
       Survey first = remote.survey(admin);
@@ -95,7 +96,8 @@ final class AdminCommand extends MembershipChangeCommands {
   @Command(
       name = "hand-over",
       description =
-          "Moves all leadership off the first node in --nodes, for use in a pre-stop hook.")
+          "Transfers the leadership of every group away from the first node in "
+              + "--nodes. Run it before stopping that node.")
   int handOver() throws InterruptedException {
     remote.only = true;
     remote.nodes = remote.nodes().subList(0, 1);

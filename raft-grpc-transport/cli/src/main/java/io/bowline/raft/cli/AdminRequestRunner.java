@@ -57,8 +57,8 @@ final class AdminRequestRunner {
   }
 
   /**
-   * Returns the refusal to report when no node answered the status request. It lists each address's
-   * error.
+   * Builds the "refused" outcome that the command reports when no node answered its status request.
+   * The outcome lists the error for each address.
    */
   static AdminOutcome noResponse(Survey survey) {
     return refused(
@@ -75,8 +75,9 @@ final class AdminRequestRunner {
   }
 
   /**
-   * Builds the request from the leader's status and sends it. A change with an unknown outcome is
-   * retried with its original expected membership index, so it is applied at most once.
+   * Builds the request from the leader's status and sends it. A membership change carries the log
+   * index of the membership that it expects to replace. If its outcome is unknown, the retry
+   * carries the same index, so the change is applied at most once.
    */
   AdminOutcome run(Function<GroupView, AdminRequest.Builder> request, GrpcAdmin.Receiver parts)
       throws InterruptedException {

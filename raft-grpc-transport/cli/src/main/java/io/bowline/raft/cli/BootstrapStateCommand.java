@@ -11,15 +11,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code founding} command, which prints the bootstrap state of a stopped node. */
+/**
+ * The {@code founding} command, which prints whether a stopped node has completed bootstrap, the
+ * initial creation of its group.
+ */
 @Command(
     name = "founding",
     mixinStandardHelpOptions = true,
     description = {
       "Prints the identity and bootstrap state of a data directory.",
       "Stop the node first. The directory is not changed.",
-      "Exit code: 0 bootstrap never completed; 3 it completed or the directory is "
-          + "fenced, so the node may have acknowledged writes; 2 unreadable (treat as 3)."
+      "Exit code: 0 bootstrap never completed; 3 the node may have acknowledged "
+          + "writes, because bootstrap completed or the directory is fenced (barred from "
+          + "its group); 2 unreadable (treat as 3)."
     })
 final class BootstrapStateCommand implements Callable<Integer> {
   private static final int NOT_COMPLETE = 0;

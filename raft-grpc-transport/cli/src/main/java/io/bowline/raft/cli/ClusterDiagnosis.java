@@ -88,7 +88,10 @@ final class ClusterDiagnosis {
         "finish the upgrade");
   }
 
-  /** Reports which nodes have which value, unless all values are equal. */
+  /**
+   * Compares one value, such as the version, across nodes. If the nodes disagree, reports a problem
+   * that lists which nodes have which value.
+   */
   private <T> void reportIfDifferent(
       String what,
       List<T> all,
@@ -135,7 +138,8 @@ final class ClusterDiagnosis {
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
         node,
         seen -> seen.group().getFounding(),
-        "these are two groups that can never merge, so stop one of them");
+        "the nodes were bootstrapped separately, and these are two groups that can "
+            + "never merge, so stop one of them");
     reportIfDifferent(
         "the application levels of group " + id,
         all,
@@ -182,9 +186,9 @@ final class ClusterDiagnosis {
                             || member.getIncarnation().equals(own.getIncarnation())));
     reportIf(
         !isMember,
-        "%s is running but is not a member: its incarnation is not in the "
-            + "membership. Add it, use it to replace the member with the same ID, or stop"
-            + " it",
+        "%s is running but is not a member: its incarnation (the ID of its data "
+            + "directory) is not in the membership. Add it, use it to replace the member "
+            + "with the same ID, or stop it",
         label);
     reportIf(
         isMember && !own.getTrouble().isEmpty(),

@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Prints lines that contain text from nodes or data files. Clients can influence such text, so its
- * control characters are escaped. A line of compact JSON still parses to the same value.
+ * Prints text that comes from nodes or data files, with control characters escaped so that a client
+ * who influenced the text cannot control the operator's terminal. Escaping does not change the
+ * value of a line of compact JSON.
  */
 final class EscapingPrinter {
   private EscapingPrinter() {}

@@ -117,10 +117,14 @@ final class LogCommand {
 
   @Command(
       description = {
-        "Verifies a host directory's shared log and lists its groups.",
+        "Verifies the log that the groups in a host directory share, and lists " + "those groups.",
         "Reports any corruption and how to repair it."
       })
-  int groups(@Parameters(paramLabel = "DIR", description = "A host directory.") Path directory) {
+  int groups(
+      @Parameters(
+              paramLabel = "DIR",
+              description = "A host directory, which stores the data of several groups.")
+          Path directory) {
     HostLogInspector inspector;
     try {
       inspector = new HostLogInspector(directory);
@@ -190,7 +194,8 @@ final class LogCommand {
   }
 
   /**
-   * Returns whether an operating system I/O error caused the failure. The file may then be intact.
+   * Returns whether the failure is an I/O error from the operating system, as opposed to corrupt
+   * content. After such an error the log file may still be intact.
    */
   private static boolean isSystemError(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {

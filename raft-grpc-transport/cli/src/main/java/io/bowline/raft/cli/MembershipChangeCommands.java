@@ -184,7 +184,9 @@ abstract class MembershipChangeCommands {
 
   @Command(
       name = "raise-feature-level",
-      description = "Irreversibly allows the library to write a newer format.")
+      description =
+          "Raises the group's feature level, which allows Bowline to write newer data "
+              + "formats. Cannot be undone.")
   public int raiseFeatureLevel(
       @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
       throws InterruptedException {
@@ -193,7 +195,9 @@ abstract class MembershipChangeCommands {
 
   @Command(
       name = "raise-application-level",
-      description = "Irreversibly allows the application to use newer commands.")
+      description =
+          "Raises the group's application level, which allows the application to use "
+              + "newer commands. Cannot be undone.")
   public int raiseApplicationLevel(
       @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
       throws InterruptedException {

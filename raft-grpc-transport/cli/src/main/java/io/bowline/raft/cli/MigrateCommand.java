@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Converts a group from directory format version 1 (commit 0dfb439).",
-      "Stop all members and run it once per group. NEW becomes the only member; the others join it.",
+      "Stop all members and run this command once per group. The node that uses "
+          + "directory NEW becomes the only member; the others must join it.",
       "Exit code: 0 migrated, 1 refused or failed, 2 wrong usage."
     })
 final class MigrateCommand implements Callable<Integer> {
@@ -33,7 +34,8 @@ final class MigrateCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "NEW",
       description =
-          "An empty or missing directory. It gets the node ID and address of the first OLD.")
+          "An empty or missing directory for the converted data. It takes over the "
+              + "node ID and address of the first OLD directory.")
   Path target = Path.of("");
 
   @Parameters(
@@ -69,7 +71,10 @@ final class MigrateCommand implements Callable<Integer> {
           .add("source", migration.source())
           .add("index", migration.lastEntry().index())
           .add("term", migration.lastEntry().term())
-          .add("next", "resume this node; start the others empty with join, and add them")
+          .add(
+              "next",
+              "start this node in resume mode; start the other nodes in join mode with "
+                  + "empty directories, and add them to the group")
           .print(json);
       return 0;
     } catch (DirectoryRefusedException | StorageException e) {

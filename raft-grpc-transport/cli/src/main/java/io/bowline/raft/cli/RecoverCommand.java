@@ -59,8 +59,8 @@ final class RecoverCommand implements Callable<Integer> {
       names = "--applied",
       paramLabel = "INDEX",
       description =
-          "Last index in a durable state machine's own store. Entries up to it are "
-              + "never dropped.")
+          "For a state machine that persists its own state: the last log index that"
+              + " it has stored. Entries up to this index are never dropped.")
   long applied;
 
   @Option(

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
     name = "renew",
     mixinStandardHelpOptions = true,
     description = {
-      "Gives a data directory a new incarnation and keeps its log.",
+      "Gives a data directory a new incarnation (unique ID), so that it can join "
+          + "its group as a new replica. The log is kept.",
       "Use it for a replica that was removed, fenced or excluded from its group, or"
           + " that lost its term and vote. Stop the node, renew it, start it, then add it"
           + " to the group.",

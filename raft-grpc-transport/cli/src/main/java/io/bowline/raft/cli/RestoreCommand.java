@@ -86,7 +86,10 @@ final class RestoreCommand implements Callable<Integer> {
           .add("founding", String.valueOf(done.identity().founding().id()))
           .add("from", done.from())
           .add("index", done.last().index())
-          .add("next", "resume this node; start the others with join, and add them")
+          .add(
+              "next",
+              "start this node in resume mode; start the other nodes in join mode, and "
+                  + "add them to the group")
           .print(isJson());
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {

@@ -57,8 +57,9 @@ final class RestoreOptions {
   }
 
   /**
-   * Returns the path of the file that records a completed restore. It is next to the backup,
-   * because a node cannot detect a restore on another node.
+   * Returns the path of the receipt, a file that records that this backup was restored as this
+   * group. The receipt is stored next to the backup, because one node cannot tell that the backup
+   * was already restored on another.
    */
   private Path receipt(Path backup, String group) {
     return Path.of(backup + "." + cluster + "." + group + ".restored");

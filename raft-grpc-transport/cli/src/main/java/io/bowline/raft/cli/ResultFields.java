@@ -14,7 +14,10 @@ final class ResultFields {
 
   private final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /** Starts a result with the identity fields of a data directory. */
+  /**
+   * Creates a command result whose first fields identify the data directory that the command worked
+   * on.
+   */
   static ResultFields of(Identity identity) {
     return new ResultFields()
         .add("node", identity.node())
@@ -30,7 +33,7 @@ final class ResultFields {
     return this;
   }
 
-  /** Prints all fields on one line in either format. */
+  /** Prints all fields on one line, as JSON or as text. */
   void printLine(boolean json) {
     if (json) {
       print(true);

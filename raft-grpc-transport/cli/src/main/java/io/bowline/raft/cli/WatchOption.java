@@ -25,11 +25,15 @@ final class WatchOption {
     return Duration.ofSeconds(seconds > 0 ? seconds : FOREVER_SECONDS);
   }
 
-  /** Surveys the nodes and prints the result, once or repeatedly. Returns the last exit code. */
+  /**
+   * Fetches the status of the nodes and prints it once, or every second with {@code --watch}.
+   * Returns the exit code from the last time it was printed.
+   */
   int run(ConnectionOptions remote, ToIntFunction<Survey> printer) throws InterruptedException {
     long begin = System.nanoTime();
     try (GrpcAdmin admin = remote.connect()) {
-      // connect first: handshakes distort the clock skew estimate
+      // The first status query only opens the connections. Its result is discarded, because
+      // connection setup time distorts the estimate of each node's clock offset.
       Survey unused = remote.survey(admin);
       while (true) {
         Survey survey = remote.survey(admin);

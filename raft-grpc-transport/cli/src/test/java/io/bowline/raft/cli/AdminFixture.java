@@ -47,7 +47,7 @@ final class AdminFixture implements AutoCloseable {
   final LocalCluster nodes;
   final StringBuilder transcript = new StringBuilder();
 
-  /** The refusals seen so far, each as "command REASON". */
+  /** The commands that the cluster has refused so far, each recorded as "command REASON". */
   final Set<String> refusals = ConcurrentHashMap.newKeySet();
 
   private final String format;
@@ -162,7 +162,10 @@ final class AdminFixture implements AutoCloseable {
     return guest;
   }
 
-  /** Never reuses a port, because the address of a closed host may still be in the membership. */
+  /**
+   * Returns a port that this fixture has not used before, because the address of a closed host may
+   * still be in the membership.
+   */
   private int unusedPort() {
     int port;
     do {

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Triggers every admin refusal. Scenarios that inject faults use separate groups on the same hosts,
- * so the write load is not interrupted.
+ * Scenarios that make admin commands fail with each possible refusal reason. Scenarios that inject
+ * faults use groups of their own, so that they do not interrupt the test's background writes.
  */
 final class AdminRefusalScenarios {
   private final AdminFixture tour;

@@ -115,8 +115,8 @@ final class BackgroundWriteLoad implements AutoCloseable {
   }
 
   /**
-   * Returns the counter values at a log index according to the acknowledgements. Call it after
-   * {@link #stopAndVerify}.
+   * Computes from the acknowledged writes which value each counter must have at the given log
+   * index. Call it after {@link #stopAndVerify}.
    */
   Map<String, Long> countsAt(long index) {
     Map<String, Long> counts = new TreeMap<>();

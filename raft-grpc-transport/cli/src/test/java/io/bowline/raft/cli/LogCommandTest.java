@@ -35,7 +35,10 @@ class LogCommandTest {
   private static final Membership MEMBERS = Membership.of(Member.voter(N1, "host1:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
-  /** Frames of entries 4 to 6 with valid checksums. Entry 5 has the unknown type 99. */
+  /**
+   * The encoded form of log entries 4 to 6, with valid checksums. Entry 5 has the unknown entry
+   * type 99.
+   */
   private static final String TYPE_99_IN_THE_MIDDLE =
       "0400000001000000030000000000000004000000000000000700000000000000310ac892431153de61626364"
           + "0400000063000000030000000000000005000000000000000700000000000000310ac89240db506061626364"

@@ -9,8 +9,9 @@ import io.bowline.raft.GroupBuilder;
 @FunctionalInterface
 public interface GroupCustomizer {
   /**
-   * Customizes the builder. A listener set here is overwritten by the health listener; declare a
-   * {@link io.bowline.raft.RaftListener} bean instead.
+   * Sets further options on the group's builder. Do not set a listener here, because the starter
+   * replaces it with its own, which tracks health. Declare a {@link io.bowline.raft.RaftListener}
+   * bean instead.
    *
    * @param group the builder of the group that is about to be opened
    */

@@ -41,7 +41,10 @@ class BowlineAutoConfigurationTest {
   @EnableAutoConfiguration
   static class EmptyApplication {}
 
-  /** Divides 60 by each command, so a zero halts the node. */
+  /**
+   * A state machine that divides 60 by the number in each command. A zero makes it throw, which
+   * halts the node.
+   */
   static final class Divider implements StateMachine<Long, Long>, RaftListener {
     final AtomicLong leaderTerm = new AtomicLong();
 

@@ -27,8 +27,9 @@ import java.util.function.Supplier;
  */
 public final class Follower implements AutoCloseable {
   /**
-   * Identifies an event stream. A stream covers only the groups that were open when it started, so
-   * it is reopened when they change.
+   * Identifies a subscription to one node's events. A subscription covers only the groups that were
+   * open when it started. The groups are part of the key so that a change in them starts a new
+   * subscription.
    */
   private record StreamKey(String address, List<String> groups) {}
 

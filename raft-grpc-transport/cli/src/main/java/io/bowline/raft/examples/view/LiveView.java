@@ -79,8 +79,8 @@ public final class LiveView implements AutoCloseable {
   }
 
   /**
-   * Converts a survey to JSON. Each element of {@code nodes} has an {@code address}, and either a
-   * {@code host} or a {@code failure}.
+   * Converts the status collected from all nodes to JSON. Each element of {@code nodes} has an
+   * {@code address}, and either a {@code host} with the status or a {@code failure} with the error.
    */
   public static JsonObject json(Survey survey) {
     JsonArray nodes = new JsonArray();

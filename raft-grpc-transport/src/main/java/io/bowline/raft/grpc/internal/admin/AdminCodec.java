@@ -15,7 +15,10 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
 import java.util.stream.Collectors;
 
-/** Converts membership changes from {@code admin.proto} messages, and admin outcomes to them. */
+/**
+ * Decodes membership changes from {@code admin.proto} messages, and encodes the results of admin
+ * operations as such messages.
+ */
 final class AdminCodec {
   private AdminCodec() {}
 

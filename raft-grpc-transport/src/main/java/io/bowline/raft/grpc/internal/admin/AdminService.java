@@ -170,8 +170,9 @@ public final class AdminService {
     }
 
     /**
-     * Returns why the request is denied, or null if it is allowed. A node certificate permits only
-     * status and leadership transfer on that same node, which its pre-stop hook needs.
+     * Returns why the request is denied, or null if it is allowed. A caller with a node's
+     * certificate may only request status and leadership transfer from that same node. This lets a
+     * shutdown script move leadership away without an admin certificate.
      */
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE

@@ -26,7 +26,7 @@ public final class RestoreRunner {
               "NOT_SUPPORTED",
               "the application on "
                   + host.node()
-                  + " passed no Restorer to serveAdmin: run tools restore on that machine"));
+                  + " passed no Restorer to serveAdmin: run `bowline restore` on that machine"));
     } else if (!cluster.value().equals(request.getRestore().getCluster())) {
       stream.finish(
           AdminCodec.refused(

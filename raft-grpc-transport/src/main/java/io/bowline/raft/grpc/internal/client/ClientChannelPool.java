@@ -24,27 +24,28 @@ public final class ClientChannelPool {
   private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * Kept short, because a restarted node may soon be the leader and connection attempts fail during
-   * the backoff.
+   * Longest wait before reconnecting to an address that failed. It is short because clients cannot
+   * reach the node during the wait, and a restarted node may soon be the leader.
    */
   private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * Maximum number of failed addresses to remember, because leader hints can name any address. The
-   * oldest is evicted first.
+   * Maximum number of failed addresses to remember; the oldest is evicted first. A limit is needed
+   * because nodes can redirect a client to arbitrary leader addresses.
    */
   private static final int MAX_FAILED_ADDRESSES = 1_024;
 
   /**
-   * Maximum streams per channel whose handshake is incomplete. Lower than the number at which a
-   * node treats the connection as a flood.
+   * Maximum number of streams on one channel whose handshake is in progress. It stays below the
+   * node's own limit, above which the node would close the connection as abusive.
    */
   private static final int MAX_PENDING_HANDSHAKES =
       AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO * 2 / 3;
 
   /**
-   * Limit per channel on large messages buffered in gRPC. gRPC interleaves them, and a node limits
-   * the memory for partially received messages.
+   * Limit on the bytes of large messages that one channel has passed to gRPC but not yet sent. gRPC
+   * interleaves the messages of all streams, so too many at once would exhaust the node's memory
+   * budget for partially received messages.
    */
   private static final long MAX_UNSENT_BYTES = 16 << 20;
 
@@ -66,8 +67,9 @@ public final class ClientChannelPool {
     }
 
     /**
-     * Returns whether another large message may be sent. If not, saves the callback, which {@link
-     * #addUnsentBytes(long)} returns when there is capacity.
+     * Returns whether the channel has buffer space for another large message. If not, the callback
+     * is saved. When space becomes free, {@link #addUnsentBytes(long)} returns the callback for its
+     * caller to run.
      */
     synchronized boolean hasCapacity(Runnable callback) {
       if (unsentBytes >= MAX_UNSENT_BYTES) {
@@ -138,8 +140,9 @@ public final class ClientChannelPool {
   }
 
   /**
-   * Returns whether a new stream may start its handshake now, because only a limited number may be
-   * in progress. If not, queues the callback for {@link #releaseHandshakeSlot} to return.
+   * Returns whether a new stream may start its handshake now; each channel allows only a limited
+   * number at once. If not, the callback is queued. When it is this stream's turn, {@link
+   * #releaseHandshakeSlot} returns the callback for its caller to run.
    */
   synchronized boolean tryAcquireHandshakeSlot(SharedChannel shared, Runnable callback) {
     if (shared.pendingHandshakes < MAX_PENDING_HANDSHAKES) {
@@ -164,7 +167,10 @@ public final class ClientChannelPool {
     return channels.get(shared.address) != shared;
   }
 
-  /** Clears the backoff after the node's hello has arrived. */
+  /**
+   * Clears the reconnect backoff of the channel's address. Called when the node has answered a
+   * stream's handshake.
+   */
   synchronized void markReachable(SharedChannel shared) {
     failed.remove(shared.address);
   }
@@ -175,7 +181,8 @@ public final class ClientChannelPool {
   }
 
   /**
-   * Retires a channel that failed to connect, and starts or extends the backoff for its address.
+   * Handles a channel that failed to connect: stops using it for new streams, and starts or extends
+   * the reconnect backoff for its address.
    */
   synchronized void markUnreachable(SharedChannel shared, String reason) {
     if (channels.remove(shared.address, shared)) {

@@ -78,7 +78,10 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     this.unsent = inbound.connection.account().newUnsentBytes();
   }
 
-  /** Returns the owner name of a caller's sessions, hashed if it is not a valid session name. */
+  /**
+   * Returns the name that identifies the caller as the owner of its client sessions: {@code
+   * role/name}, or a hash of that text if a session cannot store it as a name.
+   */
   private static String sessionName(Caller caller) {
     String plain = caller.role().name().toLowerCase(Locale.ROOT) + "/" + caller.name();
     return SessionOpening.isName(plain)
@@ -112,7 +115,9 @@ public final class ClientService extends ServerCall.Listener<byte[]>
       ClientHello hello = received.hello();
       if (helloReceived == (hello != null)) {
         throw new IOException(
-            helloReceived ? "duplicate hello" : "received requests before the hello");
+            helloReceived
+                ? "the client sent a duplicate hello (handshake message)"
+                : "received requests before the client's hello (handshake message)");
       }
       if (hello == null || handleHello(hello)) {
         flowControl.onMessage(received, bytes.length);
@@ -185,7 +190,10 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     }
   }
 
-  /** Validates and answers the client's hello. Returns false if the stream was closed instead. */
+  /**
+   * Validates and answers the client's hello, the first message on the stream. Returns false if the
+   * client was rejected and the stream closed.
+   */
   private boolean handleHello(ClientHello hello) {
     if (hello.getProtocol() != HelloValidator.PROTOCOL) {
       String reason =
@@ -205,7 +213,8 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     }
     maxReplyBytes = hello.getMaxReplyBytes();
     helloReceived = true;
-    call.sendMessage( // Safe to bypass the send buffer, because no replies exist yet.
+    // Sending directly cannot race with the send buffer, which has no replies to send yet.
+    call.sendMessage(
         new OutgoingProtobuf(
             ReplyBatch.newBuilder()
                 .setHello(
@@ -259,8 +268,8 @@ public final class ClientService extends ServerCall.Listener<byte[]>
   }
 
   /**
-   * Replaces replies above the client's size limit with {@code Unknown}. Their requests were
-   * executed, but sending them would break the stream.
+   * Replaces each reply that exceeds the client's size limit with an {@code Unknown} outcome. The
+   * request was executed, but its real reply would make the client fail the whole stream.
    */
   private List<ClientReply> replaceOversized(List<ClientReply> replies) {
     int limit = maxReplyBytes;

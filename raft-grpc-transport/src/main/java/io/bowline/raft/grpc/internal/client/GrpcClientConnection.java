@@ -39,11 +39,15 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Minimum wait without a response before a closing stream treats its channel as dead. */
+  /**
+   * If a stream closes after waiting at least this long, and nothing arrived on its shared channel
+   * in that time, the channel is presumed dead and is not reused.
+   */
   private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * A message up to this size fits in one HTTP/2 frame, so it is not counted as a large message.
+   * A message up to this size fits in one HTTP/2 frame, so it does not count towards the channel's
+   * limit on unsent bytes.
    */
   private static final int SMALL_MESSAGE_BYTES = 16 << 10;
 
@@ -72,7 +76,10 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
-  /** Time of this stream's first send since the channel last received anything. */
+  /**
+   * When this stream began waiting for a response: the time of its first send after the shared
+   * channel last received a message. Used to detect a dead connection.
+   */
   private volatile long waitingSinceNanos = System.nanoTime();
 
   public GrpcClientConnection(
@@ -115,7 +122,9 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
             ? context.channels().releaseHandshakeSlot(sharedChannel)
             : null;
     if (next != null) {
-      context.timer().after(0, next); // Avoids recursion if each stream fails immediately.
+      // Start the next waiting stream on the timer thread. A direct call would recurse if each
+      // stream failed immediately.
+      context.timer().after(0, next);
     }
   }
 
@@ -133,7 +142,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
       releaseHandshakeSlot();
       return;
     }
-    // No flow control is needed: replies only answer our requests.
+    // Accept replies without limit, because the node only sends replies to this client's requests.
     call.request(Integer.MAX_VALUE);
     call.sendMessage(
         new OutgoingProtobuf(
@@ -149,13 +158,13 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void checkHelloTimeout() {
     if (!open) {
       retireIfSilent();
-      call.cancel("no hello within 2 s", null);
+      call.cancel("the handshake timed out: the node sent no hello within 2 s", null);
     }
   }
 
   /**
-   * Retires the channel if nothing has arrived on any of its streams since this stream began
-   * waiting. A TCP connection can die silently, and new streams should not reuse it.
+   * Stops new streams from using the shared channel if it has received nothing since this stream
+   * began waiting for a response. Its TCP connection may have died without any error.
    */
   private void retireIfSilent() {
     long asked = waitingSinceNanos;
@@ -178,7 +187,8 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         listener.opened();
       }
       if (!received.replies().isEmpty()) {
-        sendBuffer.hold(); // Batch the requests that these replies trigger.
+        // The listener may submit new requests. Delay them so that they are sent as one batch.
+        sendBuffer.hold();
         try {
           listener.replies(received.replies());
         } finally {

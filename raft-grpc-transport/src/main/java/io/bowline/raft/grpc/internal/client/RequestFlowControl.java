@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Applies backpressure to one client stream. Requests are delivered to the host only up to the
- * stream's share of unanswered requests. The rest of the current message waits here, and later
- * messages wait in gRPC's flow-control window. Excess requests are delayed because refusing one
- * costs as much as serving it.
+ * Applies backpressure to one client stream. The host's limit on unanswered requests is divided
+ * among the active streams, and this class delivers requests only up to this stream's part. The
+ * rest of the current message waits here, and later messages wait in gRPC's flow-control window.
+ * Excess requests are delayed because refusing one costs as much as serving it.
  */
 final class RequestFlowControl {
   /** Estimated heap size of a decoded request. */
@@ -47,8 +47,8 @@ final class RequestFlowControl {
   private boolean ended;
 
   /**
-   * {@code read} requests the next message from gRPC. {@code replyBytes} gives the size of the
-   * queued replies.
+   * Creates the flow control for one stream. {@code read} asks gRPC for the stream's next message.
+   * {@code replyBytes} returns the size of the replies that are waiting to be sent.
    */
   RequestFlowControl(
       AcceptedStream inbound,
@@ -77,8 +77,9 @@ final class RequestFlowControl {
   }
 
   /**
-   * Rate-limits open-session requests. RaftClient opens one session per stream, so a message with
-   * several that overflows the backlog gets its address banned.
+   * Delays a message that opens client sessions until the rate limit of its source address allows
+   * it. If the delay would reach the maximum and the message opens several sessions, the address is
+   * banned as abusive, because RaftClient opens only one session per stream.
    */
   private void throttleSessionOpens(int openings) {
     long wait =
@@ -123,8 +124,9 @@ final class RequestFlowControl {
   }
 
   /**
-   * Reserves capacity and returns how many requests may be delivered now. After a result of 0,
-   * {@link #deliverWaiting} runs again when there is capacity.
+   * Returns how many of the wanted requests may be delivered to the host now, and counts them as
+   * unanswered. After a result of 0, {@link #deliverWaiting} runs again when the stream is back
+   * under its limits.
    */
   private synchronized int reserve(int wanted) {
     int count = Math.min(wanted, share() - inFlight);
@@ -149,7 +151,10 @@ final class RequestFlowControl {
     inFlight += delta;
   }
 
-  /** Releases the capacity of requests that were served or refused. Thread-safe. */
+  /**
+   * Records that requests were served or refused, so that they stop counting towards the stream's
+   * limit on unanswered requests. Thread-safe.
+   */
   void onReplies(int served, int refused) {
     if (refused < REFUSAL_PENALTY_THRESHOLD) {
       resume(served + refused);
@@ -159,7 +164,10 @@ final class RequestFlowControl {
     }
   }
 
-  /** Releases capacity, and resumes a paused stream once it is at or below half of both limits. */
+  /**
+   * Subtracts completed requests from the unanswered count. A paused stream resumes once its
+   * unanswered requests and its queued reply bytes are each at most half of their limit.
+   */
   private void resume(int completed) {
     synchronized (this) {
       if (ended) {

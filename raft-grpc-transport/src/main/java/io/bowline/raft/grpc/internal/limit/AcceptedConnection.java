@@ -24,12 +24,15 @@ import org.jspecify.annotations.Nullable;
 public final class AcceptedConnection {
   static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("bowline.visit");
 
-  /** Timeout for the TLS handshake plus the first hello, and for the hello of each later stream. */
+  /**
+   * Time that a caller has to identify itself with a hello, the first message of a stream. For the
+   * first stream of a connection, it includes the TLS handshake.
+   */
   static final long HELLO_TIMEOUT_SECONDS = 5;
 
   /**
-   * Maximum open streams that have not sent a hello. Also limits the total number of streams opened
-   * before the connection's first hello.
+   * Maximum open streams that have not yet sent a hello, the first message, which identifies the
+   * caller. Until some stream has sent one, closed streams count towards this limit too.
    */
   public static final int MAX_STREAMS_WITHOUT_HELLO = 96;
 
@@ -81,7 +84,10 @@ public final class AcceptedConnection {
     return token.origin();
   }
 
-  /** Returns the memory account, which exists once the first stream has opened. Thread-safe. */
+  /**
+   * Returns the tracker of this connection's buffered bytes. It exists only after the first stream
+   * has opened. Thread-safe.
+   */
   public ConnectionMemoryAccount account() {
     return Objects.requireNonNull(account);
   }
@@ -93,7 +99,12 @@ public final class AcceptedConnection {
   void startHelloTimeout() {
     cancelTimeout =
         socket.schedule(
-            HELLO_TIMEOUT_NANOS, () -> close("no hello within " + HELLO_TIMEOUT_SECONDS + " s"));
+            HELLO_TIMEOUT_NANOS,
+            () ->
+                close(
+                    "the handshake timed out: the caller sent no hello within "
+                        + HELLO_TIMEOUT_SECONDS
+                        + " s"));
   }
 
   /** Records when the remote side's certificate expires. */
@@ -109,7 +120,10 @@ public final class AcceptedConnection {
     } else if (type == FrameRateLimiter.HEADERS) {
       openingStreamId = stream;
       if (!helloReceived && ++streamsBeforeHello > MAX_STREAMS_WITHOUT_HELLO) {
-        ban("over " + MAX_STREAMS_WITHOUT_HELLO + " streams before a hello");
+        ban(
+            "the caller opened over "
+                + MAX_STREAMS_WITHOUT_HELLO
+                + " streams before a hello (handshake message)");
       }
     } else if (type == FrameRateLimiter.DATA) {
       AcceptedStream to = streams.get(stream);
@@ -121,19 +135,20 @@ public final class AcceptedConnection {
   }
 
   /**
-   * Enforces the byte limit before the first hello. Call after gRPC has processed the received
-   * bytes.
+   * Closes the connection if the caller has sent too many bytes without identifying itself in a
+   * hello message. Call after gRPC has processed the received bytes.
    */
   void afterRead() {
     if (!helloReceived && bytesBeforeHello > MAX_BYTES_BEFORE_HELLO) {
-      close("over 64 KiB before a hello");
+      close("the caller sent over 64 KiB before a hello (handshake message)");
     }
   }
 
   /**
-   * Returns whether this is a client that holds many undelivered bytes and should be throttled.
-   * Always false while the pool is over budget, because the client then has only five seconds to
-   * complete a message.
+   * Returns whether to slow down reads, because this is a client connection with many bytes
+   * received but not yet delivered to the host. Always false while all clients together exceed
+   * their memory budget: a client that completes no message for five seconds may then be
+   * disconnected, and slowing it down could cause that.
    */
   boolean shouldThrottle() {
     return pool == admission.clients
@@ -156,7 +171,10 @@ public final class AcceptedConnection {
       throw new AccessControl.RejectedException(
           "clients cannot share a connection with peers or operators");
     } else if (awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO) {
-      ban("over " + MAX_STREAMS_WITHOUT_HELLO + " streams without a hello");
+      ban(
+          "the caller opened over "
+              + MAX_STREAMS_WITHOUT_HELLO
+              + " streams without a hello (handshake message)");
     }
     if (closed || !tryAddStream(target)) {
       frames.refund();
@@ -194,15 +212,19 @@ public final class AcceptedConnection {
     helloCheckScheduled = false;
     for (AcceptedStream stream : List.copyOf(awaitingHello)) {
       if (stream.ageNanos() >= HELLO_TIMEOUT_NANOS && awaitingHello.remove(stream)) {
-        stream.end("no hello within " + HELLO_TIMEOUT_SECONDS + " s");
+        stream.end(
+            "the handshake timed out: the caller sent no hello within "
+                + HELLO_TIMEOUT_SECONDS
+                + " s");
       }
     }
     scheduleHelloCheck();
   }
 
   /**
-   * Records a stream's hello. Returns false if the connection is closed, for example by the
-   * connection limit.
+   * Records that a stream has received its hello, the first message, which identifies the caller.
+   * Returns false if the connection is closed, for example because the host has too many
+   * connections.
    */
   boolean onHello(AcceptedStream stream) {
     if (awaitingHello.remove(stream)) {
@@ -237,8 +259,8 @@ public final class AcceptedConnection {
   }
 
   /**
-   * Closes the streams gracefully, because a reset would make peers think that this node has
-   * crashed.
+   * Closes this connection's streams when the caller's certificate expires. They are closed
+   * gracefully, because a peer would take a connection reset as a sign that this node has crashed.
    */
   private void onCertificateExpired() {
     List.copyOf(streams.values())
@@ -259,7 +281,10 @@ public final class AcceptedConnection {
 
   // ---- Closing
 
-  /** Penalizes the connection and its address for a malformed message. Thread-safe. */
+  /**
+   * Charges a malformed message against the rate limits of this connection and of its source
+   * address. Too many close the connection. Thread-safe.
+   */
   void onMalformedMessage() {
     admission.addressLimiter.penalize(origin());
     socket.execute(
@@ -281,7 +306,8 @@ public final class AcceptedConnection {
               "the connection exceeds its share of the byte budget and is neither "
                   + "completing messages nor reading replies";
           if (account().receivedBytes()
-              > admission.budget.bytes()) { // Abuse: Bowline's own client never sends this much.
+              // Bowline's own client never has this much in transit, so treat it as abuse.
+              > admission.budget.bytes()) {
             ban(reason);
           } else {
             close(reason);
@@ -290,8 +316,9 @@ public final class AcceptedConnection {
   }
 
   /**
-   * Closes the connection and bans its address. Admitted peers and operators are not banned,
-   * because a false positive would cut a member off from its group.
+   * Closes the connection and temporarily bans its source address. Peers and operators that have
+   * completed the handshake are only disconnected, because a mistaken ban would cut a member off
+   * from its group.
    */
   private void closeForAbuse(String reason) {
     if (helloReceived && pool == admission.reservedPool) {

@@ -40,7 +40,8 @@ public final class AcceptedStream {
   }
 
   /**
-   * Records the stream's hello. Returns false if the connection limit has closed the connection.
+   * Records that the stream's first message, which identifies the caller, has arrived. Returns
+   * false if the connection was closed because the host has too many.
    */
   public boolean onHello() {
     return connection.onHello(this);
@@ -53,14 +54,18 @@ public final class AcceptedStream {
     }
   }
 
-  /** Releases the bytes of a message that gRPC has delivered. */
+  /**
+   * Stops counting a message against the connection's memory budget, because gRPC has delivered it
+   * to the service.
+   */
   void onDelivered(int length) {
     addReceived(-(length + PREFIX_BYTES));
     connection.account().recordProgress();
   }
 
   /**
-   * Sets how many bytes the service still retains for this stream, replacing the previous value.
+   * Sets how much memory the service still holds for messages from this stream, so that it counts
+   * against the connection's memory budget. Replaces the previous value.
    */
   public void setRetainedBytes(long bytes) {
     if (bytes != retainedBytes) {

@@ -12,12 +12,14 @@ import java.util.function.LongSupplier;
 /**
  * Limits connections, streams and new sessions per remote address.
  *
- * <p>A new connection takes a token and returns it when it sends its hello. The tokens therefore
- * bound both the pending handshakes and the rate of connections that never complete one, while
- * legitimate callers do not deplete them.
+ * <p>A new connection takes a token from a token bucket. It gives the token back when it completes
+ * the handshake by sending a hello message. The tokens therefore bound both the pending handshakes
+ * and the rate of connections that never complete one, while legitimate callers do not deplete
+ * them.
  *
- * <p>An address becomes <em>known</em> after a hello from it, or after this host connects to a peer
- * there. Known addresses use a separate bucket that unknown addresses cannot drain. Thread-safe.
+ * <p>An address becomes <em>known</em> after it completes a handshake, or after this host connects
+ * to a peer there. Known addresses use a separate bucket that unknown addresses cannot drain.
+ * Thread-safe.
  */
 public final class AddressRateLimiter {
   static final long BAN_SECONDS = 30;
@@ -34,13 +36,17 @@ public final class AddressRateLimiter {
   private static final double ALL_KNOWN_RATE = 100;
 
   /**
-   * An unknown address starts with only this many tokens, because each may cost a TLS handshake.
+   * Number of connection tokens that an address has when it is first seen. It is low because each
+   * token allows a connection, which may cost a TLS handshake.
    */
   private static final int INITIAL_TOKENS = 16;
 
   private static final int MALFORMED_PENALTY_TOKENS = 8;
 
-  /** Longest time that an open-session request may be scheduled ahead. */
+  /**
+   * Longest delay that the rate limit assigns to a request to open a client session. A request that
+   * would have to wait longer gets no reservation.
+   */
   public static final long MAX_SESSION_BACKLOG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NANOS_PER_SESSION_OPEN =
@@ -69,14 +75,18 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** A connection's token, with the address and the shared bucket to which it is returned. */
+  /**
+   * The rate-limit token that a new connection holds during its handshake. It records the source
+   * address and the shared bucket, which are refunded when the handshake completes.
+   */
   record Token(Origin origin, TokenBucket sharedBucket) {}
 
   private final TransportBudget budget;
   private final LongSupplier clock;
 
   /**
-   * Multiplies the refill rates: 10 without TLS, where a connection costs about a tenth as much.
+   * Factor for the refill rates of the token buckets. It is 10 without TLS, because accepting a
+   * connection then costs about a tenth as much.
    */
   private final double rateMultiplier;
 
@@ -142,14 +152,20 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** Returns the token of a connection that sent its hello, and marks the address as known. */
+  /**
+   * Refunds the rate-limit token of a connection that has completed its handshake. Its address now
+   * counts as known, so floods from unknown addresses cannot lock it out.
+   */
   synchronized void onHello(Token token) {
     token.origin().tokens.add(1);
     token.sharedBucket().add(1);
     markKnown(token.origin());
   }
 
-  /** Marks an address as known, because this host has connected to a peer there. */
+  /**
+   * Marks an address as known, because this host has connected to a peer there. Known addresses
+   * have their own token bucket, which floods from other addresses cannot drain.
+   */
   public synchronized void markKnown(String address) {
     markKnown(origin(address));
   }
@@ -200,9 +216,9 @@ public final class AddressRateLimiter {
   }
 
   /**
-   * Reserves time slots for {@code count} open-session requests, so that callers need not poll.
-   * Returns the nanoseconds to wait, or {@link #MAX_SESSION_BACKLOG_NANOS} without reserving if the
-   * backlog is full.
+   * Applies the address's rate limit to {@code count} requests to open a client session. Reserves a
+   * time for them and returns the nanoseconds until that time, so that callers need not poll. If
+   * the wait would be too long, reserves nothing and returns {@link #MAX_SESSION_BACKLOG_NANOS}.
    */
   public synchronized long reserveSessionOpens(Origin origin, int count) {
     long now = clock.getAsLong();

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ConnectionMemoryAccount {
   /**
-   * Unsent replies below this total size are not counted, so that a typical reply updates no shared
-   * counter.
+   * A stream's unsent replies count against the memory budget only from this total size. A typical
+   * small reply then avoids updating counters that all connections share.
    */
   private static final int MIN_COUNTED_UNSENT_BYTES = 4 << 10;
 
@@ -25,8 +25,9 @@ public final class ConnectionMemoryAccount {
   private volatile boolean paused;
 
   /**
-   * Bytes that this connection read while the pool let it exceed its fair share to complete a
-   * message. Released bytes are deducted from this first.
+   * Bytes that this connection read beyond its fair share of the memory budget, with the pool's
+   * permission, to complete a message. When the connection releases bytes, this count is reduced
+   * first.
    */
   private long borrowed;
 
@@ -37,7 +38,10 @@ public final class ConnectionMemoryAccount {
     this.onEviction = onEviction;
   }
 
-  /** Charges bytes read from the socket, or releases them if the delta is negative. */
+  /**
+   * Adds bytes read from the socket to this connection's memory use. A negative delta releases
+   * them.
+   */
   void addReceived(long delta) {
     pool.addReceived(delta);
     received.addAndGet(delta);
@@ -75,7 +79,10 @@ public final class ConnectionMemoryAccount {
     return paused;
   }
 
-  /** Checks again, on the event loop, whether the connection may be read. */
+  /**
+   * Schedules a task on the event loop that pauses or resumes socket reads according to the current
+   * memory use.
+   */
   void scheduleReadCheck() {
     socket.execute(this::pauseOrResumeReads);
   }
@@ -85,8 +92,8 @@ public final class ConnectionMemoryAccount {
   }
 
   /**
-   * Records that data was delivered or flushed, so that the connection is not closed as stalled.
-   * Stall detection only checks whether the count changed.
+   * Increments a progress counter after data was delivered or flushed. The pool's periodic check
+   * does not close a connection as stalled while this counter keeps changing.
    */
   public void recordProgress() {
     progress.lazySet(progress.get() + 1);
@@ -114,7 +121,10 @@ public final class ConnectionMemoryAccount {
     return new UnsentBytes();
   }
 
-  /** Charges this account for the replies in one stream's send queue and gRPC buffer. */
+  /**
+   * Counts one stream's unsent replies, in its send queue and in gRPC's buffer, towards the
+   * connection's memory use.
+   */
   public final class UnsentBytes {
     private long bufferedBytes;
     private long chargedBytes;
@@ -147,7 +157,10 @@ public final class ConnectionMemoryAccount {
       }
     }
 
-    /** Releases the charge when the stream ends. Later calls charge nothing. */
+    /**
+     * Removes this stream's unsent bytes from the connection's memory use when the stream ends.
+     * Later updates add nothing.
+     */
     public synchronized void release() {
       released = true;
       onQueued(0);

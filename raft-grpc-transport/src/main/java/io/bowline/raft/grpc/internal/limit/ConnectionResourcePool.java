@@ -46,8 +46,8 @@ public final class ConnectionResourcePool {
   private final AtomicLong received = new AtomicLong();
 
   /**
-   * The part of {@link #received} that connections read while they were allowed to exceed their
-   * fair share.
+   * The part of {@link #received} that connections read beyond their fair share of the memory
+   * budget. One connection at a time may do so, in order to complete a message.
    */
   private final AtomicLong lent = new AtomicLong();
 
@@ -55,14 +55,14 @@ public final class ConnectionResourcePool {
   private final AtomicLong unsent = new AtomicLong();
 
   /**
-   * The one connection that may read beyond its fair share to complete a message. Written under
-   * this object's lock.
+   * The one connection that may currently exceed its fair share of the memory budget in order to
+   * finish receiving a message, or null. Written under this object's lock.
    */
   private volatile @Nullable ConnectionMemoryAccount borrower;
 
   /**
-   * Connections waiting for permission to read beyond their fair share. Guarded by this object's
-   * lock.
+   * Paused connections that wait for their turn to exceed their fair share of the memory budget.
+   * Guarded by this object's lock.
    */
   private final Set<ConnectionMemoryAccount> waiting = new LinkedHashSet<>();
 
@@ -171,8 +171,9 @@ public final class ConnectionResourcePool {
   }
 
   /**
-   * Returns whether a connection may read beyond its share. If another connection is borrowing,
-   * this one is queued, and is rechecked when it becomes the borrower.
+   * Returns whether a connection may exceed its fair share of the memory budget to finish receiving
+   * a message. Only one connection at a time has this permission. If another has it, this one is
+   * queued and is checked again when its turn comes.
    */
   synchronized boolean tryBorrow(ConnectionMemoryAccount account, long heldBytes) {
     if (borrower == null) {
@@ -182,8 +183,10 @@ public final class ConnectionResourcePool {
       waiting.add(account);
       return false;
     }
-    // Connections within their share are always read, which can add a whole budget to a full pool.
-    // Those bytes must not count against the borrower, or the largest message could never complete.
+    // Limit the excess over the budget to one message of the maximum size, but count only bytes
+    // that were read with this permission. Connections within their fair share are never paused,
+    // and together they can exceed the budget by another whole budget. If their bytes counted too,
+    // a message of the maximum size could never complete.
     return heldBytes <= budget.bytes()
         && Math.min(lentBytes(), receivedBytes() - budget.bytes())
             <= NetworkInputChecks.MAX_INBOUND_BYTES;
@@ -194,8 +197,8 @@ public final class ConnectionResourcePool {
   }
 
   /**
-   * Passes the permission to exceed the fair share to the next waiting connection. Does nothing
-   * unless the account holds that permission.
+   * Ends this connection's turn to exceed its fair share of the memory budget, and gives the turn
+   * to the next waiting connection. Does nothing if it is not this connection's turn.
    */
   void stopBorrowing(ConnectionMemoryAccount account) {
     if (borrower == account) {
@@ -212,8 +215,9 @@ public final class ConnectionResourcePool {
   }
 
   /**
-   * Rechecks paused connections and closes at most one stalled connection. While the pool is over
-   * budget, sampling the connections schedules the next sweep as a side effect.
+   * Runs the periodic check of a pool that exceeds its memory budget: resumes paused connections
+   * where possible and closes at most one stalled connection. If the budget is still exceeded,
+   * reading the connections' states schedules the next check as a side effect.
    */
   private void sweep() {
     sweepScheduled.set(false);
@@ -227,14 +231,25 @@ public final class ConnectionResourcePool {
     stallDetector.sweep(samples).ifPresent(ConnectionMemoryAccount::evict);
   }
 
-  /** A connection's usage relative to its share. */
+  /**
+   * How a connection's memory use compares with its fair share, an equal part of the pool's budget.
+   */
   enum State {
     WITHIN_SHARE,
-    /** Over its share of received bytes, with reads paused. */
+    /**
+     * The connection holds more received bytes than its fair share of the memory budget, so reading
+     * from it is paused.
+     */
     PAUSED,
-    /** Over its share of received bytes, and still being read. */
+    /**
+     * The connection holds more received bytes than its fair share of the memory budget, but is
+     * still read so that it can complete a message.
+     */
     BORROWING,
-    /** Over its share of unsent bytes, because the remote side is not reading replies. */
+    /**
+     * The connection holds more unsent replies than its fair share of the memory budget, because
+     * the remote side is not reading them.
+     */
     NOT_READING
   }
 
@@ -245,8 +260,9 @@ public final class ConnectionResourcePool {
   record Sample(State state, long progress) {}
 
   /**
-   * Chooses the connection to evict. A paused connection is not stalled while other connections in
-   * the borrowing queue complete messages, however long the queue is. Confined to the timer thread.
+   * Chooses a connection to close because it holds too much memory and makes no progress. Paused
+   * connections take turns to finish receiving a message. One that waits for its turn does not
+   * count as stalled as long as others keep completing messages. Confined to the timer thread.
    */
   static final class StallDetector<C> {
     static final int MAX_STALLED_SWEEPS = 50;
@@ -256,7 +272,8 @@ public final class ConnectionResourcePool {
     private Map<C, Stall> stalls = Map.of();
 
     /**
-     * Takes a sample of every connection; returns the longest stalled, if it has reached the limit.
+     * Records the current state of every connection. Returns the connection that has gone longest
+     * without progress, if that time has reached the stall timeout.
      */
     Optional<C> sweep(Map<C, Sample> samples) {
       boolean queueAdvanced = queueAdvanced(samples);
@@ -283,9 +300,9 @@ public final class ConnectionResourcePool {
     }
 
     /**
-     * Returns whether the connections that take turns to exceed their share made progress. Closing
-     * one of them does not count, because that would give every other stalled connection five more
-     * seconds.
+     * Returns whether any of the connections that take turns to exceed their memory share has made
+     * progress since the last check. Closing one of them is not progress, because that would
+     * restart the five-second stall timeout of all the others.
      */
     private boolean queueAdvanced(Map<C, Sample> samples) {
       for (Map.Entry<C, Stall> entry : stalls.entrySet()) {

@@ -22,8 +22,8 @@ public final class FrameRateLimiter {
   private static final int MAX_FLOW_CREDITS = 65_536;
 
   /**
-   * Minimum size of a gRPC message. A smaller DATA frame is the tail of a message and uses credit
-   * earned by earlier frames.
+   * Minimum size of a gRPC message. A smaller DATA frame is legitimate only as the end of a longer
+   * message, so it is exempt from the rate limit only if real traffic preceded it.
    */
   private static final int MIN_MESSAGE_BYTES = 5;
 
@@ -54,17 +54,26 @@ public final class FrameRateLimiter {
     return take(1);
   }
 
-  /** Grants credit for flow-control frames after data was sent or received. */
+  /**
+   * Records that application data was sent or received. This exempts a few more flow-control frames
+   * from the rate limit, because real traffic causes such frames.
+   */
   void recordTraffic() {
     flowCredits = Math.min(MAX_FLOW_CREDITS, flowCredits + 4);
   }
 
-  /** Returns the token that a legitimate stream's HEADERS frame took. */
+  /**
+   * Gives back the rate-limit token that opening a stream cost, once the stream has proved
+   * legitimate.
+   */
   void refund() {
     bucket.add(1);
   }
 
-  /** Charges the penalty for a malformed message. Returns false if it exceeds the limit. */
+  /**
+   * Takes tokens from the connection's bucket as a penalty for a malformed message. Returns false
+   * if the connection has now exceeded its rate limit.
+   */
   boolean allowMalformedMessage() {
     return take(MALFORMED_PENALTY_TOKENS);
   }

@@ -56,7 +56,8 @@ public final class HealthCheckLimiter implements ServerInterceptor {
       this.watchCount = watchCount;
       openWatches.addAndGet(watchCount);
       inbound.setCloseHandler(
-          // Close the socket, because only the health service may close the call.
+          // To end this stream, close the whole socket. gRPC's health service owns the call, so
+          // this class must not close it.
           inbound.connection::close);
     }
 

@@ -57,7 +57,8 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
       }
       connection.pipeline().addLast(inspector);
     } catch (AccessControl.RejectedException | RuntimeException refused) {
-      connection.unsafe().closeForcibly(); // The channel has no event loop yet.
+      // A normal close() needs an event loop, which this channel does not have yet.
+      connection.unsafe().closeForcibly();
       admission.warnings.warnUntrusted(
           "refused a connection", address, NetworkInputChecks.sanitize(refused));
       if (++refusals % REFUSALS_PER_PAUSE == 0) {

@@ -41,8 +41,9 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * The inspector that is passing bytes to gRPC on this thread. Set only until gRPC calls {@code
-   * transportReady}, which has no other way to find it.
+   * Passes the inspector of a new connection to gRPC's {@code transportReady} callback, which runs
+   * on the same thread and has no other way to find it. Set only while bytes are forwarded to gRPC,
+   * and only until that callback has run.
    */
   private static final ThreadLocal<@Nullable NettyFrameInspector> INITIALIZING =
       new ThreadLocal<>();
@@ -58,10 +59,16 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private boolean paused;
   private boolean throttled;
 
-  /** Buffers received while throttled and not yet scanned. */
+  /**
+   * Buffers that arrived while the connection was paused for opening too many streams. They are
+   * inspected when it resumes.
+   */
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
 
-  /** Time at which the current read cycle saw its first new stream; null if it has seen none. */
+  /**
+   * When the current batch of socket reads first opened a stream, or null if it has opened none.
+   * Used to limit the time spent on opening streams.
+   */
   private @Nullable Long openingSince;
 
   NettyFrameInspector(
@@ -156,8 +163,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   }
 
   /**
-   * Forwards the bytes before offset {@code at}, a frame boundary, and holds the remainder during a
-   * pause.
+   * Pauses a connection that has spent too long opening streams. The bytes before offset {@code
+   * at}, a frame boundary, go to gRPC now, and the rest after the pause.
    */
   private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
@@ -168,7 +175,10 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     forward(context, before);
   }
 
-  /** Creates the throttle to install ahead of the TLS handler. */
+  /**
+   * Creates the handler that limits this connection's decryption time. Install it ahead of the TLS
+   * handler.
+   */
   NettyDecryptThrottle newDecryptThrottle() {
     return new NettyDecryptThrottle(connection::shouldThrottle, this::throttle, System::nanoTime);
   }

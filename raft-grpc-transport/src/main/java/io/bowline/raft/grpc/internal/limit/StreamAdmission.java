@@ -42,10 +42,13 @@ public final class StreamAdmission {
   final ThrottledWarnings warnings;
   public final AddressRateLimiter addressLimiter;
 
-  /** The pool for clients and health checks. */
+  /** The connection, stream and memory budget that clients and health checks share. */
   public final ConnectionResourcePool clients;
 
-  /** The pool for peers and operators. It is separate so that clients cannot starve them. */
+  /**
+   * The connection, stream and memory budget that peers and operators share. It is separate so that
+   * clients cannot starve them.
+   */
   final ConnectionResourcePool reservedPool;
 
   private final AccessControl accessControl;
@@ -65,7 +68,8 @@ public final class StreamAdmission {
   }
 
   /**
-   * Limits each pool to a quarter of the file descriptors, so that the log can still open files.
+   * Returns the budget with its connection limit capped at a quarter of the process's file
+   * descriptor limit, so that the Raft log can still open files.
    */
   private static TransportBudget capConnections(TransportBudget budget) {
     int connections = (int) Math.max(4, Math.min(budget.connections(), maxFileDescriptors() / 4));
@@ -123,8 +127,9 @@ public final class StreamAdmission {
   }
 
   /**
-   * Returns tracers that charge malformed streams to their connection. Unlike a listener, a tracer
-   * also sees the status when gRPC itself closes the stream.
+   * Returns gRPC stream tracers that penalize a connection whenever one of its streams ends because
+   * of a malformed message. Unlike a listener, a tracer also sees the status when gRPC itself
+   * closes the stream.
    */
   public static ServerStreamTracer.Factory malformedStreamTracers() {
     return new ServerStreamTracer.Factory() {

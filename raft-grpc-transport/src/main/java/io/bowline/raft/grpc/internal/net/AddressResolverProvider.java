@@ -115,7 +115,8 @@ public final class AddressResolverProvider extends NameResolverProvider {
 
     @Override
     public void start(Listener2 listener) {
-      // Every outgoing connection passes here, including those to addresses learned from peers.
+      // Enforce the loopback restriction here, because every outgoing connection is resolved here,
+      // even one to an address learned from a peer.
       if (loopbackOnly && !LoopbackPolicy.allows(address)) {
         listener.onError(
             Status.UNAVAILABLE.withDescription(LoopbackPolicy.refusal("address", address)));
@@ -148,8 +149,8 @@ public final class AddressResolverProvider extends NameResolverProvider {
     }
 
     /**
-     * Rotates the addresses on each lookup, because a connection attempt may time out before it has
-     * tried them all.
+     * Returns the resolved IP addresses, starting with a different one on each lookup. Otherwise
+     * connection attempts could always time out on the first addresses and never try the rest.
      */
     private List<EquivalentAddressGroup> rotate(InetAddress[] found) {
       List<InetAddress> rotated = new ArrayList<>(Arrays.asList(found));

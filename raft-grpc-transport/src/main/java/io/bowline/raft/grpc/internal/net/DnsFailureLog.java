@@ -15,14 +15,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DnsFailureLog implements Filter {
   /**
-   * A strong reference, because an unreferenced logger is garbage-collected along with its filter.
+   * The gRPC logger that this class filters. The field keeps it reachable, because an unreferenced
+   * logger is garbage-collected along with its filter.
    */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   private static final ThrottledWarnings WARNINGS =
       new ThrottledWarnings(GuardedLogger.of(DnsFailureLog.class), System::nanoTime);
 
-  /** Marks a status as created by this class, so that the filter can recognize it. */
+  /**
+   * Attached as the cause of each gRPC status that reports a DNS failure, so that the log filter
+   * can recognize and drop gRPC's warning about it.
+   */
   private static final class Unresolved extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -40,8 +44,8 @@ public final class DnsFailureLog implements Filter {
   /** Logs a failed lookup and returns the status to report to gRPC. */
   static Status reportFailure(HostPort address, String reason) {
     install();
-    // Use a fixed reason, so that repeats are throttled. The resolver's text differs for cached
-    // failures.
+    // Log a fixed reason, because only identical warnings are suppressed as repeats. The
+    // resolver's own message changes once the failure is cached.
     WARNINGS.warn("a name does not resolve", address, "DNS lookup failed");
     return Status.UNAVAILABLE
         .withDescription("no address found for " + address + ": " + reason)

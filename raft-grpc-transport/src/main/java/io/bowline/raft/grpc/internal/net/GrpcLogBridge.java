@@ -17,7 +17,8 @@ final class GrpcLogBridge {
       new ThreadLocal<>();
 
   /**
-   * Strong references, because an unreferenced logger is garbage-collected along with its filter.
+   * The gRPC loggers whose warnings are redirected. The field keeps them reachable, because an
+   * unreferenced logger is garbage-collected along with its filter.
    */
   private static final List<java.util.logging.Logger> LOGGERS =
       Stream.of(

@@ -6,8 +6,8 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Confines a transport that chose neither TLS nor plaintext to the local machine, so that
- * forgetting TLS never exposes data to a network.
+ * Restricts a transport to the local machine if neither {@code tls(...)} nor {@code plaintext()}
+ * was called on its builder, so that forgetting TLS never exposes data to a network.
  *
  * <p>Only loopback literals and {@code localhost} are allowed. Names are never resolved, because
  * the answer could change between the check and the connection.

@@ -30,7 +30,10 @@ public final class NetworkInputChecks {
   /** Maximum size of a Raft message that carries no entries. */
   public static final int MAX_CONTROL_MESSAGE_BYTES = 8 << 10;
 
-  /** Maximum size of a handshake or host message. A bootstrap membership of 64 members must fit. */
+  /**
+   * Maximum size of a handshake message or a host-to-host control message. It must fit a handshake
+   * that lists 64 initial members.
+   */
   public static final int MAX_HANDSHAKE_BYTES = 512 << 10;
 
   /**
@@ -76,7 +79,8 @@ public final class NetworkInputChecks {
   }
 
   /**
-   * Checks the length of a name, so that it is safe to quote. The ID type validates its characters.
+   * Checks the length of a received name, such as a node or group ID, so that error messages can
+   * safely quote it. Its characters are validated later, when the ID object is created.
    */
   public static String name(String field, String text) throws IOException {
     if (text.length() > MAX_NAME_LENGTH) {

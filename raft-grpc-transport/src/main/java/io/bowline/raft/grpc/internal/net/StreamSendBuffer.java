@@ -25,8 +25,8 @@ public final class StreamSendBuffer<T> {
   public static final int READY_THRESHOLD_BYTES = 1;
 
   /**
-   * While less than this is queued, sending is deferred to the end of the current {@link
-   * DeferredWakeups} scope.
+   * A thread inside a {@link DeferredWakeups} scope postpones sending until the scope ends, so that
+   * its items are batched. It sends immediately once this many bytes are queued.
    */
   private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
@@ -44,7 +44,10 @@ public final class StreamSendBuffer<T> {
      */
     void onFailure(Throwable why);
 
-    /** Called after a rejected offer, once the queue has drained to half its limit. */
+    /**
+     * Signals that the buffer has space again. Called when a full buffer that rejected an item has
+     * drained to half its limit.
+     */
     default void onWritable() {}
   }
 
@@ -190,7 +193,7 @@ public final class StreamSendBuffer<T> {
   public void drain() {
     synchronized (queue) {
       if (draining) {
-        return; // The draining thread rechecks the queue before it stops.
+        return; // Another thread is sending, and it checks for new items before it stops.
       }
       draining = true;
     }
@@ -200,7 +203,7 @@ public final class StreamSendBuffer<T> {
         keepSending = sendNextBatch();
       }
     } catch (RuntimeException | Error e) {
-      stop(); // Otherwise the buffer would keep accepting items and never send them.
+      stop(); // Close the buffer, or it would keep accepting items and never send them.
       sink.onFailure(e);
     }
   }

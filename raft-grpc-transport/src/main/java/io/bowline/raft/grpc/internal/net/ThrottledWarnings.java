@@ -108,8 +108,8 @@ public final class ThrottledWarnings {
   }
 
   /**
-   * Returns the number of lines suppressed since the event was last logged, or -1 to suppress this
-   * line.
+   * Decides whether a warning may be logged under the rate limit. Returns -1 if not. Otherwise
+   * returns how many warnings of this event type were suppressed since the last one was logged.
    */
   private synchronized long admit(
       String event, @Nullable String address, String reason, int lines) {

@@ -11,8 +11,9 @@ import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds one group to one peer stream. Raft messages flow once the host has admitted the remote
- * replica. A group that is closed and reopened gets a new binding, even on the same stream.
+ * The state of one Raft group on a stream between two nodes; many groups share a stream. Raft
+ * messages flow only after the group's own handshake has accepted the remote replica. A group that
+ * is closed and reopened gets a new binding, even on the same stream.
  */
 final class GroupStreamBinding implements GroupLink {
   private final PeerStream stream;
@@ -21,20 +22,26 @@ final class GroupStreamBinding implements GroupLink {
   private volatile @Nullable Peer admitted;
   private boolean ended;
 
-  /** The latest hello for this group on an inbound stream. Guarded by the stream's handler lock. */
+  /**
+   * The peer's latest message to start this group's handshake, saved in case the group opens here
+   * later. Used only on inbound streams. Guarded by the stream's {@code handlerLock}.
+   */
   GroupWord.@Nullable Hello hello;
 
   /** The number by which the remote side's packets currently identify this group on the stream. */
   volatile int remoteNumber;
 
-  /** Whether the handler has been given this binding. Guarded by the stream's handler lock. */
+  /**
+   * Whether this binding has been passed to the host's {@code TransportHandler}, which must then be
+   * notified when it closes. Guarded by the stream's {@code handlerLock}.
+   */
   boolean knownToHandler;
 
   /** Whether a handshake retry is already scheduled. Guarded by the stream's handler lock. */
   boolean retryScheduled;
 
   /**
-   * Creates a binding with no admitted replica.
+   * Creates a binding, which carries no Raft messages until a handshake accepts the remote replica.
    *
    * @param number identifies the group in the packets that this side sends on the stream
    */
@@ -143,7 +150,10 @@ final class GroupStreamBinding implements GroupLink {
     stream.reset(reason);
   }
 
-  /** Queues a message. Returns false if no replica is admitted or the send queue is full. */
+  /**
+   * Queues a Raft message. Returns false if the handshake has not accepted the remote replica or
+   * the send queue is full.
+   */
   boolean send(Message message) {
     return admitted != null && stream.sendBuffer.offer(new Packet.Raft(number, message));
   }

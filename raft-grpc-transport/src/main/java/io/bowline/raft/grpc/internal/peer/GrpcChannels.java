@@ -19,7 +19,8 @@ import java.util.concurrent.TimeUnit;
 /** Creates outgoing gRPC channels for peers and clients, and classifies their failures. */
 public final class GrpcChannels {
   /**
-   * The shortest keepalive interval that gRPC allows. The timeout below also sets TCP_USER_TIMEOUT.
+   * Interval between keepalive pings, the shortest that gRPC allows. gRPC also uses the keepalive
+   * timeout below as the socket's TCP_USER_TIMEOUT.
    */
   public static final long KEEPALIVE_SECONDS = 10;
 

@@ -21,17 +21,20 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream opened by a peer, on which the peer sends requests and this host replies. The peer's
- * hello must come first; nothing else is processed until it shows that the peer is in the same
- * cluster.
+ * A stream opened by a peer, on which the peer sends requests and this host replies. The first
+ * message must be a hello, which identifies the peer. Nothing else is processed until the hello
+ * shows that the peer is in the same cluster.
  */
 public final class InboundPeerStream extends PeerStream {
   /**
-   * Limit on hellos for groups not served here, from a node that shares no group with this host.
+   * Limit on the handshakes that a node may start for groups that are not open here, each of which
+   * is kept in memory. It applies only to a node that shares no group with this host.
    */
   static final int MAX_UNSERVED_GROUPS = 1_024;
 
-  /** Estimated memory retained for each group's hello. */
+  /**
+   * Estimated memory that this stream retains for each group whose handshake the peer has started.
+   */
   private static final int BYTES_PER_BINDING = 512;
 
   private final ServerCall<byte[], OutgoingMessage> call;
@@ -106,8 +109,8 @@ public final class InboundPeerStream extends PeerStream {
   }
 
   /**
-   * Handles a group handshake message. A hello for a group that is not open yet is saved and
-   * delivered when the group opens.
+   * Handles a message of one group's handshake. If the group is not open here yet, the peer's
+   * opening message (its hello) is saved and delivered when the group opens.
    */
   @Override
   void onHandshake(Packet.Handshake packet) throws IOException {
@@ -115,11 +118,16 @@ public final class InboundPeerStream extends PeerStream {
     GroupId group = message.group();
     if (message instanceof GroupWord.Hello hello) {
       if (bindings.size() >= NetworkInputChecks.MAX_GROUPS && !bindings.containsKey(group)) {
-        throw new IOException("over " + NetworkInputChecks.MAX_GROUPS + " groups on one stream");
+        throw new IOException(
+            "the peer started handshakes for over "
+                + NetworkInputChecks.MAX_GROUPS
+                + " groups on one stream");
       }
       if (bindings.size() >= MAX_UNSERVED_GROUPS + context.groups.size() && isUnknownPeer()) {
         String flood =
-            "hellos for over " + MAX_UNSERVED_GROUPS + " groups that are not served here";
+            "the peer started handshakes for over "
+                + MAX_UNSERVED_GROUPS
+                + " groups that are not served here";
         inbound.connection.ban(flood);
         throw new IOException(flood);
       }
@@ -159,15 +167,19 @@ public final class InboundPeerStream extends PeerStream {
   }
 
   /**
-   * Returns whether this host has no outbound stream to the peer. Always false before any group is
-   * open, because a starting host receives hellos before it knows its peers.
+   * Returns whether the remote node is unknown, meaning that this host has no outbound stream to
+   * it. Always false before any group is open, because peers connect to a starting host before it
+   * has learned who they are.
    */
   private boolean isUnknownPeer() {
     return !context.groups.isEmpty()
         && context.streams.stream().noneMatch(other -> node().node().equals(other.expectedPeer()));
   }
 
-  /** Delivers the saved hello, if any, for a group that has just opened. */
+  /**
+   * Continues the handshake of a group that has just opened here, if the peer started that
+   * handshake earlier.
+   */
   public void groupOpened(GroupId group) {
     withHandlerLock(
         () -> {
@@ -182,7 +194,10 @@ public final class InboundPeerStream extends PeerStream {
         });
   }
 
-  /** Does not retry, because the connecting side sends a new hello when it is ready. */
+  /**
+   * Handles the peer's refusal of a group. This side does not retry, because the peer opened the
+   * stream and restarts the handshake when it is ready.
+   */
   @Override
   void onRemoteRefusal(GroupStreamBinding link, String reason, boolean notServed) {
     if (notServed) {
@@ -218,7 +233,9 @@ public final class InboundPeerStream extends PeerStream {
     sendBuffer.finish(close);
     context.after(
         TransportLimits.CLOSE_GRACE_NANOS,
-        sendBuffer::clear); // Do not wait for a peer that is not reading.
+        // Drop unsent packets after the grace period, so that the call closes even if the peer is
+        // not reading.
+        sendBuffer::clear);
     context.after(TransportLimits.CLOSE_GRACE_NANOS, sendBuffer::drain);
   }
 
@@ -227,7 +244,7 @@ public final class InboundPeerStream extends PeerStream {
     Runnable close = () -> call.close(Status.DATA_LOSS.withDescription(reason), new Metadata());
     if (!sendBuffer.abandon(close)) {
       try {
-        close.run(); // The buffer is closed, so no send can race with this.
+        close.run(); // The send buffer is closed, so no send can race with closing the call.
       } catch (IllegalStateException closed) {
         onClosed();
       }

@@ -31,7 +31,10 @@ import java.util.concurrent.TimeUnit;
  * the dialer creates a new instance, so no state carries over between connections.
  */
 public final class OutboundPeerStream extends PeerStream {
-  /** The attempt fails if the peer's hello does not arrive within this time. */
+  /**
+   * The connection attempt fails if the peer's first handshake message (its hello) does not arrive
+   * within this time.
+   */
   private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   static final long RESPONSIVE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -64,7 +67,10 @@ public final class OutboundPeerStream extends PeerStream {
     return context.nanoTime() - lastReceivedNanos < RESPONSIVE_WINDOW_NANOS;
   }
 
-  /** Ignores the message, which only proves that the stream works in both directions. */
+  /**
+   * Ignores the message. The peer sends host-to-host messages in this direction only to show that
+   * the stream still works.
+   */
   @Override
   void onHostMessage(Payload message) {}
 
@@ -79,7 +85,7 @@ public final class OutboundPeerStream extends PeerStream {
       dialer.onEnded(this);
       return;
     }
-    // No flow control is needed: replies only answer our requests.
+    // Accept messages without limit, because the peer only sends replies to this node's requests.
     call.request(Integer.MAX_VALUE);
     sendHandshake(context.hello(kind));
     context.after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
@@ -87,7 +93,7 @@ public final class OutboundPeerStream extends PeerStream {
 
   private void checkHelloTimeout() {
     if (peer() == null) {
-      abort("no hello within 2 s");
+      abort("the handshake timed out: the peer sent no hello within 2 s");
     }
   }
 
@@ -108,7 +114,8 @@ public final class OutboundPeerStream extends PeerStream {
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        // Report the loss first, because failover waits for it and shutdown and logging are slow.
+        // Report the lost connection first, because that can trigger an early election. Shutting
+        // down the channel and logging are slow and would delay it.
         updateExitDetector(
             !isEnded()
                 && (peer() == null
@@ -130,8 +137,9 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   /**
-   * Reports the latest state of a control stream to the exit detector. Other stream kinds are
-   * ignored.
+   * Tells {@code PeerExitDetector} whether the state of this stream suggests that the peer's
+   * process has exited. Does nothing unless this is the control stream, which carries votes and
+   * heartbeats.
    */
   private void updateExitDetector(boolean isGone) {
     if (kind != ConnectionKind.CONTROL) {
@@ -156,8 +164,8 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   /**
-   * Closes the stream when the peer's certificate expires. Checks at least once a minute, because a
-   * pending task keeps this object reachable.
+   * Closes the stream when the peer's certificate expires. Each check is scheduled at most a minute
+   * ahead, because a timer set for the expiry date would keep a closed stream in memory until then.
    */
   private void watchCertificate() {
     X509Certificate certificate = AccessControl.certificate(attributes());
@@ -172,8 +180,8 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   /**
-   * Opens or closes the group's binding after the group was added or removed for this host or peer.
-   * Thread-safe.
+   * Attaches the group to this stream or detaches it, depending on whether the group is now open
+   * here and includes this peer. Thread-safe.
    */
   void refresh(GroupId group) {
     if (peer() == null || isEnded()) {
@@ -217,10 +225,12 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   /**
-   * Retries the handshake after every refusal. If the peer closed an admitted group, a new hello is
-   * sent immediately, and the peer saves it until the group reopens. Otherwise the retry is
-   * delayed: the cause may be temporary, or the peer's answer may have overtaken its "not served"
-   * refusal.
+   * Handles the peer's refusal of a group by retrying the group's handshake.
+   *
+   * <p>If the handshake had succeeded and the peer has since closed the group, the retry is
+   * immediate; the peer saves the request until it reopens the group. Any other refusal is retried
+   * after a delay, because it may be temporary or out of date. For example, a "group not served"
+   * refusal can arrive after the handshake reply of a group that has just opened.
    */
   @Override
   void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed) {

@@ -37,8 +37,8 @@ final class PeerDialer {
   private int addressIndex;
 
   /**
-   * Whether the current address has not been tried yet. If so, the failure of an earlier attempt
-   * must not skip it.
+   * Whether the currently selected address of the peer has not been tried yet. If so, the failure
+   * of an attempt on a previous address must not advance the selection past it.
    */
   private boolean untried;
 
@@ -79,8 +79,8 @@ final class PeerDialer {
   }
 
   /**
-   * Opens or closes the group on the current stream after it was added or removed for this host or
-   * peer.
+   * Attaches the group to the current stream or detaches it. Call when the group opens on this
+   * host, or gains or loses this peer.
    */
   void refresh(GroupId group) {
     OutboundPeerStream current = attempt;
@@ -89,7 +89,10 @@ final class PeerDialer {
     }
   }
 
-  /** Returns the current stream if the peer's hello has arrived. */
+  /**
+   * Returns the current stream to the peer, or empty if there is none that has completed its
+   * handshake.
+   */
   Optional<OutboundPeerStream> openStream() {
     return Optional.ofNullable(attempt).filter(current -> current.peer() != null);
   }
@@ -154,9 +157,9 @@ final class PeerDialer {
   }
 
   /**
-   * Skips the remaining backoff, because an incoming connection shows that the peer is up. Limited
-   * to once per maximum backoff; otherwise two nodes with failing connections would trigger each
-   * other endlessly.
+   * Reconnects without waiting for the backoff to end, because an incoming connection shows that
+   * the peer is up. This happens at most once per maximum backoff interval. Otherwise two nodes
+   * whose connections keep failing would trigger each other's reconnects without pause.
    */
   void skipBackoff() {
     synchronized (this) {
@@ -174,7 +177,7 @@ final class PeerDialer {
     context.after(0, this::dial); // Creating a channel is slow, so use the timer thread.
   }
 
-  /** Records that the peer's hello has arrived. */
+  /** Records that the connection attempt succeeded: the peer has answered the handshake. */
   void onOpened(OutboundPeerStream stream) {
     boolean reconnected;
     String stored;
@@ -230,8 +233,8 @@ final class PeerDialer {
   }
 
   /**
-   * Schedules the next attempt. The backoff counts from the start of the last one, which may
-   * already have waited for a timeout.
+   * Schedules the next connection attempt. The backoff delay is measured from the start of the
+   * failed attempt, so time spent waiting for that attempt to time out counts towards it.
    */
   private void scheduleReconnect() {
     long pauseNanos;
@@ -253,7 +256,9 @@ final class PeerDialer {
     context.after(pauseNanos, () -> onBackoffElapsed(generation));
   }
 
-  /** Connects after a backoff, unless a later backoff has superseded it. */
+  /**
+   * Reconnects when a backoff timer fires, unless a newer timer has been started in the meantime.
+   */
   private void onBackoffElapsed(int generation) {
     synchronized (this) {
       if (generation != backoffGeneration) {

@@ -18,16 +18,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns a host's outgoing connections, which all groups share: two to each peer, and a third once
- * that peer needs a snapshot. Thread-safe.
+ * Owns a host's outgoing connections, which all groups share. Each peer has one for control
+ * messages such as votes and heartbeats, one for log entries, and a third once it needs a snapshot.
+ * Thread-safe.
  */
 public final class PeerDialerRegistry {
-  /** The dialers for one peer. The first is for the control connection. */
+  /**
+   * The outgoing connections to one peer, each maintained by a {@code PeerDialer}. The first
+   * carries control messages such as votes and heartbeats.
+   */
   private static final class PeerConnections {
     final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
     final List<PeerDialer> dialers = new CopyOnWriteArrayList<>();
 
-    /** The number of groups that use each address list. Guarded by the registry's lock. */
+    /**
+     * Groups may know this peer by different lists of addresses. This counts the groups that use
+     * each list. Guarded by the registry's lock.
+     */
     final Map<List<String>, Integer> addressRefCounts = new LinkedHashMap<>();
 
     List<String> addresses() {
@@ -80,8 +87,8 @@ public final class PeerDialerRegistry {
   }
 
   /**
-   * Updates the dialers after one group's peers changed. The cost does not depend on the number of
-   * groups.
+   * Opens, updates or closes outgoing connections after one group's peers changed. The cost does
+   * not depend on the number of groups.
    */
   private void reconcile(
       GroupId group, @Nullable Map<NodeId, List<String>> before, Map<NodeId, List<String>> now) {
@@ -132,7 +139,10 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /** Returns the control stream to the peer if its hello has arrived. */
+  /**
+   * Returns the stream that carries votes and heartbeats to the peer, or empty if it has not
+   * completed its handshake.
+   */
   public Optional<OutboundPeerStream> controlStream(NodeId peer) {
     PeerConnections known = connections.get(peer);
     return known == null || known.dialers.isEmpty()

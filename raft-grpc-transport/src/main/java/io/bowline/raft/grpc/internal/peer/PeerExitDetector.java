@@ -8,9 +8,12 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Notifies the host when a peer's process appears to have exited, which speeds up failover. Two
- * conditions must hold: the outbound control stream was reset or refused, and no inbound stream
- * from the peer remains. The second ensures that the hint arrives after the peer's last message,
- * which would cancel it, and that a one-way network failure causes no hint.
+ * conditions must hold: the peer reset or refused this host's control connection (for votes and
+ * heartbeats), and no stream opened by the peer remains.
+ *
+ * <p>The second condition prevents a false report when the network fails in only one direction. It
+ * also ensures that the report follows the peer's last message. A message that arrived later would
+ * make the host consider the peer alive again.
  *
  * <p>Thread-safe. All work runs on the timer thread.
  */
@@ -19,11 +22,12 @@ final class PeerExitDetector {
 
   private final TransportContext context;
 
-  /** Held while the handler is called. */
+  /** Held while the host's {@code TransportHandler} is notified that a peer has exited. */
   final ReentrantLock handlerLock = new ReentrantLock();
 
   /**
-   * Peers whose latest control stream was reset or refused, and that have not been reported yet.
+   * Peers that may have exited, because they reset or refused the latest control connection, and
+   * that have not been reported to the host yet.
    */
   private final Map<NodeId, LostConnection> lost = new HashMap<>();
 
@@ -41,12 +45,18 @@ final class PeerExitDetector {
         });
   }
 
-  /** Clears a recorded loss, because the control stream reconnected or ended inconclusively. */
+  /**
+   * Stops suspecting that the peer has exited. Called when the control stream has reconnected, or
+   * has ended in a way that does not indicate an exit, such as a timeout.
+   */
   void forget(NodeId peer) {
     context.after(0, () -> lost.remove(peer));
   }
 
-  /** Rechecks the peer after one of its inbound streams has closed. */
+  /**
+   * Checks again whether to report the peer as exited, now that one of the streams that it opened
+   * has closed.
+   */
   void onInboundClosed(NodeId peer) {
     context.after(0, () -> notifyIfExited(peer));
   }

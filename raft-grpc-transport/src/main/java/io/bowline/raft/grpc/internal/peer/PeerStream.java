@@ -26,10 +26,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logic common to both ends of a stream between two nodes. Packets are delivered to the handler
- * immediately, in arrival order.
+ * The logic common to both ends of a stream between two nodes. Packets are delivered to the host's
+ * {@code TransportHandler} immediately, in arrival order.
  *
- * <p>{@link #handlerLock} is held while the handler runs. To avoid deadlock, it is never acquired
+ * <p>{@link #handlerLock} is held while that handler runs. To avoid deadlock, it is never acquired
  * while another lock is held, and methods that the handler may call never acquire it.
  */
 public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
@@ -42,7 +42,10 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final ReentrantLock handlerLock = new ReentrantLock();
   final Map<GroupId, GroupStreamBinding> bindings = new ConcurrentHashMap<>();
 
-  /** Bindings by the group number that the remote side uses. */
+  /**
+   * The state of each group on this stream, keyed by the number that identifies the group in the
+   * remote side's packets.
+   */
   private final Map<Integer, GroupStreamBinding> bindingsByRemoteNumber = new ConcurrentHashMap<>();
 
   private volatile @Nullable LocalNode peer;
@@ -64,13 +67,15 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Returns the node that this side dialed, or {@code null} for an inbound stream. */
   abstract @Nullable NodeId expectedPeer();
 
-  /** Called after the remote node's hello has been accepted. */
+  /**
+   * Called after the remote node has identified itself in its first message and has been accepted.
+   */
   abstract void onOpened(LocalNode node);
 
   /** Handles a group handshake message from the remote side. */
   abstract void onHandshake(Packet.Handshake handshake) throws IOException;
 
-  /** Handles a host message from the remote side. */
+  /** Handles a received host-to-host control message, which belongs to no Raft group. */
   abstract void onHostMessage(Payload content);
 
   /** Called when the remote side refuses a group or stops serving it. */
@@ -82,7 +87,9 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Returns gRPC's connection attributes. Valid after the first message has arrived. */
   abstract Attributes attributes();
 
-  /** Describes the remote side for logs, even before its hello. */
+  /**
+   * Describes the remote side for logs. Works even before the remote node has identified itself.
+   */
   abstract String remote();
 
   /** Closes the call after the send queue has drained or the grace period has expired. */
@@ -91,7 +98,10 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Closes the call immediately. */
   abstract void abortCall(String reason);
 
-  /** The node at the other end; {@code null} before its hello was accepted. */
+  /**
+   * Returns the node at the other end, or {@code null} until it has identified itself and been
+   * accepted.
+   */
   final @Nullable LocalNode peer() {
     return peer;
   }
@@ -99,7 +109,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final LocalNode node() {
     LocalNode known = peer;
     if (known == null) {
-      throw new IllegalStateException("no hello has been received on this stream");
+      throw new IllegalStateException(
+          "the peer is not identified yet: no hello has been received on this stream");
     }
     return known;
   }
@@ -141,7 +152,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     } else if (packet instanceof Packet.HostMessage content) {
       if (peer == null || kind != ConnectionKind.CONTROL) {
         throw new IOException(
-            "received a host message before the hello or outside the control stream");
+            "received a host-to-host message before the handshake, or on a stream "
+                + "other than the control stream");
       }
       onHostMessage(content.bytes());
     } else if (packet instanceof Packet.Refused refused) {
@@ -151,7 +163,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
 
   private void onNodeHello(Packet.NodeHello hello) throws IOException {
     if (peer != null) {
-      throw new IOException("duplicate hello");
+      throw new IOException("the peer sent a duplicate hello (handshake message)");
     }
     String refusal = identityProblem(hello.node().node());
     refusal =
@@ -208,7 +220,10 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     Message message = raft.message();
     boolean inbound = expectedPeer() == null;
     if (ConnectionKind.of(message) != kind || ConnectionKind.isReply(message) == inbound) {
-      throw new IOException(message.getClass().getSimpleName() + " on the wrong connection");
+      throw new IOException(
+          "the peer sent "
+              + message.getClass().getSimpleName()
+              + " on the wrong connection for that message type");
     }
     String problem = message.problem();
     if (problem != null) {
@@ -221,27 +236,27 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Returns the group's binding, creating it if necessary. */
+  /** Returns the object that holds the group's state on this stream, creating it if necessary. */
   final GroupStreamBinding bindingFor(GroupId group) {
     return bindings.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, ++lastGroupNumber));
   }
 
-  /** Records the number that the remote side now uses for the group. */
+  /** Records the number that the remote side's packets will carry in place of this group's ID. */
   final void setRemoteNumber(int number, GroupStreamBinding binding) {
     bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
     binding.remoteNumber = number;
     bindingsByRemoteNumber.put(number, binding);
   }
 
-  /** Delivers a handshake message to the handler. */
+  /** Delivers a message of one group's handshake to the host's {@code TransportHandler}. */
   final void deliverHandshake(GroupStreamBinding binding, GroupWord content) {
     binding.knownToHandler = true;
     context.handler.said(binding, content);
   }
 
   /**
-   * Stops the group's Raft messages on this stream after a refused handshake. Notifies the handler
-   * if it has seen this binding before.
+   * Stops the group's Raft messages on this stream after its handshake was refused. Reports the
+   * refusal to the host, unless the host was never told about the group on this stream.
    */
   final void notifyRefused(GroupStreamBinding binding, String reason) {
     binding.revokeAdmission();
@@ -258,8 +273,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   /**
-   * Notifies the handler that a group was detached from this stream, unless the handler never saw
-   * the binding. Requires the handler lock.
+   * Notifies the host that a group was detached from this stream, unless the host was never told
+   * that it was attached. The caller must hold {@code handlerLock}.
    */
   final void notifyClosed(GroupStreamBinding binding) {
     if (binding.knownToHandler) {
@@ -268,7 +283,9 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Unbinds a group that this host has closed, and notifies the peer. Thread-safe. */
+  /**
+   * Detaches a group that this host has closed from the stream, and notifies the peer. Thread-safe.
+   */
   public final void groupClosed(GroupId group) {
     GroupStreamBinding binding = bindings.get(group);
     if (binding != null && unbind(binding)) {
@@ -285,8 +302,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   /**
-   * Queues a handshake packet even if the normal queue limit is reached. Aborts the stream if the
-   * extra space is full too.
+   * Queues a handshake packet. Such packets may exceed the send queue's normal limit by {@code
+   * MAX_QUEUED_HANDSHAKE_BYTES}; beyond that, the stream is aborted.
    */
   final void sendHandshake(Packet packet) {
     if (sendBuffer.queuedBytes() > context.limits.queueBytes(kind) + MAX_QUEUED_HANDSHAKE_BYTES) {
@@ -328,14 +345,17 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     abort("failed: " + NetworkInputChecks.sanitize(why.toString()));
   }
 
-  /** Stops all traffic now, and notifies the handler later from the timer thread. */
+  /** Stops all traffic on this stream now. The host is notified later, from the timer thread. */
   private void markEnded() {
     ended = true;
     bindings.values().forEach(GroupStreamBinding::end);
     context.after(0, this::onClosed);
   }
 
-  /** Unregisters the closed stream and reports its bindings as closed. May be called repeatedly. */
+  /**
+   * Unregisters the closed stream, and notifies the host for each group that used it. May be called
+   * repeatedly.
+   */
   final void onClosed() {
     ended = true;
     boolean wasOpen = context.streams.remove(this);
@@ -354,8 +374,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   /**
-   * Runs a task under the handler lock, unless the transport is closed. An exception aborts only
-   * this stream.
+   * Runs a task under the lock that serializes this stream's callbacks to the host, unless the
+   * transport is closed. An exception aborts only this stream.
    */
   final void withHandlerLock(Runnable task) {
     handlerLock.lock();

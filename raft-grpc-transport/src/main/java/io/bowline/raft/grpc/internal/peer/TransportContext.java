@@ -43,7 +43,7 @@ public final class TransportContext {
   public final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, GroupStreamBinding> routes = new ConcurrentHashMap<>();
 
-  /** All inbound and outbound streams whose node hello has been accepted. */
+  /** All inbound and outbound streams whose remote node has identified itself and been accepted. */
   public final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
 
   final PeerExitDetector exitDetector = new PeerExitDetector(this);
@@ -99,7 +99,7 @@ public final class TransportContext {
     return link != null && link.send(message);
   }
 
-  /** Closes every stream on which the given replica is admitted. */
+  /** Closes every stream that carries this group's Raft messages to or from the given replica. */
   public void reset(GroupId group, Peer peer, String reason) {
     for (ConnectionKind kind : ConnectionKind.values()) {
       for (boolean outbound : new boolean[] {true, false}) {
@@ -124,7 +124,10 @@ public final class TransportContext {
     return closed;
   }
 
-  /** Prevents further handler callbacks, and waits briefly for those in progress. */
+  /**
+   * Prevents further callbacks to the host's {@code TransportHandler}, and waits briefly for those
+   * in progress.
+   */
   public void close() {
     closed = true;
     streams.forEach(stream -> awaitCallback(stream.handlerLock));

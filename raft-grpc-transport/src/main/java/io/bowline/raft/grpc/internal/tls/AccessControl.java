@@ -89,7 +89,10 @@ public final class AccessControl {
         tls == null ? InsecureChannelCredentials.create() : NettyTls.channelCredentials(tls);
   }
 
-  /** For a transport that chose neither TLS nor plaintext; see {@code LoopbackPolicy}. */
+  /**
+   * Returns the access control for a transport built with neither {@code tls(...)} nor {@code
+   * plaintext()}. Such a transport may use only loopback addresses; see {@code LoopbackPolicy}.
+   */
   public static AccessControl loopbackOnly() {
     return new AccessControl(null, null, Authorizer.ALL_GROUPS, true);
   }
@@ -126,7 +129,7 @@ public final class AccessControl {
             local.cluster().value(), new Caller(Caller.Role.NODE, local.node().value()));
     if (!wanted.equals(tls.name())) {
       throw new IOException(
-          "this is "
+          "this host is configured as "
               + wanted
               + ", but "
               + tls.describeOwn()
@@ -196,7 +199,7 @@ public final class AccessControl {
     } else if (endpoint != Endpoint.HEALTH
         && caller.role() == (endpoint == Endpoint.ADMIN ? Caller.Role.CLIENT : Caller.Role.ADMIN)) {
       throw new RejectedException(
-          "this is the certificate of "
+          "wrong role for this service; this is the certificate of "
               + caller
               + ": use one for bowline://CLUSTER/"
               + endpoint.name().toLowerCase(Locale.ROOT)
@@ -256,7 +259,8 @@ public final class AccessControl {
   private static String nameOf(Authenticator authenticator, String token) throws RejectedException {
     try {
       return authenticator.nameOf(token).orElseThrow(() -> new RejectedException("invalid token"));
-    } catch (RuntimeException | Error e) { // Omit the message, which may contain the token.
+      // Do not report the exception's message, which may contain the client's secret token.
+    } catch (RuntimeException | Error e) {
       throw new RejectedException("the authenticator threw " + e.getClass().getName());
     }
   }

@@ -39,8 +39,10 @@ final class CertificateChains {
   }
 
   /**
-   * Finds an issuer that carries a Bowline identity. Every possible issuer counts, not only those
-   * on one path, because the peer chooses the chain and could add a decoy path.
+   * Finds an issuer of the leaf that itself has a {@code bowline://} name. Such a certificate
+   * belongs to a node, client or operator, and must not act as a CA. All possible issuers are
+   * searched, because the peer supplies the chain and could add a second, harmless path to hide the
+   * real one.
    */
   static Optional<X509Certificate> issuerWithIdentity(
       List<X509Certificate> chain, List<X509Certificate> trusted) {
@@ -58,7 +60,8 @@ final class CertificateChains {
   }
 
   /**
-   * The JDK accepts a leaf with the subject and key of a trusted certificate, whoever signed it.
+   * Returns whether the leaf has the same subject and public key as a trusted certificate. The JDK
+   * trusts such a leaf regardless of who signed it.
    */
   private static boolean hasSameSubjectAndKey(X509Certificate leaf, X509Certificate trusted) {
     return leaf.getSubjectX500Principal().equals(trusted.getSubjectX500Principal())

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates certificate chains: the peer's during a handshake, and this side's own before use.
  *
- * <p>A chain must lead to a trusted CA, its leaf must carry an identity in this cluster, and no
- * issuer may carry an identity. The identity replaces host name verification, because a host name
- * does not prove membership. Thread-safe.
+ * <p>A chain must lead to a trusted CA. Its leaf must carry an identity, a name of the form {@code
+ * bowline://CLUSTER/ROLE/NAME}, for this cluster, and no issuer may carry one. The identity
+ * replaces host name verification, because a host name does not prove membership. Thread-safe.
  */
 final class ClusterTrustManager extends X509ExtendedTrustManager {
   /** The authentication type that the JDK passes for a TLS 1.3 server. Ignored for clients. */
@@ -86,8 +86,9 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
   }
 
   /**
-   * Rejects a chain in which an issuer itself has a Bowline identity. Otherwise a client whose
-   * certificate has CA:TRUE could issue itself any identity.
+   * Returns an error if an issuer in the chain has a {@code bowline://} name, which identifies a
+   * node, client or operator; otherwise null. Without this check, a client whose certificate has
+   * CA:TRUE could issue itself a certificate with any name.
    */
   private @Nullable String issuerProblem(X509Certificate[] chain) {
     return CertificateChains.issuerWithIdentity(List.of(chain), trusted)
@@ -120,7 +121,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
       return "it needs exactly one alternative name " + Certificates.IDENTITY_FORMAT;
     }
     if (!name.cluster().equals(cluster)) {
-      return "this is cluster '" + cluster + "'";
+      return "the certificate belongs to another cluster; this is cluster '" + cluster + "'";
     }
     return asServer && name.caller().role() != Caller.Role.NODE
         ? "a server must have a node certificate"

@@ -49,7 +49,8 @@ final class NettyTls {
     return engine;
   }
 
-  @SuppressWarnings("deprecation") // The only way to give Netty a custom SSLContext.
+  // This deprecated API is the only way to give Netty a custom SSLContext.
+  @SuppressWarnings("deprecation")
   private static SslContext context(TlsContext tls) {
     ApplicationProtocolConfig http2 =
         new ApplicationProtocolConfig(
@@ -83,7 +84,8 @@ final class NettyTls {
 
     @Override
     protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
-      throw new UnsupportedOperationException("this context is initialized from its PEM files");
+      throw new UnsupportedOperationException(
+          "init is not supported, because this SSLContext is initialized from its PEM files");
     }
 
     @Override

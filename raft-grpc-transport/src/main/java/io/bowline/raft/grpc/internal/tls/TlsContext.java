@@ -39,7 +39,10 @@ public final class TlsContext {
   private List<TlsCredentials.FileContent> lastRead;
   private Instant warnedAt = Instant.MIN;
 
-  /** Parsed from the latest files but not in use. Checked again because it may become valid. */
+  /**
+   * Credentials that were parsed from the latest files but rejected, or null. Each reload checks
+   * them again, because a certificate that is not valid yet may become valid.
+   */
   private @Nullable TlsCredentials pending;
 
   /** Why the latest files are not in use; null if they are. */
@@ -132,7 +135,8 @@ public final class TlsContext {
     try {
       if (!files.equals(lastRead)) {
         lastRead = files;
-        pending = null; // Discard the previous candidate even if parsing fails.
+        // Forget the credentials that were rejected earlier, even if the new files fail to parse.
+        pending = null;
         pending = parser.apply(files, warnings);
       }
       if (pending != null) {
@@ -166,8 +170,10 @@ public final class TlsContext {
         leaf != null
             && !leaf.equals(current.own())
             && Certificates.validityProblem(leaf, Instant.now()) != null;
-    // If the current chain fails validation too, peers may trust a CA that this side does not, such
-    // as a separate CA for clients. Rejecting renewals would then let a working certificate expire.
+    // Accept a new chain that fails local validation if the chain in use fails it too, unless the
+    // new leaf is expired or not yet valid. Peers may trust a CA that this side does not, such as
+    // a separate CA for clients. Rejecting every renewal would then let a working certificate
+    // expire.
     return newLeafOutsideValidity || current.problem() == null ? next.problem() : null;
   }
 
@@ -190,7 +196,10 @@ public final class TlsContext {
     }
   }
 
-  /** Warns in the last tenth of a certificate's lifetime; scheduled renewals happen before that. */
+  /**
+   * Logs a warning once a certificate is in the last tenth of its lifetime. A scheduled renewal
+   * should have replaced it by then.
+   */
   private void warnOfExpiry() {
     X509Certificate first = current.firstToExpire();
     Instant now = Instant.now();

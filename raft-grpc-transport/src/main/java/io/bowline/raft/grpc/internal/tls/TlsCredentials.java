@@ -39,8 +39,8 @@ record TlsCredentials(
   /** A PEM file and the name of the setting that refers to it. */
   record Source(String field, Path path) {
     /**
-     * Reads the file. An error is returned as part of the result, so that reloads can compare it
-     * too.
+     * Reads the file. A read error is returned in the result instead of thrown, so that a reload
+     * can detect any change by comparing two results.
      */
     FileContent read() {
       try (InputStream in = Files.newInputStream(path)) {
@@ -144,7 +144,8 @@ record TlsCredentials(
       throws GeneralSecurityException, IOException {
     char[] none = {};
     KeyStore store =
-        KeyStore.getInstance("JKS"); // JKS avoids PKCS12's slow key derivation; it is never saved.
+        // This key store stays in memory, so use JKS and avoid PKCS12's slow key derivation.
+        KeyStore.getInstance("JKS");
     store.load(null, null);
     store.setKeyEntry("own", key, none, chain.toArray(new X509Certificate[0]));
     KeyManagerFactory factory = KeyManagerFactory.getInstance("SunX509");
@@ -163,7 +164,10 @@ record TlsCredentials(
     return chain.isEmpty() ? null : chain.get(0);
   }
 
-  /** Returns the certificate on the path that expires first, or null if the path is empty. */
+  /**
+   * Returns whichever of the local certificate and its issuers expires first, or null without a
+   * certificate.
+   */
   @Nullable X509Certificate firstToExpire() {
     return path.stream().min(Comparator.comparing(X509Certificate::getNotAfter)).orElse(null);
   }

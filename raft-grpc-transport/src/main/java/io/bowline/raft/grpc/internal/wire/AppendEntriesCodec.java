@@ -18,9 +18,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manual protobuf codec for a {@code PeerPacket} that holds AppendEntries: a header of varints,
- * then the log entry frames unchanged. The field order is {@code group}, {@code term}, body; {@link
- * PeerBatchCodec} relies on it.
+ * Encodes and decodes a {@code PeerPacket} that holds AppendEntries, without generated protobuf
+ * code. A header of varints is followed by the log entries in their stored encoding. The fields are
+ * written in the order {@code group}, {@code term}, body, which {@link PeerBatchCodec} relies on.
  */
 final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
   private static final int GROUP_TAG =

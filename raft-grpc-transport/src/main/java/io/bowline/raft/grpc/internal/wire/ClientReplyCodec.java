@@ -47,7 +47,10 @@ public final class ClientReplyCodec {
   private static final int FOUNDED = io.bowline.raft.grpc.proto.ClientReply.FOUNDED_FIELD_NUMBER;
   private static final int MEMBERS = io.bowline.raft.grpc.proto.ClientReply.MEMBERS_FIELD_NUMBER;
 
-  /** A decoded reply batch, with the server's hello if it had one. */
+  /**
+   * A decoded batch of replies. {@code hello} is the server's handshake message, or null if the
+   * batch has none.
+   */
   public record Received(@Nullable ServerHello hello, List<ClientReply> replies) {}
 
   private ClientReplyCodec() {}

@@ -71,7 +71,10 @@ public final class ClientRequestCodec {
   private static final int FOUNDING_LOW =
       io.bowline.raft.grpc.proto.ClientRequest.AT_LEAST_FOUNDING_LOW_FIELD_NUMBER;
 
-  /** A decoded request batch, with the client's hello if it had one. */
+  /**
+   * A decoded batch of requests, with the client's handshake message (its hello) if the batch has
+   * one.
+   */
   public record Received(
       @Nullable ClientHello hello, List<ClientRequest> requests, boolean opensSessions) {}
 
@@ -372,7 +375,10 @@ public final class ClientRequestCodec {
     }
   }
 
-  /** The default read mode, linearizable, is encoded as no field at all. */
+  /**
+   * Returns the encoded size of a query's read mode. It is 0 for the default mode, linearizable,
+   * whose field is omitted.
+   */
   private static int readModeLength(ReadMode mode) {
     if (mode instanceof ReadMode.Linearizable) {
       return 0;

@@ -22,7 +22,9 @@ public enum ConnectionKind {
     this.rpc = rpc;
   }
 
-  /** Returns the code that identifies this kind in a node hello. */
+  /**
+   * Returns the number that identifies this kind of connection in the handshake between two nodes.
+   */
   public int code() {
     return code;
   }

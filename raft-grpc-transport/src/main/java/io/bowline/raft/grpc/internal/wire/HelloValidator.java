@@ -5,9 +5,10 @@ import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the node hello that opens a connection: protocol version, cluster and node ID
- * (docs/design/wire-protocol.md). Each group's own handshake checks membership, initial member
- * lists and restored copies.
+ * Validates the hello, the first message on a connection between nodes: its protocol version,
+ * cluster and node ID (docs/design/wire-protocol.md). Each group then has its own handshake, which
+ * checks membership, compares initial member lists and detects data directories restored from a
+ * copy.
  */
 public final class HelloValidator {
   /**
@@ -19,7 +20,8 @@ public final class HelloValidator {
   private HelloValidator() {}
 
   /**
-   * Returns why the remote hello must be rejected, or {@code null} if it is valid.
+   * Returns why the remote node's first message (its hello) must be rejected, or {@code null} if it
+   * is valid.
    *
    * @param expected the node that this side dialed; {@code null} for an inbound connection
    */

@@ -21,7 +21,10 @@ public sealed interface Packet {
    */
   record Refused(@Nullable GroupId group, String reason, boolean notServed) implements Packet {}
 
-  /** A Raft message. {@code group} is the number that the sender assigned in the handshake. */
+  /**
+   * A Raft message. {@code group} is a number that stands for the group ID; the sender announced it
+   * in the group's handshake.
+   */
   record Raft(int group, Message message) implements Packet {}
 
   /** A host message: a control message between hosts that belongs to no group. */

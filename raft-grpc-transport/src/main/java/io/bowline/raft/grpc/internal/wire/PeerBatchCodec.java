@@ -107,8 +107,9 @@ public final class PeerBatchCodec {
   /**
    * Decodes a batch. The packets take ownership of the array.
    *
-   * @param from the remote node, or {@code null} before its hello
-   * @throws IOException if the batch is malformed or a Raft message precedes the hello
+   * @param from the remote node, or {@code null} if it has not identified itself yet
+   * @throws IOException if the batch is malformed, or has a Raft message before the sender has
+   *     identified itself
    */
   public static List<Packet> decode(byte[] bytes, @Nullable NodeId from) throws IOException {
     List<Packet> packets = new ArrayList<>(1);
@@ -132,8 +133,8 @@ public final class PeerBatchCodec {
   }
 
   /**
-   * Decodes one packet. Reads the body's tag first, so that the size limit applies before parsing
-   * allocates memory.
+   * Decodes one packet. Its type is read first, so that the size limit for that type can be checked
+   * before parsing allocates memory.
    */
   private static @Nullable Packet packet(byte[] bytes, int start, int length, @Nullable NodeId from)
       throws IOException {
@@ -150,8 +151,8 @@ public final class PeerBatchCodec {
   }
 
   /**
-   * Returns the size limit for a body type. Unknown types get the handshake limit, because a later
-   * version may add handshake messages.
+   * Returns the size limit for a packet of the given type. Unknown types get the same limit as
+   * handshake messages, because a later version may add new handshake messages.
    */
   private static int maxPacketBytes(int body) {
     return switch (body) {
@@ -188,10 +189,13 @@ public final class PeerBatchCodec {
     return 0;
   }
 
-  /** Returns the sender, which is known only from the hello. Throws if no hello has arrived. */
+  /**
+   * Returns the ID of the sending node, or throws if it is not known yet. Raft messages do not
+   * carry the ID; it comes from the first packet of the stream.
+   */
   static NodeId requireSender(@Nullable NodeId from) throws IOException {
     if (from == null) {
-      throw new IOException("a Raft message came before the hello");
+      throw new IOException("a Raft message came before the hello that identifies its sender");
     }
     return from;
   }

@@ -26,8 +26,9 @@ final class SnapshotCodec implements PeerBatchCodec.PacketWriter {
   static final int STATE_LOST = 20;
 
   /**
-   * Field numbers of {@code SnapshotChunk}. {@code SnapshotReply} uses the first four. {@code
-   * StateLostReply} uses the first, and the offset's number for {@code at_least}.
+   * The constants from here on are the protobuf field numbers of {@code SnapshotChunk}. {@code
+   * SnapshotReply} shares the first four. {@code StateLostReply} shares the first, and its {@code
+   * at_least} field has the same number as a chunk's offset.
    */
   private static final int REPLICATION = 1;
 

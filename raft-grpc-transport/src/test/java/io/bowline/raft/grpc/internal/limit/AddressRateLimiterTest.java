@@ -20,7 +20,10 @@ class AddressRateLimiterTest {
     now.addAndGet(TimeUnit.SECONDS.toNanos(seconds) + 1_000);
   }
 
-  /** Admits connections that send no hello until one is refused. Returns how many were admitted. */
+  /**
+   * Simulates connections that never complete their handshake, until the limiter refuses one.
+   * Returns how many were admitted.
+   */
   private int admitUntilRefused(String address) {
     for (int count = 0; ; count++) {
       try {

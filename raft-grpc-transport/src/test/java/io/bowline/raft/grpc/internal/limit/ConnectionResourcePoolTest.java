@@ -34,7 +34,7 @@ class ConnectionResourcePoolTest {
           timer);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
-  /** A connection with one stream. */
+  /** A fake incoming connection with one stream, through which a test feeds bytes into the pool. */
   private final class Sender implements AcceptedConnection.SocketControl {
     private final AcceptedStream stream;
     private boolean isRead = true;

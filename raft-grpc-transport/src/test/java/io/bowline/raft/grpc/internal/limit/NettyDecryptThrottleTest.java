@@ -14,7 +14,10 @@ class NettyDecryptThrottleTest {
   private boolean overThreshold;
   private long now;
 
-  /** Each inbound message is a number: the nanoseconds that processing it takes. */
+  /**
+   * A channel with the throttle under test. Each inbound message is a number that gives its
+   * simulated processing time in nanoseconds.
+   */
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
           new NettyDecryptThrottle(() -> overThreshold, pauses::add, () -> now),

@@ -28,8 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests transports that chose neither TLS nor plaintext. Even if the policy is broken, no test
- * leaves the machine: remote literals are only validated, and names resolve to the test's server.
+ * Tests that a transport built with neither {@code tls(...)} nor {@code plaintext()} uses only
+ * loopback addresses. Even if that restriction is broken, no traffic leaves the machine: remote IP
+ * addresses are only validated, and host names resolve to the test's server.
  */
 class LoopbackPolicyTest {
   private final AddressResolverProvider.HostResolver systemResolver =
@@ -105,7 +106,10 @@ class LoopbackPolicyTest {
     }
   }
 
-  /** An address from a leader hint reaches the transport without the builder's validation. */
+  /**
+   * A node can redirect a client to any leader address, which the builder never saw. The transport
+   * must therefore also refuse non-loopback addresses when it connects.
+   */
   @Test
   void clientDoesNotDialARemoteNode() throws IOException {
     try (TestHost node = start("n1");

@@ -42,8 +42,8 @@ class PeerExitDetectorTest {
     }
 
     /**
-     * Closes the current connections but accepts new ones, so that a refused reconnect cannot be
-     * the reason for an exit report.
+     * Closes the current connections but keeps accepting new ones. If the peer is then reported as
+     * exited, the cause must be the closed connection and not a refused reconnect.
      */
     void cut(boolean byReset) throws IOException {
       for (Socket one : List.copyOf(accepted)) {
@@ -208,7 +208,10 @@ class PeerExitDetectorTest {
     }
   }
 
-  /** Uses the real error messages of gRPC's keepalive and of the kernel. */
+  /**
+   * A connection timeout must not be taken as a sign that the peer's process has exited. The test
+   * uses the real timeout messages of gRPC's keepalive and of the kernel.
+   */
   @Test
   void timeoutIsNotAnExit() {
     Status failed = Status.UNAVAILABLE.withDescription("io exception");

@@ -43,7 +43,10 @@ class DecoderBoundsTest {
     return PeerBatchCodec.decode(batch(packet), N1);
   }
 
-  /** Sets each uint64 field of each golden message to out-of-range values. */
+  /**
+   * Takes each sample message from the wire format's golden file, sets each uint64 field in turn to
+   * out-of-range values, and expects the decoder to reject it.
+   */
   @Test
   void rejectsOutOfRangeValueInEveryNumericField() throws IOException {
     int refused = 0;
@@ -104,7 +107,10 @@ class DecoderBoundsTest {
     return mutated;
   }
 
-  /** Returns false for packets without a term, such as handshakes, whose term field is ignored. */
+  /**
+   * Returns whether the decoder is expected to check this message's range. It is false for packets
+   * such as handshakes, whose term field is unused and ignored.
+   */
   private static boolean isValidated(Message original) {
     return !(original instanceof PeerPacket packet) || packet.getTerm() != 0;
   }
@@ -153,8 +159,8 @@ class DecoderBoundsTest {
   }
 
   /**
-   * The size must be checked first because parsing amplifies it: an empty {@code TermRun} takes two
-   * bytes on the wire but forty in memory.
+   * An oversized packet must be rejected before it is parsed, because parsing multiplies its size:
+   * an empty {@code TermRun} takes two bytes on the wire but forty in memory.
    */
   @Test
   void packetSizeIsCheckedBeforeParsing() {

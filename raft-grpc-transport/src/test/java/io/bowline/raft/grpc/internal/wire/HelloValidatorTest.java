@@ -203,8 +203,9 @@ class HelloValidatorTest {
   }
 
   /**
-   * A "not served" refusal races with the answer of a group that opens at the same moment. The
-   * handshake must eventually complete in either order.
+   * Opens a group on n2 just as n1 starts that group's handshake. n2 may then send both a "group
+   * not served" refusal and a handshake reply, in either order. The handshake must eventually
+   * complete in both cases.
    */
   @Test
   @Tag("slow")
