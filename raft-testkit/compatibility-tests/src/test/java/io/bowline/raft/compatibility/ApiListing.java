@@ -8,19 +8,24 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Facts about an API, grouped by subject, such as a type or a command. In the text form, a subject
+ * A description of an API that can be compared between releases. It lists subjects, such as types
+ * or CLI commands, each with its facts, such as methods or flags. In the text form, a subject
  * starts a line and its facts follow, indented.
  *
- * <p>Most facts are offers, which a later version may add but not remove. A fact that starts with
- * {@link #REQUIRES} is an obligation on users, such as an abstract method or a mandatory flag. A
- * later version may remove an obligation, but may not add one to a released subject.
+ * <p>Most facts describe something that users can use, so a later version may add them but not
+ * remove them. A fact that starts with {@link #REQUIRES} describes something that users must
+ * supply, such as an abstract method or a mandatory flag. A later version may remove such a fact,
+ * but may not add one to a released subject.
  */
 final class ApiListing {
   static final String REQUIRES = "requires ";
 
   private final Map<String, Set<String>> factsBySubject = new TreeMap<>();
 
-  /** Returns the mutable facts of a subject, adding the subject if it is new. */
+  /**
+   * Returns the mutable set of facts (such as methods or flags) listed for a subject (such as a
+   * type or command). Adds the subject if it is new.
+   */
   Set<String> facts(String subject) {
     return factsBySubject.computeIfAbsent(subject, unused -> new TreeSet<>());
   }

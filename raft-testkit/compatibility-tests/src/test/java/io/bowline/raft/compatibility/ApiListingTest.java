@@ -9,7 +9,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Checks which changes the API gate accepts. Each nested type is a version of {@link Store}. */
+/**
+ * Tests which API changes the compatibility check accepts and which it reports as breaking. Each
+ * nested type plays another version of {@link Store}.
+ */
 class ApiListingTest {
   interface Store {
     List<String> keys();

@@ -49,7 +49,10 @@ final class ApiScanner {
 
   private static final Pattern EXPORT = Pattern.compile("(?m)^\\s*exports ([\\w.]+);");
 
-  /** A class file's UTF-8 constant (tag 1, two length bytes) that is entirely a metric name. */
+  /**
+   * Finds metric names in the bytes of a class file. It matches a constant pool string (tag byte 1,
+   * two length bytes, then the text) that consists of a metric name.
+   */
   private static final Pattern METRIC =
       Pattern.compile("(?s)\\x01\\x00.(bowline\\.[a-z.]+)(?![ -~])");
 
@@ -65,7 +68,10 @@ final class ApiScanner {
             .toList();
   }
 
-  /** Returns the listings by file name. */
+  /**
+   * Scans the build and returns its API listings, keyed by the name of the file in which each is
+   * stored.
+   */
   Map<String, ApiListing> scan() throws IOException, ReflectiveOperationException {
     return new TreeMap<>(
         Map.of(
@@ -108,7 +114,8 @@ final class ApiScanner {
     Set<String> facts = listing.facts(path);
     for (ArgSpec argument : command.getCommandSpec().args()) {
       if (argument.hidden()) {
-        // Hidden options are not API: a build passes them only to its own child processes.
+        // Hidden options are not public API, because Bowline passes them only to child processes
+        // of the same version.
         continue;
       }
       List<String> names =
@@ -170,8 +177,9 @@ final class ApiScanner {
   }
 
   /**
-   * Lists the metric and span names in the code that emits them. Code that only reads or describes
-   * a metric is ignored, because a stale name there would hide a rename.
+   * Lists the names of metrics and tracing spans, as found in the classes that emit them. Classes
+   * that only read or describe metrics are ignored, because an old name left there would make a
+   * renamed metric seem to still exist.
    */
   private ApiListing metrics() throws IOException {
     Pattern consumers = Pattern.compile("\\.(testkit|examples|cli|micrometer|grpc)\\.");

@@ -84,7 +84,10 @@ final class CounterProcess implements StateMachine<String, Long>, Snapshottable 
     }
   }
 
-  /** The client is its key's only writer, so a lost or repeated write shows in the next reply. */
+  /**
+   * Keeps incrementing the counter for {@code key} and checks the replies. No other client writes
+   * this key, so a lost or repeated write shows up as an unexpected count.
+   */
   private static void runClient(String key, List<String> addresses) {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, Long> client =

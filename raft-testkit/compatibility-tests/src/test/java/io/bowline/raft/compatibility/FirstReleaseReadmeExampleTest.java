@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs the README example of commit 0dfb439, which chooses no TLS mode. */
+/**
+ * Checks that the README example of the first release (commit 0dfb439) still compiles and runs,
+ * although it selects neither TLS nor plaintext.
+ */
 @Tag("slow")
 class FirstReleaseReadmeExampleTest {
   @TempDir Path directory;
@@ -32,7 +35,8 @@ class FirstReleaseReadmeExampleTest {
 
   @Test
   void readmeExampleOfFirstReleaseStillCommitsOnThreeProcesses() throws IOException {
-    // Only the fixed ports are replaced, because another program may be using them.
+    // Run the example unchanged except for its hard-coded ports, which another program may be
+    // using.
     String ports = Ports.free(3).stream().map(String::valueOf).collect(joining(", "));
     String source =
         Files.readString(Path.of("src/test/resources/0dfb439/GuestBook.java.txt"))

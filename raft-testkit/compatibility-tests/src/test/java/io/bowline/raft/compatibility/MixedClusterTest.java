@@ -78,7 +78,8 @@ class MixedClusterTest {
 
   private void rollTo(Version version) throws IOException {
     for (int id = 0; id < NODES; id++) {
-      // Leave a snapshot and a log tail for the other version to read.
+      // Take a snapshot, so that after the restart the other Bowline version must read both a
+      // snapshot and the log entries after it.
       assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
       awaitProgress();
       if (id == 1) {
@@ -92,7 +93,8 @@ class MixedClusterTest {
       awaitProgress();
       assertThat(number(nodes.get(id), "restores")).isPositive();
 
-      // Let both versions lead: until the last node restarts, these two nodes run different ones.
+      // Make the restarted node leader, then the next node. Except after the last restart, they
+      // run different Bowline versions, so each version gets to lead the mixed cluster.
       makeLeader(id);
       makeLeader((id + 1) % NODES);
     }

@@ -35,7 +35,10 @@ final class PublicMemberLister {
   private static final String PREFIX = "io.bowline.raft.";
   private static final Pattern OWN_TYPE = Pattern.compile("io\\.bowline\\.raft(\\.[\\w$]+)+");
 
-  /** Users handle every case of these types, so a new case breaks them. */
+  /**
+   * Types that user code handles exhaustively, case by case. Adding a case to one of them is
+   * therefore a breaking change.
+   */
   private static final Set<Class<?>> EXHAUSTIVE = Set.of(Outcome.class, Refusal.class);
 
   private final Set<String> packages;
@@ -58,8 +61,8 @@ final class PublicMemberLister {
     try {
       return isVisible(info.load().getModifiers());
     } catch (NoClassDefFoundError e) {
-      // Skip classes that need an absent optional library. This hides no break, because a skipped
-      // type that was released is reported as removed.
+      // Skip a class that cannot be loaded because an optional library is missing. This cannot
+      // hide a breaking change: if the class was in the released API, it is reported as removed.
       return false;
     }
   }
@@ -122,7 +125,8 @@ final class PublicMemberLister {
     if (Set.of("equals(Object)", "hashCode()", "toString()").contains(signature)) {
       return;
     }
-    // Methods inherited from the JDK vary with its version; the supertype implies them.
+    // Leave out methods inherited from JDK types, because they vary with the JDK version. Listing
+    // the supertype already covers them.
     if (isOwn(method.getDeclaringClass())) {
       facts.add(
           modifiers(method, extensible) + signature + ": " + name(method.getGenericReturnType()));

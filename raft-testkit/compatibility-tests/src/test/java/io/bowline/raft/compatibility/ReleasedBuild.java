@@ -30,8 +30,8 @@ final class ReleasedBuild {
   private ReleasedBuild() {}
 
   /**
-   * Returns the test class path with the released libraries in place of all current Bowline code.
-   * Skips the calling test if the commit is unavailable.
+   * Returns the test class path with the last release's libraries in place of all current Bowline
+   * code. Skips the calling test if the release's commit is not in the local git history.
    */
   static String classPath() throws IOException, InterruptedException {
     Path completed = Files.createDirectories(DIRECTORY).resolve("completed");

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A child process that sends hostile traffic to a benchmark node: {@code Attacker CERTIFICATES}.
  *
- * <p>The parent starts an attack with the line {@code ATTACK FROM HOST PORT}. Any other line stops
- * it and makes the process spin, so that CPU use stays comparable. Each reply counts the previous
- * attack's connection attempts and completed handshakes.
+ * <p>The parent starts an attack by sending the line {@code ATTACK FROM HOST PORT}. Any other line
+ * stops the attack and makes this process busy-wait, so that it uses about as much CPU between
+ * attacks as during one. The reply to each line gives the previous attack's numbers of connection
+ * attempts and completed handshakes.
  */
 final class Attacker {
   private static final int STREAMS = 10_000;
@@ -283,7 +284,10 @@ final class Attacker {
     }
   }
 
-  /** Sends part of a message, staying within the stream's flow-control window. */
+  /**
+   * Announces an 8 MiB message but sends only its beginning, so that the node waits for the rest.
+   * The part that is sent fits in the stream's HTTP/2 flow-control window.
+   */
   private static void unfinished(RawHttp2Connection line, int stream) throws IOException {
     line.writeLengthPrefix(stream, 8 << 20);
     for (int i = 0; i < 30; i++) {
@@ -301,8 +305,9 @@ final class Attacker {
   }
 
   /**
-   * Sends about 30,000 requests per second. Changes streams often, because a stream that exceeds
-   * its flow-control window is reset.
+   * Sends one batch of requests and pauses, so that repeated calls send about 30,000 requests per
+   * second. Every fourth batch opens a new HTTP/2 stream, because the node resets a stream that
+   * exceeds its flow-control window.
    */
   private void sendRequests(RawHttp2Connection line, int iteration) throws IOException {
     int stream = iteration % 4 == 1 ? hello(line) : line.lastStreamId();

@@ -132,7 +132,10 @@ final class BenchCluster implements AutoCloseable {
             .process(number)
             .ask(question, TIMEOUT)
             .orElseThrow(
-                () -> new IOException("a server does not answer: see " + nodes.log(number))));
+                () ->
+                    new IOException(
+                        "a benchmark server did not answer a control command: see its log "
+                            + nodes.log(number))));
   }
 
   /** Returns the highest term among the nodes that respond. */
@@ -149,7 +152,9 @@ final class BenchCluster implements AutoCloseable {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (ask(number, "status").number("applied") < applied) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IOException("a server does not catch up: see " + nodes.log(number));
+        throw new IOException(
+            "a benchmark server did not catch up with the leader in time: see its log "
+                + nodes.log(number));
       }
       Sleeper.seconds(0.05);
     }
@@ -191,7 +196,13 @@ final class BenchCluster implements AutoCloseable {
       cpuSeconds += SystemStats.cpuSeconds(pid);
       compilerSeconds += SystemStats.compilerSeconds(pid);
       Report report =
-          nodes.report(number).orElseThrow(() -> new IOException("a server does not answer"));
+          nodes
+              .report(number)
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "cannot measure resource use: a benchmark server did not answer the "
+                              + "status request"));
       bytes += report.number("bytes");
       zeros += report.number("zeros");
       allocated += report.number("allocated");

@@ -90,7 +90,10 @@ final class BenchMain implements Callable<Integer> {
     System.exit(new CommandLine(new BenchMain()).execute(splitArguments(args)));
   }
 
-  /** Splits at whitespace only if the whole command line is one argument, as Maven passes it. */
+  /**
+   * Returns the command-line arguments. Maven passes the whole command line as one argument, so a
+   * single argument is split at whitespace.
+   */
   static String[] splitArguments(String... args) {
     return args.length == 1
         ? Stream.of(args[0].split("\\s", -1)).filter(word -> !word.isEmpty()).toArray(String[]::new)
@@ -161,8 +164,9 @@ final class BenchMain implements Callable<Integer> {
   }
 
   /**
-   * Adds raw disk and gRPC throughput to each result, measured after the same warm-up with no
-   * cluster running.
+   * Measures the throughput of the disk alone and of gRPC alone, and adds both to each result for
+   * comparison. These baselines get the same warm-up as the cluster and are measured while no
+   * cluster runs.
    */
   private List<WorkloadResult> withLimits(List<WorkloadResult> rows, ProgressBar bar)
       throws IOException {

@@ -45,7 +45,10 @@ final class BenchNode {
         .build();
   }
 
-  /** Returns the JVM flag that sets {@code leaseBound} at bootstrap; 0 disables leases. */
+  /**
+   * Returns the JVM flag that sets the {@code leaseBound} setting for leader leases when the group
+   * is created. A value of 0 disables leases.
+   */
   static String leaseFlag(long millis) {
     return "-D" + LEASE_MILLIS + "=" + millis;
   }

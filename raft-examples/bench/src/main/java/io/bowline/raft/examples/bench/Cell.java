@@ -4,7 +4,7 @@ package io.bowline.raft.examples.bench;
 record Cell(Op op, int payloadBytes, int outstanding) {
   /** The operation to measure. */
   enum Op {
-    /** A command through the log. */
+    /** A write, which is replicated through the Raft log. */
     WRITE,
     /** A linearizable query. */
     READ

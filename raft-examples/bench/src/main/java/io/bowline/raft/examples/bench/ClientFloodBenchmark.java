@@ -81,7 +81,10 @@ final class ClientFloodBenchmark implements Callable<Integer> {
     return floodClients.stream().map(of).mapToLong(LongAdder::sum).sum();
   }
 
-  /** Runs one load level and returns the committed writes per second. */
+  /**
+   * Offers the given number of writes per second, prints a report row and returns the committed
+   * writes per second.
+   */
   private double measure(BenchCluster cluster, String name, double offered) {
     ClosedLoop wellBehaved = new ClosedLoop(cluster.client, Cell.Op.WRITE, 32);
     wellBehaved.measure(true);
@@ -110,7 +113,10 @@ final class ClientFloodBenchmark implements Callable<Integer> {
     return goodput;
   }
 
-  /** Sends from the clients round-robin on a fixed schedule, without pausing when late. */
+  /**
+   * Sends {@code perSecond} commands per second, from each flooding client in turn. If sending
+   * falls behind schedule, it continues without pauses until it has caught up.
+   */
   private void offer(double perSecond, long begin) {
     if (perSecond == 0) {
       Sleeper.seconds(seconds);

@@ -28,7 +28,8 @@ final class ClosedLoop {
   final LongAdder committed = new LongAdder();
   final LongAdder notCommitted = new LongAdder();
   final LongAdder unknown = new LongAdder();
-  // Acknowledgement times, or null unless requested, because recording them takes a lock.
+  // The time of each acknowledgement. Null unless the benchmark asks for these times, because
+  // recording them takes a lock.
   private @Nullable AckTimes acks;
   private volatile boolean running;
   private volatile boolean measuring;

@@ -40,8 +40,8 @@ final class CountingDisk extends ForwardingDisk {
   }
 
   /**
-   * Recognizes log preallocation, which writes at most 64 KiB of zeros at a time. A log block is
-   * never all zeros.
+   * Returns whether a write only preallocates log space. Preallocation writes at most 64 KiB of
+   * zeros at a time, whereas a block of real log data is never all zeros.
    */
   private static boolean isZeros(ByteBuffer source) {
     int length = source.remaining();

@@ -9,8 +9,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the upper bound that the disk puts on write throughput. One writer repeatedly appends
- * and fsyncs N entries; with N calls outstanding, no log can acknowledge more per fsync.
+ * Measures the upper bound that the disk puts on write throughput. One writer repeatedly appends N
+ * entries to a plain file and fsyncs it. A Raft log with N client calls in flight cannot do better,
+ * because each of its fsyncs covers at most N entries.
  */
 final class DiskBaseline {
   private static final int FILE_BYTES = 64 << 20;

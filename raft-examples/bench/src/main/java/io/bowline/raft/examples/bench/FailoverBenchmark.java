@@ -23,7 +23,8 @@ final class FailoverBenchmark {
   private final BenchCluster cluster;
 
   /**
-   * The gap after each kill, and the total counts of committed, not committed and unknown calls.
+   * For each leader kill, how long clients received no acknowledgement; and the total numbers of
+   * calls whose outcome was committed, not committed and unknown.
    */
   record Result(List<Long> gapMillis, List<Long> outcomes) {
     String summary() {
@@ -86,8 +87,8 @@ final class FailoverBenchmark {
     long killed = System.nanoTime();
     cluster.nodes.process(leader).kill();
     long deadline = killed + TIMEOUT.toNanos();
-    // Replies already in flight can arrive after the kill, so wait for steady progress before
-    // measuring the gap.
+    // Replies from the old leader can still arrive after it is killed, so one acknowledgement does
+    // not prove recovery. Wait for a steady flow of them before measuring the outage.
     while (System.nanoTime() < deadline && !hasRecovered(acks, killed)) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

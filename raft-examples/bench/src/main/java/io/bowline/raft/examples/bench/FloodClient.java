@@ -65,7 +65,9 @@ final class FloodClient implements ClientTransport.Listener, AutoCloseable {
               new SessionHeader(session.join(), key, sequence, Math.max(1, sequence - 64)),
               COMMAND));
     }
-    isFull = true; // Set before sending, because writable() may clear it before send() returns.
+    // Mark the send queue as full before trying to send. Doing so after a failed send() could
+    // overwrite a concurrent writable() callback that has just cleared the flag.
+    isFull = true;
     if (connection.send(batch)) {
       isFull = false;
     }

@@ -45,8 +45,9 @@ final class GrpcBaseline implements AutoCloseable {
   }
 
   /**
-   * Warms up the JIT at both ends with typical message sizes. A cold echo server can be slower than
-   * the cluster.
+   * Sends messages of typical sizes to warm up the JIT compiler in the client and the echo server.
+   * Otherwise this baseline could be slower than the Raft cluster for which it is meant to be an
+   * upper bound.
    */
   void prewarm(double seconds) {
     for (int round = 0; round < 4; round++) {

@@ -28,9 +28,12 @@ import picocli.CommandLine.Option;
 /**
  * Measures the effect of each {@link Attack} on the leader and on legitimate clients.
  *
- * <p>The servers share one CPU. The clients share another with the attacker, which runs at nice 19
- * and spins between attacks. If p99 latency misses its target at first, the attack is extended to a
- * minute and evaluated over all its writes, because code is slow the first time that a JVM runs it.
+ * <p>The servers share one CPU. The clients share another with the attacker process, which has the
+ * lowest priority and busy-waits between attacks to keep the CPU load comparable.
+ *
+ * <p>An attack can raise latency briefly just because it triggers server code that the JIT has not
+ * compiled yet. So if the clients' p99 latency misses its target, the attack is extended to a
+ * minute and judged by all writes of that minute.
  */
 @Command(
     name = "strangers",
@@ -41,7 +44,10 @@ import picocli.CommandLine.Option;
 final class HostileTrafficBenchmark implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** JIT threads get low priority, because each new attack triggers seconds of compilation. */
+  /**
+   * JVM flags for the servers. JIT compiler threads get low priority, because each new attack
+   * triggers seconds of compilation that would otherwise delay client requests.
+   */
   private static final List<String> SERVER_FLAGS =
       List.of(
           "-Xms256m",
@@ -97,7 +103,10 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
       description = "Duration of each attack and of the baseline before it.")
   double seconds;
 
-  /** Low-priority JIT threads need a long warm-up; 45 s is not enough. */
+  /**
+   * The default warm-up is long because the servers' JIT compiler threads run at low priority. They
+   * need more than 45 s.
+   */
   @Option(
       names = "--prewarm",
       defaultValue = "150",
@@ -226,7 +235,8 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
     Sleeper.seconds(
         // If the node accepted the traffic as load, let it finish the queued requests.
         attack.expectedResponse == Attack.ExpectedResponse.LOAD ? 3 : 0);
-    // The attack was measured for longer, so extend the baseline to expose both to equal noise.
+    // The attack was extended to a minute. Extend the measurement without an attack too, so that
+    // random latency spikes are equally likely in both.
     if (!first.isEmpty()) {
       Histogram after = measureWindow(cluster, honest, LONG_SECONDS - seconds).latencies();
       baseline.latencies().add(after);
@@ -272,8 +282,8 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
   }
 
   /**
-   * Measures one window. Probes memory and a new client only afterwards, because both disturb
-   * latency.
+   * Measures client latency and the leader's resource use for the given time. Memory use and a new
+   * client's response time are measured only afterwards, because measuring them disturbs latency.
    */
   private static Window measureWindow(
       BenchCluster cluster, OpenLoopLoadGenerator honest, double seconds)

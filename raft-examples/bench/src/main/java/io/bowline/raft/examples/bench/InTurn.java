@@ -43,10 +43,11 @@ final class InTurn {
         System.out.println(measure(cluster, cell, Double.parseDouble(words[3])));
       }
     }
-    System.exit(0); // Client threads would keep the JVM alive.
+    // Exit explicitly, because the client's threads would otherwise keep the JVM alive.
+    System.exit(0);
   }
 
-  /** Operations per second of one window. */
+  /** Runs the workload for the given time and returns its operations per second. */
   private static double measure(BenchCluster cluster, Cell cell, double seconds)
       throws IOException {
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());
@@ -57,7 +58,8 @@ final class InTurn {
     sleepSeconds(seconds);
     double rate = (loop.committed.sum() - before) * 1e9 / (System.nanoTime() - begin);
     if (!loop.drain(DRAIN_SECONDS)) {
-      throw new IOException("calls of " + cell + " hang: look at the servers' logs");
+      throw new IOException(
+          "some client calls of workload " + cell + " never completed: check the servers' logs");
     }
     return rate;
   }

@@ -22,7 +22,10 @@ final class LeaderKillBenchmark implements Callable<Integer> {
   /** The longest acceptable gap between acknowledgements after a kill: two election timeouts. */
   private static final long WORST_MILLIS = 2_000;
 
-  /** Extra observation time, so that stalls just after the election count toward the gap. */
+  /**
+   * How long measurement continues after a failover, so that stalls just after the election count
+   * as part of the outage.
+   */
   private static final double SETTLE_SECONDS = 0.5;
 
   @Mixin RestartBenchmarkSupport restarts = new RestartBenchmarkSupport();
@@ -68,7 +71,9 @@ final class LeaderKillBenchmark implements Callable<Integer> {
     } while (leader != cluster.leader());
     long term = cluster.term();
     cluster.nodes.process(leader).kill();
-    Sleeper.seconds(SETTLE_SECONDS); // Let calls start that only a new leader can answer.
+    // Let the clients send more calls. Only a new leader can answer these, so waiting for them
+    // below waits for the failover.
+    Sleeper.seconds(SETTLE_SECONDS);
     load.awaitBacklog();
     Sleeper.seconds(SETTLE_SECONDS);
     long gap = load.gaps.getAndReset().toMillis();

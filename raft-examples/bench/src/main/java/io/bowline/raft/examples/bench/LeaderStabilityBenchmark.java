@@ -23,16 +23,18 @@ import picocli.CommandLine.Option;
     name = "terms",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Writes at full speed for minutes, and explains each change of term.")
+    description =
+        "Writes at full speed for minutes, and looks for a JVM, disk or CPU stall that "
+            + "explains each election.")
 final class LeaderStabilityBenchmark implements Callable<Integer> {
   private static final String SAFEPOINTS = ".safepoints";
 
-  /** An election comes at most two election timeouts after its cause. */
+  /** How far before a term change to look for the stall that caused it: two election timeouts. */
   private static final long CAUSE_MILLIS = 2_000;
 
   /**
-   * Delay before explaining a term change. A stall is logged only when it ends, possibly long after
-   * the election.
+   * How long to wait after a term change before searching the logs for a stall that caused it. A
+   * stall is logged only when it ends, which may be long after the election.
    */
   private static final long ANALYSIS_DELAY_MILLIS = 15_000;
 

@@ -49,11 +49,16 @@ final class MeasurementSeries {
     Histogram latencies = new Histogram(3);
     long calls = 0;
     for (ClosedLoop loop : loops) {
-      loop.drain(0); // Stop every loop before waiting for any.
+      // Stop all clients from sending first, so that none keeps up its load while another's calls
+      // are awaited.
+      loop.drain(0);
     }
     for (ClosedLoop loop : loops) {
       if (!loop.drain(DRAIN_SECONDS) || loop.notCommitted.sum() + loop.unknown.sum() > 0) {
-        throw new IOException("calls of '" + name + "' hang or fail: look at the servers' logs");
+        throw new IOException(
+            "some client calls of workload '"
+                + name
+                + "' failed or never completed: check the servers' logs");
       }
       latencies.add(loop.latencies());
       calls += loop.committed.sum();
@@ -72,8 +77,9 @@ final class MeasurementSeries {
   }
 
   /**
-   * Returns the median per-round ratio of a metric to that of another series. Pairing by round
-   * cancels drift in machine speed.
+   * Divides each measurement of this series by the one that {@code other} took in the same round,
+   * and returns the median ratio. Comparing measurements taken close together cancels out drift in
+   * the machine's speed.
    */
   double ratioTo(MeasurementSeries other, ToDoubleFunction<Window> metric) {
     return PerformanceTargetChecker.median(

@@ -28,9 +28,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * A server process with many groups: {@code NUMBER DIRECTORY GROUPS shared|own balanced|left
- * bootstrap|resume ADDRESS...}. With {@code own}, each group has its own log and fsyncs; {@code
- * left} disables leader balancing.
+ * A benchmark server process that hosts many Raft groups. Its arguments are {@code NUMBER DIRECTORY
+ * GROUPS shared|own balanced|left bootstrap|resume ADDRESS...}. The groups share one write-ahead
+ * log ({@code shared}) or each have their own ({@code own}). Leaders are spread evenly over the
+ * hosts ({@code balanced}) or left where they were elected ({@code left}).
  */
 final class MultiGroupBenchNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;

@@ -22,7 +22,9 @@ import picocli.CommandLine.Option;
     name = "groups",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
-    description = "Measures many groups: idle, busy, next to a hot group, and after a host fails.")
+    description =
+        "Measures hosts with many Raft groups: idle, busy, with one heavily loaded "
+            + "group, and after a host fails.")
 final class MultiGroupBenchmark implements Callable<Integer> {
   private static final int BUSY = 64;
   private static final int OUTSTANDING = 1_024;
@@ -203,7 +205,10 @@ final class MultiGroupBenchmark implements Callable<Integer> {
     }
   }
 
-  /** Checks the ratio of two clusters' median throughput over five alternating windows. */
+  /**
+   * Checks that the first cluster's median throughput is at least {@code minRatio} times the
+   * second's. The two are measured alternately, five times each.
+   */
   private void compare(
       String what, MultiGroupCluster first, MultiGroupCluster second, int bytes, double minRatio)
       throws IOException {
@@ -255,8 +260,8 @@ final class MultiGroupBenchmark implements Callable<Integer> {
   }
 
   /**
-   * Returns the p99 latency in milliseconds of about 500 writes per second, sent round-robin to all
-   * but the hot group.
+   * Sends about 500 writes per second, spread over all groups except the one that the benchmark
+   * loads heavily, and returns their p99 latency in milliseconds.
    */
   private static double p99OfOthers(MultiGroupCluster cluster, int seconds) {
     Recorder latency = new Recorder(3);

@@ -160,7 +160,8 @@ final class MultiGroupCluster implements AutoCloseable {
             / (System.nanoTime() - began);
     loops.forEach(loop -> loop.drain(0));
     if (!loops.stream().allMatch(loop -> loop.drain(60))) {
-      throw new IOException("calls hang: see " + nodes.log(0));
+      throw new IOException(
+          "some client calls never completed: see the server log " + nodes.log(0));
     }
     return rate;
   }

@@ -23,7 +23,10 @@ final class OpenLoopLoadGenerator implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final int WARM_STEPS = 10;
 
-  /** Maximum calls in flight per client; equal to the number of replies that a session caches. */
+  /**
+   * Maximum calls in flight per client. It equals the number of replies that the servers cache per
+   * client session to deduplicate retries.
+   */
   private static final int IN_FLIGHT = 4_096;
 
   final AckGapTracker gaps = new AckGapTracker();
@@ -37,13 +40,16 @@ final class OpenLoopLoadGenerator implements AutoCloseable {
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final BitSet seenReplies =
-      // One bit per command count returned since this load began, to detect duplicates. Guarded by
-      // its own monitor.
+      // Each write returns the total number of commands applied, so no two replies should be
+      // equal. This set has one bit for each reply seen. Guarded by its own monitor.
       new BitSet();
   private final long countBefore;
   private volatile String lastFailure = "";
 
-  /** Opens the clients. The final check assumes that no other client writes from now on. */
+  /**
+   * Opens the clients. No other client may write from now on, because {@code stopAndVerify}
+   * compares the cluster's command count with this generator's writes.
+   */
   OpenLoopLoadGenerator(BenchCluster cluster, boolean standby)
       throws IOException, InterruptedException {
     this.cluster = cluster;
@@ -105,7 +111,8 @@ final class OpenLoopLoadGenerator implements AutoCloseable {
     long deadline = System.nanoTime() + 2 * DEADLINE.toNanos();
     while (acknowledged.sum() + failed.sum() < made) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IOException("calls hang beyond their deadline: look at the servers' logs");
+        throw new IOException(
+            "some client calls did not complete by their deadline: check the servers' logs");
       }
       Sleeper.seconds(0.01);
     }
@@ -122,7 +129,8 @@ final class OpenLoopLoadGenerator implements AutoCloseable {
     }
     bounds.check(
         failed.sum() == 0, failed.sum() + " of " + sent.sum() + " calls failed" + lastFailure);
-    // A failed call may still have been applied.
+    // The applied count may exceed the acknowledged count, because a failed call may still have
+    // been applied.
     bounds.check(
         distinct == acknowledged.sum() && applied >= distinct && applied <= sent.sum(),
         "nothing is lost or doubled: "
@@ -139,7 +147,8 @@ final class OpenLoopLoadGenerator implements AutoCloseable {
     if (outcome instanceof Outcome.Committed<Long> done) {
       return done.reply();
     }
-    throw new IOException("the count cannot be read: " + outcome);
+    throw new IOException(
+        "cannot read the number of applied commands from the cluster: " + outcome);
   }
 
   @Override

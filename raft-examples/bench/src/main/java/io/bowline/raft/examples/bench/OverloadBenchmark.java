@@ -35,7 +35,10 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = "Overloads one component of a node tenfold and charts heap use and queued bytes.")
 final class OverloadBenchmark implements Callable<Integer> {
-  /** The component to slow down. {@code READER} is the callback that consumes outcomes. */
+  /**
+   * The component to slow down. {@code READER} is the application's callback that receives the
+   * outcome of each proposal.
+   */
   enum Bottleneck {
     APPLY,
     DISK,
@@ -115,8 +118,8 @@ final class OverloadBenchmark implements Callable<Integer> {
   }
 
   /**
-   * Raises the election timeout for the slow disk, because a leader steps down if a write takes
-   * longer.
+   * Returns the node's configuration. When the disk is slowed down, the election timeout is raised,
+   * because a leader steps down if a disk write takes longer than that timeout.
    */
   private RaftConfig config() {
     RaftConfig.Builder defaults = RaftConfig.builder();

@@ -186,8 +186,8 @@ final class RawHttp2Connection implements AutoCloseable {
   }
 
   /**
-   * Flushes output and returns whether the node replies with a hello. Throws on disconnection or
-   * timeout.
+   * Flushes the output and returns whether the node answers with its own handshake message (hello).
+   * Throws if the node disconnects or does not answer in time.
    */
   boolean receivesHello() throws IOException {
     out.flush();
@@ -204,8 +204,8 @@ final class RawHttp2Connection implements AutoCloseable {
   }
 
   /**
-   * Opens the flow-control windows and discards all further input in the background, leaving only
-   * TCP backpressure.
+   * Reads and discards everything that the node sends from now on, on a background thread. Also
+   * enlarges the HTTP/2 flow-control windows, so that only TCP limits how fast the node can send.
    */
   void discardInput() throws IOException {
     frame(

@@ -74,7 +74,8 @@ final class ReadModeBenchmark implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
-    // An exited compiler thread's CPU time would count as server time.
+    // Keep JIT compiler threads alive. Their CPU time is subtracted from the server's, which is
+    // impossible once a thread has exited.
     flags.add("-XX:-UseDynamicNumberOfCompilerThreads");
     PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);

@@ -67,8 +67,9 @@ final class RecoveryBenchmark implements Callable<Integer> {
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   /**
-   * Allocated before the page cache is dropped, like the node's scan buffers. Afterwards free
-   * memory is fragmented, and reads into it are up to three times slower.
+   * The buffer for measuring raw disk reads. Like the node's own read buffers, it is allocated
+   * before the benchmark drops the OS page cache. Dropping the cache fragments free memory, and
+   * reads into a buffer allocated afterwards are up to three times slower.
    */
   private final ByteBuffer largeChunk =
       ByteBuffer.allocateDirect(LARGE_CHUNK + PAGE).alignedSlice(PAGE).slice(0, LARGE_CHUNK);
@@ -90,7 +91,8 @@ final class RecoveryBenchmark implements Callable<Integer> {
     }
     LocalCluster.wipe(directory);
     Files.createDirectories(directory);
-    // Scan once to allocate the read buffers before dropping the page cache fragments memory.
+    // Run the log scan once now, so that it allocates its read buffers. Dropping the OS page cache
+    // later fragments free memory, which would make new buffers slower.
     scanSeconds();
     String address = "127.0.0.1:" + Ports.free(1).get(0);
     fill(address);
@@ -234,8 +236,8 @@ final class RecoveryBenchmark implements Callable<Integer> {
   }
 
   /**
-   * Returns the best MiB/s of buffered reads, direct I/O, and the node's own scan without
-   * checksums.
+   * Reads the log files in three ways and returns the best speed in MiB/s: with buffered I/O, with
+   * direct I/O, and with the node's recovery scan without verifying checksums.
    */
   private double diskSpeed() throws IOException {
     dropCaches();

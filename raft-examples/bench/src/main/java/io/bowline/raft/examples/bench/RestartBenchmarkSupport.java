@@ -10,9 +10,10 @@ import picocli.CommandLine.Option;
 /** Options and steps shared by the benchmarks that restart nodes under load. */
 final class RestartBenchmarkSupport {
   /**
-   * Server flags that reduce noise. C2 is off because it occupies two CPUs for a minute after each
-   * start. The heap is pre-touched to avoid page faults during GC. Huge pages speed up exit,
-   * because the kernel frees a dead process's memory before resetting its connections.
+   * JVM flags that keep the servers' JVM effects out of the measurement. The C2 compiler is off,
+   * because it occupies two CPUs for a minute after each start. The heap is pre-touched to avoid
+   * page faults during GC. Huge pages let peers notice a killed server sooner: the kernel resets a
+   * dead process's connections only after freeing its memory, and huge pages are freed faster.
    */
   private static final String FLAGS =
       "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -Dbowline.log=INFO";
@@ -44,7 +45,10 @@ final class RestartBenchmarkSupport {
       description = "Whether the clients stay connected to all nodes, as they do by default.")
   boolean standby;
 
-  @Option(names = "--warmup", defaultValue = "10", description = "Seconds of rising load.")
+  @Option(
+      names = "--warmup",
+      defaultValue = "10",
+      description = "Warm-up seconds, during which the load rises to the full rate.")
   double warmup;
 
   @Option(
@@ -83,8 +87,8 @@ final class RestartBenchmarkSupport {
   }
 
   /**
-   * The longest acknowledgement gaps, in milliseconds, while a restarting node competes for this
-   * machine's CPUs.
+   * The longest times, in milliseconds, in which clients received no acknowledgement while a
+   * restarting node competed with the others for this machine's CPUs.
    *
    * @param starting until the node has opened the group
    * @param catchingUp from then until it has caught up with the leader
@@ -97,7 +101,9 @@ final class RestartBenchmarkSupport {
     cluster.ask(node, "status");
     long starting = load.gaps.getAndReset().toMillis();
     cluster.awaitCaughtUp(node);
-    cluster.awaitCaughtUp(node); // Also wait for entries committed during the first wait.
+    // Wait a second time, because the leader committed more entries while the node was catching
+    // up.
+    cluster.awaitCaughtUp(node);
     return new StartupGaps(starting, load.gaps.getAndReset().toMillis());
   }
 }

@@ -15,7 +15,7 @@ final class StallMonitor extends ForwardingDisk {
   /** The JVM flag that enables monitoring. */
   static final String FLAG = "-D" + PROPERTY + "=true";
 
-  /** Shorter stalls are not logged. */
+  /** The shortest disk stall or process pause that is logged. */
   static final long MIN_REPORTED_MILLIS = 20;
 
   private static final double SLEEP_SECONDS = 0.01;
@@ -36,8 +36,8 @@ final class StallMonitor extends ForwardingDisk {
   }
 
   /**
-   * Sleeps in a loop. This thread needs only a CPU, so a late wake-up means that the whole process
-   * paused.
+   * Detects pauses of the whole process by sleeping in a loop and checking for late wake-ups. This
+   * thread waits for no lock or I/O, so only such a pause can delay it.
    */
   private static void detectPauses() {
     while (true) {

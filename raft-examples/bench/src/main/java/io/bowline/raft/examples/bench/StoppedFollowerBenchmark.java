@@ -67,8 +67,8 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
       names = "--row",
       defaultValue = "60",
       description =
-          "Seconds per report row. One row precedes the freeze; the next sets the "
-              + "memory baseline.")
+          "Seconds per report row. One row is measured before the follower is frozen. "
+              + "Memory growth is counted from the row after that.")
   double rowSeconds;
 
   /** The heap is pre-touched so that first use of its pages does not look like memory growth. */
@@ -80,8 +80,8 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
   List<String> jvm = List.of();
 
   /**
-   * One report interval. Sizes are the leader's, in MiB: memory at the end, and the log at its
-   * peak.
+   * The measurements for one row of the report. Sizes refer to the leader and are in MiB: its
+   * memory use at the end of the interval, and its largest log size during the interval.
    */
   private record Span(
       double seconds, Histogram latencies, long heap, long direct, long resident, long log) {
@@ -131,7 +131,7 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
     Sleeper.seconds(PEAK_WINDOW_SECONDS);
     long committed = loop.committed.sum() - before;
     if (!loop.drain(DRAIN_SECONDS)) {
-      throw new IOException("calls hang: look at the servers' logs");
+      throw new IOException("some client calls never completed: check the servers' logs");
     }
     return (int) (committed / PEAK_WINDOW_SECONDS);
   }
@@ -144,7 +144,8 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
     long term = cluster.term();
     System.out.println(
         "| stopped for s | writes/s | p50 ms | p99 ms | heap after GC MiB | direct MiB | resident MiB | log MiB |\n|---|---|---|---|---|---|---|---|");
-    // The first query loads classes, which must not count as growth.
+    // Ask for the leader's memory use once before measuring. The first such request loads classes,
+    // which would otherwise look like memory growth.
     cluster.ask(leader, "memory");
     Span before = span(cluster, load, leader);
     before.print("before");
@@ -206,9 +207,12 @@ final class StoppedFollowerBenchmark implements Callable<Integer> {
     Histogram all = new Histogram(3);
     during.forEach(span -> all.add(span.latencies()));
     double perSecond = all.getTotalCount() / during.stream().mapToDouble(Span::seconds).sum();
-    bounds.atLeast("throughput / before", perSecond / before.perSecond(), MIN_THROUGHPUT_RATIO);
+    bounds.atLeast(
+        "throughput with the follower frozen / before",
+        perSecond / before.perSecond(),
+        MIN_THROUGHPUT_RATIO);
     bounds.atMost(
-        "p99 / before",
+        "p99 latency with the follower frozen / before",
         (double) all.getValueAtPercentile(99) / before.latencies().getValueAtPercentile(99),
         MAX_P99_RATIO);
   }

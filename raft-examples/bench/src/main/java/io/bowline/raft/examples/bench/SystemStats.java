@@ -13,13 +13,14 @@ import java.util.stream.Stream;
 
 /** Reads process and file system statistics on Linux. */
 final class SystemStats {
-  private static final double TICKS_PER_SECOND = 100; // USER_HZ is 100 on every Linux
+  // /proc reports CPU time in ticks of USER_HZ, which is 100 per second on Linux.
+  private static final double TICKS_PER_SECOND = 100;
   private static final Pattern COMPILER = Pattern.compile("\\d+ \\(C[12] Compiler");
   private static final Set<String> MEMORY_ONLY = Set.of("tmpfs", "ramfs");
 
   private SystemStats() {}
 
-  /** User and system seconds of a process so far. */
+  /** Returns the CPU seconds, user plus system, that the process has used so far. */
   static double cpuSeconds(long pid) throws IOException {
     return seconds(Files.readString(Path.of("/proc/" + pid + "/stat")));
   }
@@ -45,7 +46,8 @@ final class SystemStats {
   }
 
   private static double seconds(String stat) {
-    // The second field, the name in parentheses, may contain spaces, so split after it.
+    // The second field of a /proc stat line is the command name in parentheses. It may contain
+    // spaces, so split only the text after it.
     List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
   }
@@ -73,9 +75,10 @@ final class SystemStats {
   }
 
   /**
-   * The file system under a directory, for the report.
+   * Describes the file system that holds the directory, for the benchmark report.
    *
-   * @throws IOException if it is kept in memory only: an fsync there measures nothing
+   * @throws IOException if the file system is in memory, where fsync does nothing and the results
+   *     would be meaningless
    */
   static String fileSystem(Path directory) throws IOException {
     FileStore store = Files.getFileStore(directory);
@@ -89,7 +92,7 @@ final class SystemStats {
     return store.type() + " on " + store.name();
   }
 
-  /** The TCP connections that this process has to the ports of those addresses. */
+  /** Counts this process's TCP connections to the ports of the given addresses. */
   static long connectionsTo(List<String> addresses) throws IOException {
     Set<String> own = new HashSet<>();
     try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {

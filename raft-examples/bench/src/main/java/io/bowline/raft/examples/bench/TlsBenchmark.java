@@ -71,7 +71,9 @@ final class TlsBenchmark implements Callable<Integer> {
     List<Window> without = new ArrayList<>();
     List<Window> with = new ArrayList<>();
     for (int window = 0; window < 2 * windows; window++) {
-      boolean isPlain = (window + 1) / 2 % 2 == 0; // Order: plain, TLS, TLS, plain, ...
+      // Measure the clusters in the order plaintext, TLS, TLS, plaintext, and so on, so that
+      // neither always goes first.
+      boolean isPlain = (window + 1) / 2 % 2 == 0;
       (isPlain ? without : with).add(measure(isPlain ? plain : tls, cell, 2));
     }
     Window before = median(without);

@@ -8,7 +8,8 @@ import org.HdrHistogram.Histogram;
 
 /** Measures one workload on a running cluster, after warming up with that workload. */
 final class WorkloadRunner {
-  // A single outstanding call warms up the JIT too slowly.
+  // Concurrent calls during warm-up. With only one call at a time, the JIT compiler would take too
+  // long to warm up.
   private static final int WARM_OUTSTANDING = 64;
   private static final double DRAIN_SECONDS = 15;
   private static final long TICK_NANOS = 100_000_000;
@@ -34,7 +35,10 @@ final class WorkloadRunner {
     loop.drain(DRAIN_SECONDS);
   }
 
-  /** Returns the result without disk and gRPC baselines. */
+  /**
+   * Measures the workload. The result does not yet include the raw disk and gRPC throughput, which
+   * the caller adds for comparison.
+   */
   WorkloadResult measure(Cell cell) throws IOException {
     warm(cell);
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());
@@ -52,7 +56,8 @@ final class WorkloadRunner {
     BenchCluster.Usage used = cluster.usage().minus(before);
     Histogram latency = loop.latencies();
     if (!loop.drain(DRAIN_SECONDS)) {
-      throw new IOException("calls of " + cell + " hang: look at the servers' logs");
+      throw new IOException(
+          "some client calls of workload " + cell + " never completed: check the servers' logs");
     }
     return new WorkloadResult(
         cell,

@@ -83,7 +83,10 @@ final class AdminConsole {
     return changeMembership(admin, words).thenApply(AdminConsole::format);
   }
 
-  /** Prints catch-up progress at most once per second; the leader reports it on every heartbeat. */
+  /**
+   * Returns a listener that prints a new member's progress in catching up with the log. It prints
+   * at most once per second, because the leader reports progress on every heartbeat.
+   */
   private Consumer<CatchUp> throttledProgressListener() {
     AtomicLong lastPrintedNanos = new AtomicLong(System.nanoTime());
     return now -> {
@@ -135,8 +138,9 @@ final class AdminConsole {
   }
 
   /**
-   * Changes one group setting. The write is conditional on the membership index that was read, so
-   * it cannot overwrite a concurrent change.
+   * Changes one group setting. Settings are stored with the membership, so the change applies only
+   * if the membership's log index is still the one that was read. It therefore cannot overwrite a
+   * concurrent change.
    */
   private static CompletableFuture<MembershipOutcome> set(RaftAdmin admin, String name, long to) {
     return admin

@@ -75,7 +75,8 @@ final class Demo implements Callable<Integer> {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
-      cluster.startAll(); // the last two nodes stay idle until they are added
+      // This also starts two spare nodes, which stay idle until the demo adds them to the group.
+      cluster.startAll();
       cluster.awaitLeader(TIMEOUT);
       try (WordCountWorkload load =
           new WordCountWorkload(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
@@ -84,10 +85,14 @@ final class Demo implements Callable<Integer> {
     }
   }
 
-  /** Empties the directory and marks it as the demo's. Returns false if it holds other files. */
+  /**
+   * Empties the directory and creates a marker file that identifies it as the demo's. Returns
+   * false, deleting nothing, if the directory holds files that may belong to someone else.
+   */
   static boolean prepareDirectory(Path directory) throws IOException {
     Path marker = directory.resolve(MARKER_FILE);
-    // Earlier releases left no marker in the default directory, which is build output.
+    // The default directory is wiped even without the demo's marker file. It holds only build
+    // output, and earlier releases wrote no marker.
     if (Files.exists(marker) || directory.equals(DEFAULT_DIRECTORY)) {
       LocalCluster.wipe(directory);
     } else if (Files.exists(directory) && !isEmptyDirectory(directory)) {
@@ -141,7 +146,8 @@ final class Demo implements Callable<Integer> {
       cluster.process(killed).kill();
       load.throttle();
       bar.setExtraMessage("killed leader " + cluster.name(killed));
-      cluster.awaitLeader(TIMEOUT); // the survivors must elect a leader on their own
+      // Wait for the other nodes to elect a leader before restarting the killed one.
+      cluster.awaitLeader(TIMEOUT);
       cluster.start(killed);
       bar.setExtraMessage("restarted " + cluster.name(killed));
       for (String adminCommand : membershipCommands(cluster, killed)) {

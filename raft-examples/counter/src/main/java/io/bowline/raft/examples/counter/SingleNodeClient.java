@@ -81,7 +81,7 @@ final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable 
         id -> new ClientRequest.Command(id, CounterMain.GROUP, timeout.toNanos(), session, add));
   }
 
-  /** The value in a reply to {@link #query} or {@link #add}. */
+  /** Extracts the counter's value from a reply to {@link #query} or {@link #add}. */
   static long value(ClientReply.Done done) {
     return Counters.COUNTS.decode(done.reply().view()).get(0).value();
   }

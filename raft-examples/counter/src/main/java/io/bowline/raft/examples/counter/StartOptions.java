@@ -6,7 +6,10 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Membership;
 import picocli.CommandLine.Option;
 
-/** Options that select bootstrap or join on a node's first start. The default is to resume. */
+/**
+ * Command-line options for a node's first start: create a new group, or join an existing one. With
+ * neither option, the node resumes from its data directory.
+ */
 final class StartOptions {
   @Option(names = "--first", description = "Bootstraps a new group. Use it on every initial node.")
   private boolean first;
@@ -14,7 +17,10 @@ final class StartOptions {
   @Option(names = "--join", description = "Waits to be added to an existing group.")
   private boolean join;
 
-  /** Opens the group. When resuming, {@code nodes} only supplies extra addresses for peers. */
+  /**
+   * Opens the group as the options specify. A node that resumes uses its stored membership, and
+   * takes only extra peer addresses from {@code nodes}.
+   */
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, Membership nodes) throws RaftException {
     if (first && join) {
       throw new IllegalArgumentException(

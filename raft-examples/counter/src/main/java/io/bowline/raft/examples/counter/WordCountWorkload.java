@@ -85,7 +85,8 @@ final class WordCountWorkload implements AutoCloseable {
       doneNanos[word] = System.nanoTime();
     } else if (outcome instanceof Outcome.NotCommitted<List<Count>> refused
         && refused.refusal().retryable()) {
-      refusals.increment(); // definitely not committed, so a retry is safe
+      // The increment was definitely not committed, so retrying it cannot count the word twice.
+      refusals.increment();
       CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS)
           .execute(() -> send(client, word));
       return;
@@ -104,7 +105,10 @@ final class WordCountWorkload implements AutoCloseable {
         && suspendedSlots.add(client);
   }
 
-  /** Reduces the calls in flight, so that the workload lasts through the membership changes. */
+  /**
+   * Slows the workload by keeping fewer calls in flight, so that it does not run out of words
+   * before the demo has finished its membership changes.
+   */
   synchronized void throttle() {
     throttled = true;
   }

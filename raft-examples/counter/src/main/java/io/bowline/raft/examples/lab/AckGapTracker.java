@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Tracks the longest interval in which no client received an acknowledgement. Thread-safe. */
 public final class AckGapTracker {
-  /** Longer gaps are printed with a timestamp, for correlation with the node logs. */
+  /**
+   * A gap between acknowledgements that is longer than this is printed with a timestamp, so that it
+   * can be looked up in the node logs.
+   */
   private static final long LOG_THRESHOLD_NANOS = 60_000_000;
 
   private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
@@ -22,8 +25,8 @@ public final class AckGapTracker {
   }
 
   /**
-   * Returns the longest gap since the previous call. An ongoing gap counts now and again when it
-   * ends.
+   * Returns the longest time without an acknowledgement since this method was last called. A gap
+   * that is still open is included with its length so far, and is reported again once it ends.
    */
   public Duration getAndReset() {
     long open = System.nanoTime() - lastNanos.get();

@@ -9,9 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client transport that combines consecutive requests from one thread into one message. This
- * matches the batching that the closed-loop benchmark gets in its callbacks. One message per
- * request would need several times as much CPU at the same rate.
+ * A client transport that combines consecutive requests from one thread into one message, for load
+ * generators that send at a fixed rate. Benchmarks that send from reply callbacks get such batching
+ * automatically. Without it, the same request rate would need several times as much CPU.
  */
 final class BatchingClientTransport implements ClientTransport {
   private final ClientTransport delegate;

@@ -27,7 +27,10 @@ public final class OpenLoopDriver implements AutoCloseable {
     return transport;
   }
 
-  /** Starts at rate zero. Each runnable must submit one call for one client without blocking. */
+  /**
+   * Starts the driver thread, which makes no calls until a rate is set. The list has one runnable
+   * per client, which must submit one call without blocking.
+   */
   public void start(List<? extends Runnable> oneCallEach) {
     callers = List.copyOf(oneCallEach);
     thread.start();
@@ -38,7 +41,10 @@ public final class OpenLoopDriver implements AutoCloseable {
     perSecond = value;
   }
 
-  /** On each tick, the next client in round-robin order sends all due calls in one message. */
+  /**
+   * The driver thread's loop. At short intervals it picks the next client in turn, which sends, in
+   * one message, as many calls as are needed to keep up with the rate.
+   */
   private void run() {
     long before = System.nanoTime();
     double due = 0;

@@ -10,7 +10,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Finds free loopback ports for servers that need each other's addresses before they start. */
 public final class Ports {
-  // Below Linux's ephemeral range, so no outgoing connection takes a stopped server's port.
+  // The lowest port to try. The ports lie below Linux's ephemeral range, so that the kernel never
+  // gives a stopped server's port to an outgoing connection.
   private static final int FIRST_PORT = 20_000;
   private static final int COUNT = 12_000;
 

@@ -13,7 +13,8 @@ class ClientFaultProperties {
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
   /**
-   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   * The simulation that each property runs. It uses the real state machine, unless {@link
+   * PropertiesDetectBugsTest} substitutes a buggy one.
    */
   CounterRun run = new CounterRun(Counters::new);
 

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Conditions that hold for the counters at the end of each run. */
+/**
+ * Assertions about the counters and the clients' replies, checked at the end of each simulation
+ * run.
+ */
 final class CounterChecks {
   private CounterChecks() {}
 
@@ -65,7 +68,10 @@ final class CounterChecks {
     assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.get(0)));
   }
 
-  /** Asserts that no call returns less than a call that completed before it started. */
+  /**
+   * Asserts that no call returns a lower counter value than another call had already returned
+   * before it started.
+   */
   static void assertNoStaleReads(RunEnd<Command, List<Count>> end) {
     List<ClientCall<Command, List<Count>>> answers = visits(end);
     for (ClientCall<Command, List<Count>> read : answers) {
@@ -102,7 +108,8 @@ final class CounterChecks {
   }
 
   /**
-   * Returns whether any call was made on an isolated node; if not, the isolation check is vacuous.
+   * Returns whether any call was made on a node while it was cut off from the others. Without such
+   * a call, {@code assertIsolatedNodeAcknowledgesNothing} has nothing to check.
    */
   static boolean hasCallOnIsolatedNode(RunEnd<Command, List<Count>> end) {
     return isolations(end).stream()
@@ -115,7 +122,10 @@ final class CounterChecks {
         .toList();
   }
 
-  /** Returns the local calls made on a node while it was isolated. */
+  /**
+   * Returns the calls that were submitted directly on a node while the given fault cut it off from
+   * the other nodes.
+   */
   private static List<ClientCall<Command, List<Count>>> callsDuringIsolation(
       RunEnd<Command, List<Count>> end, Strike isolation) {
     String node = ((NetworkFault.Isolate) isolation.fault()).node().value();

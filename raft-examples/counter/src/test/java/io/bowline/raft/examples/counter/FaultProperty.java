@@ -9,8 +9,9 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.Property;
 
 /**
- * Marks a property that runs a simulated cluster. Each try is a full simulation, so there are few
- * tries. The fixed seed makes coverage reproducible; remove it to explore new schedules.
+ * Marks a jqwik property that runs a simulated cluster. It makes few tries, because each is a full
+ * simulation. The seed is fixed so that every build tests the same faults; remove it to try new
+ * ones.
  */
 @Property(tries = 8, seed = "2026", edgeCases = EdgeCasesMode.NONE)
 @Pictured

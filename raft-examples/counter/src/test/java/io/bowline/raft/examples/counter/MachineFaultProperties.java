@@ -14,7 +14,8 @@ class MachineFaultProperties {
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
   /**
-   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   * The simulation that each property runs. It uses the real state machine, unless {@link
+   * PropertiesDetectBugsTest} substitutes a buggy one.
    */
   CounterRun run = new CounterRun(Counters::new);
 
@@ -79,7 +80,8 @@ class MachineFaultProperties {
   @Provide
   Arbitrary<FaultSchedule> slowDisks() {
     return RaftArbitraries.schedules(faults.slowDisks(), faults.fullDisks())
-        .within(Duration.ofSeconds(6)); // so that the last fault ends before the run does
+        // Inject the faults early, so that the last one ends before the simulation does.
+        .within(Duration.ofSeconds(6));
   }
 
   @Provide

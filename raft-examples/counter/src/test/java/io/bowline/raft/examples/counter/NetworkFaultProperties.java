@@ -19,7 +19,8 @@ class NetworkFaultProperties {
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
   /**
-   * Uses the real state machine, unless {@link PropertiesDetectBugsTest} substitutes a buggy one.
+   * The simulation that each property runs. It uses the real state machine, unless {@link
+   * PropertiesDetectBugsTest} substitutes a buggy one.
    */
   CounterRun run = new CounterRun(Counters::new);
 

@@ -129,7 +129,8 @@ class PropertiesDetectBugsTest {
     return properties;
   }
 
-  // Only a bug in Raft itself could cause the following violations, so the results are synthetic.
+  // Builds the result of a simulation by hand. Some checks can fail only through a bug in Raft
+  // itself, so a buggy state machine cannot be used to test them.
 
   private static RunEnd<Command, List<Count>> syntheticResult(
       long startNanos, long endNanos, Ending ending, Counters counters) {

@@ -6,7 +6,10 @@ import java.util.TreeMap;
 
 /** A file system namespace that maps paths to blobs stored elsewhere (docs/cookbook/README.md). */
 class FileTree extends TextMachine<FileTree.State> {
-  /** Marks a directory. It cannot collide with a blob name, because those contain no spaces. */
+  /**
+   * The value stored in place of a blob name when a path is a directory. No blob can have this
+   * name, because blob names contain no spaces.
+   */
   static final String DIRECTORY = "a directory";
 
   static final class State {
@@ -43,7 +46,10 @@ class FileTree extends TextMachine<FileTree.State> {
     return parent.isEmpty() || DIRECTORY.equals(state.blobs.get(parent));
   }
 
-  /** Returns all descendants of a directory. The range ends at '0', the character after '/'. */
+  /**
+   * Returns all descendants of a directory. They are the keys from {@code path + "/"} up to {@code
+   * path + "0"}, because '0' is the character after '/'.
+   */
   SortedMap<String, String> descendants(String path) {
     return state.blobs.subMap(path + "/", path + "0");
   }
@@ -106,7 +112,8 @@ class FileTree extends TextMachine<FileTree.State> {
   public static void main(String[] args) throws Exception {
     try (LocalGroup files = new LocalGroup(FileTree::new)) {
       files.write("mkdir /draft");
-      files.write("link /draft/report blob-17"); // Store the blob before linking it.
+      // A real application would store the blob's content elsewhere before linking a path to it.
+      files.write("link /draft/report blob-17");
       files.write("link /draft/report blob-18");
       files.write("remove /draft");
       files.write("move /draft /draft/old");

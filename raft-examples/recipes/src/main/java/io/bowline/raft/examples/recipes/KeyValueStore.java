@@ -40,8 +40,8 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
   }
 
   /**
-   * Compares revisions, because a value may have changed and changed back. Revision 0 means that
-   * the key is absent.
+   * Sets the key only if it was last written at revision {@code expected}, where 0 means that the
+   * key must be absent. Comparing values instead would miss a value that changed and changed back.
    */
   String compareAndSet(String key, long expected, String text) {
     Value value = state.values.get(key);
@@ -82,9 +82,9 @@ class KeyValueStore extends TextMachine<KeyValueStore.State> {
   }
 
   /**
-   * Completes with the changes after a revision once there are any. A watch is a read that waits
-   * for the next log index, so apply needs no callbacks. The read repeats if that entry changed
-   * nothing.
+   * Returns a future that completes once there are changes after the given revision. It sends a
+   * read that waits until the next log entry is applied, and repeats the read if that entry changed
+   * nothing. The state machine therefore needs no callbacks to notify watchers.
    */
   static CompletableFuture<Outcome<String>> watch(
       RaftClient<String, String> client, long revision, Outcome.Committed<String> seen) {

@@ -57,7 +57,9 @@ final class LocalGroup implements AutoCloseable {
             .replies(Codec.utf8())
             .addresses(members.members().stream().map(Member::address).toList())
             .transport(transport)
-            .timeout(Duration.ofMinutes(1)) // The first call waits for bootstrap.
+            // The timeout is long because the first call has to wait until the new group has
+            // formed.
+            .timeout(Duration.ofMinutes(1))
             .open();
   }
 
@@ -81,7 +83,7 @@ final class LocalGroup implements AutoCloseable {
     return show(query, client.query(query));
   }
 
-  /** Waits for that call, and prints it with its reply. */
+  /** Waits for the call to complete, and prints the request with its reply. */
   Outcome.Committed<String> show(String request, CompletableFuture<Outcome<String>> call) {
     if (!(call.join() instanceof Outcome.Committed<String> done)) {
       throw new IllegalStateException("'" + request + "' ended with " + call.join());

@@ -9,15 +9,18 @@ class Locks extends TextMachine<Locks.State> {
   record Hold(String owner, long token, long untilMillis) {}
 
   static final class State {
-    /** One counter for all locks, so that released locks need no state. */
+    /**
+     * The most recently issued fencing token. All locks share this counter, so tokens keep
+     * increasing even though nothing is stored about a released lock.
+     */
     long lastToken;
 
     final TreeMap<String, Hold> holds = new TreeMap<>();
   }
 
   /**
-   * A resource protected by a lock. It checks tokens itself, because a holder can pause between
-   * checking its lock and writing.
+   * An external resource protected by a lock. It rejects outdated fencing tokens, because a client
+   * can check that it holds the lock, pause until the lock has expired, and then write.
    */
   static final class FencedResource {
     private long highest;
@@ -61,7 +64,8 @@ class Locks extends TextMachine<Locks.State> {
   }
 
   /**
-   * Releases by token, so that a delayed release cannot undo the same owner's later acquisition.
+   * Releases a lock if the fencing token matches. Matching by owner instead would let a delayed
+   * request release a lock that the same owner has since acquired again.
    */
   private String release(String lock, long token) {
     Hold hold = state.holds.get(lock);
@@ -73,8 +77,8 @@ class Locks extends TextMachine<Locks.State> {
   }
 
   /**
-   * Returns the latest holder, whose lock may have expired: queries have no access to replicated
-   * time.
+   * Returns the lock's latest holder, even if the lock has expired. A query cannot check for
+   * expiry, because only commands carry a timestamp that all replicas agree on.
    */
   @Override
   String answer(TextRequest query) throws TextRequest.InvalidRequestException {
@@ -91,7 +95,8 @@ class Locks extends TextMachine<Locks.State> {
 
   public static void main(String[] args) throws Exception {
     try (LocalGroup locks = new LocalGroup(Locks::new)) {
-      long ann = token(locks.write("acquire leader ann 0").reply()); // Expires at once.
+      // Ann acquires the lock for 0 ms, so it expires at once.
+      long ann = token(locks.write("acquire leader ann 0").reply());
       long bob = token(locks.write("acquire leader bob 60000").reply());
       locks.write("acquire leader ann 60000");
       locks.read("holder leader");

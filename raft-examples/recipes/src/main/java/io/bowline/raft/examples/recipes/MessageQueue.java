@@ -18,7 +18,10 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
   static final class Group {
     final TreeSet<String> consumers = new TreeSet<>();
 
-    /** The offset of the first uncommitted message in each partition. */
+    /**
+     * For each partition, the offset of the first message that this consumer group has not yet
+     * marked as processed.
+     */
     final long[] offsets = new long[PARTITIONS];
 
     boolean owns(String consumer, long partition) {
@@ -59,8 +62,9 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
   }
 
   /**
-   * Appends to the key's partition. String hash codes are the same in every JVM; enum and array
-   * hash codes would make replicas diverge.
+   * Appends a message to the partition chosen by the key's hash code. This is deterministic because
+   * a String's hash code is the same in every JVM. Hashing an enum or an array would make replicas
+   * diverge.
    */
   private String send(String key, String text) {
     int number = Math.floorMod(key.hashCode(), PARTITIONS);
@@ -72,7 +76,10 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
     return "sent " + number + " " + partition.end++;
   }
 
-  /** A new group begins with the oldest message that is kept. */
+  /**
+   * Adds a consumer to a consumer group. A new group starts reading at the oldest message still
+   * stored.
+   */
   private String join(String name, String consumer) {
     Group group = state.groups.computeIfAbsent(name, first -> new Group());
     for (int i = 0; i < PARTITIONS; i++) {
@@ -125,7 +132,7 @@ class MessageQueue extends TextMachine<MessageQueue.State> {
       queue.write("send a ordered");
       queue.write("send b paid");
       queue.read("poll billing ann");
-      queue.write("join billing bob"); // takes over the partitions 1 and 3
+      queue.write("join billing bob"); // Bob takes over partitions 1 and 3 from Ann.
       queue.write("commit billing ann 1 0");
       queue.write("commit billing bob 1 0");
       queue.read("poll audit eve");

@@ -57,7 +57,8 @@ class Scheduler extends TextMachine<Scheduler.State> {
   }
 
   /**
-   * Completes a job. Only the latest attempt may do so, because earlier workers have been replaced.
+   * Marks a job as done, but only for its latest attempt. A worker that reports an earlier attempt
+   * ran out of time, and the job has since been assigned again.
    */
   private String done(long id, long attempt) {
     Job job = state.open.get(id);
@@ -79,7 +80,8 @@ class Scheduler extends TextMachine<Scheduler.State> {
   public static void main(String[] args) throws Exception {
     try (LocalGroup jobs = new LocalGroup(Scheduler::new)) {
       jobs.write("submit resize-photos");
-      jobs.write("take 0"); // This assignment expires at once.
+      // The worker takes the job for 0 ms, so its assignment expires at once.
+      jobs.write("take 0");
       jobs.write("take 60000");
       jobs.write("take 60000");
       jobs.write("done 1 1");

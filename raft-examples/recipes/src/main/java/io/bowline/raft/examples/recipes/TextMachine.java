@@ -28,14 +28,20 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
     this.state = empty;
   }
 
-  /** Changes the state; {@code nowMillis} is the replicated time, the same on all replicas. */
+  /**
+   * Applies a command to the state and returns the reply. {@code nowMillis} is the command's
+   * timestamp from the log, which is the same on all replicas.
+   */
   abstract String execute(TextRequest command, long nowMillis)
       throws TextRequest.InvalidRequestException;
 
   /** Answers a query. Must not modify the state. */
   abstract String answer(TextRequest query) throws TextRequest.InvalidRequestException;
 
-  /** Replies to an invalid command with an error, because an exception would halt every replica. */
+  /**
+   * Applies each command in the batch. An invalid command gets an error reply, because throwing an
+   * exception here would halt every replica.
+   */
   @Override
   public final void apply(CommittedBatch<String, String> batch) {
     while (batch.next()) {
@@ -60,7 +66,10 @@ abstract class TextMachine<S> implements StateMachine<String, String>, Snapshott
     }
   }
 
-  /** Copies the state, which blocks apply. For a large state, use a persistent map instead. */
+  /**
+   * Takes a snapshot by copying the whole state; no command is applied meanwhile. For a large
+   * state, use a persistent (immutable) map, which needs no copy.
+   */
   @Override
   public StateSnapshot snapshot() {
     byte[] copy = json().getBytes(UTF_8);

@@ -17,14 +17,20 @@ import java.util.stream.LongStream;
 
 /** Helpers shared by the recipes' simulation tests. */
 final class RecipeSimulations {
-  /** Seeds per recipe; enough to detect each test's deliberate bug. */
+  /**
+   * Number of simulation runs per recipe. This many are enough to detect the deliberately broken
+   * state machine that each test also runs.
+   */
   static final int SEEDS = 4;
 
   static final int SECONDS = 6;
 
   private RecipeSimulations() {}
 
-  /** Describes a service whose replicas are compared after each command. */
+  /**
+   * Prepares a recipe's state machine for the simulator, which compares a hash of the replicas'
+   * states after each command.
+   */
   static <M extends TextMachine<?>> ServiceUnderTest<String, String, M> service(
       Supplier<M> machine) {
     return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())

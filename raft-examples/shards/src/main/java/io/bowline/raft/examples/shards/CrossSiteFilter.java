@@ -10,9 +10,10 @@ import java.util.regex.Pattern;
 /**
  * Rejects requests that a web page makes through a browser on this machine.
  *
- * <p>Listening on loopback does not stop them. Browsers add an Origin header to every write, and
- * this service has no pages, so every origin is foreign. A page can also resolve its own host name
- * to loopback (DNS rebinding), which the Host header reveals.
+ * <p>Listening only on loopback does not stop such requests. Browsers add an Origin header to every
+ * write, and this service serves no pages of its own, so any request with that header comes from
+ * another site. A site can also make its own host name resolve to loopback (DNS rebinding), so the
+ * Host header is checked too.
  */
 final class CrossSiteFilter extends Filter {
   private static final Pattern LOOPBACK_HOST =

@@ -6,9 +6,15 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The keys of one hash slot, and each caller's latest write for deduplication. */
+/**
+ * The data of one hash slot, a fixed part of the key space that moves between shards as a unit. It
+ * holds the keys and values, and each caller's latest write so that retries can be recognized.
+ */
 final class HashSlot {
-  /** Number of recent callers remembered. A retry from an evicted caller would be applied twice. */
+  /**
+   * How many callers' latest writes are remembered to recognize retries. If a caller retries after
+   * it has been evicted, its write is applied twice.
+   */
   static final int MAX_CALLERS = 1_024;
 
   private static final int PAGE_CHARS = 64 << 10;
@@ -23,7 +29,10 @@ final class HashSlot {
   /** The form of a slot stored in snapshots. */
   record Image(long epoch, State state, ShardRequest.Page content) {}
 
-  /** Epoch of the latest move seen by this shard. Steps with an older epoch are ignored. */
+  /**
+   * The number (epoch) of the latest move of this slot that this shard has seen. Delayed requests
+   * that belong to an earlier move are ignored.
+   */
   final long epoch;
 
   final State state;

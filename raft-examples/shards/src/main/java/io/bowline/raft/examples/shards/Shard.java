@@ -10,9 +10,13 @@ import java.util.Arrays;
 import java.util.stream.Stream;
 
 /**
- * The state machine of one shard, which holds a set of hash slots. At most one shard serves a slot
- * at a time: the source commits a freeze before the target commits ownership. Every step of a move
- * carries an epoch, so duplicate and late steps are harmless.
+ * The state machine of one shard. Keys are hashed into slots, and each shard holds some of the
+ * slots.
+ *
+ * <p>At most one shard serves a slot at a time: when a slot moves, the old shard commits a command
+ * that stops serving it (a freeze) before the new shard commits one that takes it over. Each of
+ * these commands carries the number of the move (its epoch), so duplicate and late commands are
+ * harmless.
  */
 final class Shard implements StateMachine<ShardRequest, ShardReply>, Snapshottable {
   private final HashSlot[] slots = new HashSlot[ShardRequest.SLOTS];

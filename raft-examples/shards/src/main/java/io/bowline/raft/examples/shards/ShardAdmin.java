@@ -34,7 +34,10 @@ final class ShardAdmin implements AutoCloseable {
     this.groups = groups;
   }
 
-  /** Records a host's address in the map. Each initial host calls this at every start. */
+  /**
+   * Records a host's address in the replicated shard map. Each of the cluster's initial hosts calls
+   * this whenever it starts.
+   */
   void announce(String id, String address) throws IOException, InterruptedException {
     shards.change(ShardMapStateMachine.Kind.HOST, id, List.of(address), 0, 0);
   }
@@ -51,7 +54,10 @@ final class ShardAdmin implements AutoCloseable {
     announce(id, address);
   }
 
-  /** Creates a shard without slots on the given hosts. */
+  /**
+   * Creates a shard with a replica on each of the given hosts. It serves no keys until hash slots
+   * are moved to it.
+   */
   void createShard(String id, List<String> on) throws IOException, InterruptedException {
     ShardMap map = shards.refreshMap();
     Member[] members =
@@ -63,8 +69,8 @@ final class ShardAdmin implements AutoCloseable {
   }
 
   /**
-   * Moves a replica. The new one catches up before it votes, and the old one is destroyed after it
-   * leaves the membership.
+   * Moves a shard's replica from one host to another. The new replica catches up before it becomes
+   * a voter, and the old one is destroyed after it has left the membership.
    */
   void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
     ShardMap map = shards.refreshMap();
@@ -86,7 +92,10 @@ final class ShardAdmin implements AutoCloseable {
     require(groups.destroy(GroupId.of(shard), bootstrapId, List.of(NodeId.of(from))).join());
   }
 
-  /** Destroys an empty shard. Removes it from the map first, so that no slot can move to it. */
+  /**
+   * Destroys a shard that holds no hash slots. The shard is removed from the shard map first, so
+   * that no slot can move to it in the meantime.
+   */
   void destroyShard(String id) throws IOException, InterruptedException {
     ShardMap map = shards.refreshMap();
     FoundingId bootstrapId = bootstrapId(map, id);
@@ -129,9 +138,11 @@ final class ShardAdmin implements AutoCloseable {
   }
 
   /**
-   * Sends a membership change to each host until the leader completes it. The request names a
-   * membership index, learned from a conflict reply, because only then does a change that an
-   * earlier call already made count as success.
+   * Sends a membership change to each host in turn until the leader completes it.
+   *
+   * <p>The request is conditional on the log index of the current membership, because only a
+   * conditional request succeeds when an earlier call has already made the change. The first
+   * attempt sends index 0, and learns the real index from the conflict reply.
    */
   private void changeMembership(String group, List<String> addresses, WishStep.Builder step)
       throws IOException, InterruptedException {

@@ -24,8 +24,9 @@ record ShardMap(
           Map.of(), Map.of(), Collections.nCopies(ShardRequest.SLOTS, new Assignment("", 0, "")));
 
   /**
-   * A slot's owner ({@code shard}, empty if unassigned) and move target ({@code next}, empty unless
-   * moving).
+   * Where one hash slot is stored. {@code shard} is its owner, or empty if it has none. {@code
+   * next} is the shard that it is moving to, or empty if it is not moving. {@code epoch} increases
+   * with each move.
    */
   record Assignment(String shard, long epoch, String next) {}
 

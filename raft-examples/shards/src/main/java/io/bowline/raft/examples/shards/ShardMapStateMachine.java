@@ -54,8 +54,9 @@ final class ShardMapStateMachine
   }
 
   /**
-   * Returns the map after a change. A slot has at most one move in progress, each with a new epoch.
-   * A shard that has slots cannot be removed.
+   * Returns the shard map that results from a change. A hash slot can have only one move in
+   * progress, and each move gets a new number (epoch). A shard that still holds slots cannot be
+   * removed.
    */
   private ShardMap next(Change change) {
     ShardMap.Assignment place = map.slots().get(change.slot());

@@ -39,7 +39,7 @@ final class ShardServer implements AutoCloseable {
   /**
    * Starts listening, without opening any group.
    *
-   * @param resume whether {@code data} must already hold a host directory
+   * @param resume whether to fail unless {@code data} holds the data of an earlier start
    */
   ShardServer(String id, String address, Path data, boolean resume) throws RaftException {
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
@@ -74,8 +74,9 @@ final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Resumes the stored groups. On the first start, an initial host bootstraps the map group and any
-   * other host joins it.
+   * Reopens the Raft groups stored on this host. On the first start there are none: one of the
+   * initial hosts then bootstraps the group that replicates the shard map, and any other host joins
+   * that group.
    *
    * @param initialHosts addresses of the initial hosts, by ID
    * @return the API for creating and destroying groups
@@ -98,7 +99,8 @@ final class ShardServer implements AutoCloseable {
     }
     GroupsOutcome<GroupId> resumed = directory.resumeAll(progress).join();
     if (!resumed.isDone()) {
-      throw new IOException("groups cannot be opened: " + resumed.problems());
+      throw new IOException(
+          "some Raft groups stored on this host cannot be opened: " + resumed.problems());
     }
     return Objects.requireNonNull(host.groups().get(ShardMapStateMachine.GROUP)).admin().groups();
   }

@@ -41,8 +41,8 @@ public final class Shards implements AutoCloseable {
   }
 
   /**
-   * Writes keys with deduplicated retries. Not thread-safe. Reuse writers, because each slot
-   * remembers only the latest 1,024.
+   * Writes keys so that a retried write is applied only once. Reuse instances, because each hash
+   * slot recognizes retries only from its 1,024 most recent writers. Not thread-safe.
    */
   public final class Writer {
     private final String name = UUID.randomUUID().toString();
@@ -83,8 +83,9 @@ public final class Shards implements AutoCloseable {
   }
 
   /**
-   * Retries until the slot's owner replies. Retries are safe because the slot deduplicates writes
-   * by caller and sequence number.
+   * Sends the request to the shard that owns the key's hash slot, retrying until that shard
+   * replies. Retries are safe because shards recognize a repeated write by its caller and sequence
+   * number.
    */
   String call(ShardRequest request) throws IOException, InterruptedException {
     if (request.key().isEmpty()) {
@@ -101,15 +102,18 @@ public final class Shards implements AutoCloseable {
       }
     }
     throw new IOException(
-        "slot "
+        "hash slot "
             + request.slot()
             + " was not served for "
             + TIMEOUT
-            + ": it is at "
+            + " by any shard: its entry in the shard map is "
             + map.slots().get(request.slot()));
   }
 
-  /** Sends a step of a slot move directly to the given shard. */
+  /**
+   * Sends one of the requests that move a hash slot between shards. It goes directly to the given
+   * shard, instead of being routed by key.
+   */
   ShardReply step(String shard, ShardRequest request) throws IOException, InterruptedException {
     return callWithRetries(shard, request).reply();
   }

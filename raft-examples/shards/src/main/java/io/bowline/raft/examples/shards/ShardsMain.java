@@ -42,12 +42,14 @@ public final class ShardsMain implements Callable<Integer> {
 
   @Option(
       names = "--resume",
-      description = "Fail if --data holds no host directory. Use on every start after the first.")
+      description =
+          "Fail unless --data holds the data of an earlier start. Use on every start "
+              + "after the first.")
   boolean resume;
 
   private ShardsMain() {}
 
-  /** See {@code --help}. */
+  /** Starts the host. Run with {@code --help} for the arguments. */
   public static void main(String[] args) {
     System.exit(new CommandLine(new ShardsMain()).execute(args));
   }

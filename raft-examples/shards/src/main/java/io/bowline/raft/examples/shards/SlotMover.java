@@ -6,13 +6,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves slots between shards. It is stateless: the next move of a slot first finishes any
- * interrupted one.
+ * Moves hash slots between shards. It keeps no state of its own: a move in progress is recorded in
+ * the shard map, and if it is interrupted, the next move of that slot finishes it first.
  */
 record SlotMover(Shards shards) {
   /**
-   * Moves a slot and returns once the target serves it. Requests for the slot wait while it is
-   * frozen.
+   * Moves a hash slot to the shard {@code to}, and returns once that shard serves it. Requests for
+   * the slot's keys wait while its data is being copied.
    */
   void move(int slot, String to) throws IOException, InterruptedException {
     while (true) {
@@ -42,8 +42,9 @@ record SlotMover(Shards shards) {
   }
 
   /**
-   * Copies a frozen slot page by page. If it is no longer frozen, another mover has already
-   * finished the copy.
+   * Copies a hash slot page by page from its old shard, which has frozen (stopped serving) it, to
+   * its new shard. Stops if the slot is no longer frozen there, because a concurrent caller has
+   * then already finished the copy.
    */
   private void copy(int slot, ShardMap.Assignment move) throws IOException, InterruptedException {
     for (String after = ""; ; ) {
@@ -82,7 +83,10 @@ record SlotMover(Shards shards) {
       String leastLoaded =
           map.shards().keySet().stream()
               .min(bySlots)
-              .orElseThrow(() -> new IllegalArgumentException("there is no shard: make one first"));
+              .orElseThrow(
+                  () ->
+                      new IllegalArgumentException(
+                          "cannot rebalance, because there is no shard: create one first"));
       String mostLoaded =
           owners.contains("") ? "" : Collections.max(map.shards().keySet(), bySlots);
       if (!mostLoaded.isEmpty()

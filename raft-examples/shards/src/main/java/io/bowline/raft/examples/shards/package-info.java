@@ -1,4 +1,7 @@
-/** A key-value service over many groups (docs/cookbook/sharding.md). */
+/**
+ * An example key-value service whose keys are sharded over many Raft groups
+ * (docs/cookbook/sharding.md).
+ */
 @NullMarked
 package io.bowline.raft.examples.shards;
 

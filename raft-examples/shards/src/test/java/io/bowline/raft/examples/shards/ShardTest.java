@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests slot moves, including duplicate and late steps. */
+/**
+ * Tests moving a hash slot between shards, including when the commands of a move arrive twice or
+ * late.
+ */
 class ShardTest {
   private static final String KEY = "k";
   private static final int SLOT = ShardRequest.slotOf(KEY);

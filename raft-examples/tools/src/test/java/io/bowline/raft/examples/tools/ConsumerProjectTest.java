@@ -32,7 +32,10 @@ class ConsumerProjectTest {
     return text;
   }
 
-  /** Runs in a clone, because the current build is using the checkout's files. */
+  /**
+   * Builds in a clone of the repository, because the Maven build that runs this test is still using
+   * the original's files.
+   */
   @Test
   void buildsWithDefaultOldestAndNewestDependencies() throws Exception {
     Path clone = work.resolve("clone");

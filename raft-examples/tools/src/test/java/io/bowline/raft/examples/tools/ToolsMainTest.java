@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Splitting of the command line into arguments. */
+/** Tests how the launcher splits its command line into arguments. */
 class ToolsMainTest {
   @Test
   void keepsArgumentsFromShellIntact() {

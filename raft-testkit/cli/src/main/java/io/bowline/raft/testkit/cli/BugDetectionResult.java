@@ -9,15 +9,16 @@ import java.util.Locale;
 import java.util.zip.CRC32;
 
 /**
- * The detection result for one bug, stored as a line of the results file.
+ * How quickly the simulator detected one deliberately injected bug, stored as a line of the results
+ * file. The search is repeated on several blocks (ranges) of seeds.
  *
  * @param id the bug's ID
  * @param edit checksum of the bug's patch, used to detect outdated results
  * @param check the first check that failed, or empty if the bug was not detected
  * @param seeds number of seeds run in each block
  * @param seconds CPU time used in each block
- * @param slow whether the hunt stopped early, as it does after a first block of over a minute, or
- *     only one block was requested
+ * @param slow whether the search stopped early, as it does when the first block takes over a
+ *     minute, or only one block was requested
  * @param message the first failure's message
  */
 record BugDetectionResult(
@@ -64,7 +65,8 @@ record BugDetectionResult(
   static BugDetectionResult parse(String line) {
     String[] parts = line.split("\t", -1);
     if (parts.length != 7) {
-      throw new IllegalArgumentException("'" + line + "' is not a valid hunt result");
+      throw new IllegalArgumentException(
+          "the line '" + line + "' is not a valid result of the hunt command");
     }
     return new BugDetectionResult(
         parts[0],

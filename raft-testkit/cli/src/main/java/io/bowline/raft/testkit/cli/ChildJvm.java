@@ -53,7 +53,8 @@ final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Returns a {@code javaCommand} command that prepends {@code classes} to this JVM's class path.
+   * Returns the start of a {@code java} command line whose class path is {@code classes} followed
+   * by this JVM's class path.
    */
   static List<String> javaCommand(List<Path> classes) {
     StringBuilder path = new StringBuilder();

@@ -73,8 +73,8 @@ final class EquivalentMutants {
   }
 
   /**
-   * Returns the entries that no longer match a mutant. Considers only files that occur in {@code
-   * all}.
+   * Returns the entries of the equivalent-mutants file that match none of the mutants in {@code
+   * all}. Entries for source files that do not occur in {@code all} are ignored.
    */
   List<String> staleEntries(List<Mutant> all) {
     Set<String> files = new HashSet<>();
@@ -87,7 +87,10 @@ final class EquivalentMutants {
     return List.copyOf(left);
   }
 
-  /** Formats the mutant as a file entry without the reason. */
+  /**
+   * Formats the mutant as an entry of the equivalent-mutants file, without the {@code because}
+   * line.
+   */
   static String text(Mutant mutant) {
     return text(mutant.file(), mutant.place(), mutant.before(), mutant.after());
   }

@@ -17,8 +17,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports a simulation failure with its replay command and, on request, a shrunk plan, a regression
- * test and an HTML timeline.
+ * Reports a failed simulation run and the command that replays it. On request, it also reduces the
+ * run to a minimal failing one, and produces a regression test and an HTML timeline.
  */
 final class FailureReporter {
   private final @Nullable Path html;
@@ -31,7 +31,10 @@ final class FailureReporter {
     this.output = output;
   }
 
-  /** Replays a plan and returns the exit code. */
+  /**
+   * Runs the simulation that the plan describes, prints the result and returns the command's exit
+   * code.
+   */
   int replay(RunPlan plan) throws IOException {
     RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
     SimulationFailure failure = report.failure();
@@ -58,7 +61,10 @@ final class FailureReporter {
     return 1;
   }
 
-  /** Prints a failure, then shrinks and draws it if the options ask for that. */
+  /**
+   * Prints a failed run. If the command-line options ask for it, also minimizes the run and writes
+   * its HTML timeline.
+   */
   void reportFailure(CampaignFailure failure) throws IOException {
     System.out.println(failure.message().stripTrailing());
     if (failure.plan().schedule() == null) {
@@ -109,7 +115,8 @@ final class FailureReporter {
       RunReport drawn = new SimulatedRun(plan, picture).run();
       if (drawn.hash() != report.hash()) {
         throw new IllegalStateException(
-            "the run recorded for the timeline has a different hash than the replay");
+            "the simulation is not deterministic: repeating the run to record its "
+                + "timeline produced a different trace hash");
       }
       picture.write(file, String.format(Locale.ROOT, "Bowline, seed 0x%X", plan.seed()));
       System.out.println("timeline " + file);

@@ -29,9 +29,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Measures how quickly the simulator detects each seeded bug.",
-      "Applies each bug to a copy of raft-core and runs the default campaign until "
-          + "a check fails. Results are saved, so an interrupted hunt resumes.",
+      "Measures how quickly the simulator detects each deliberately injected " + "(seeded) bug.",
+      "Applies each bug to a copy of raft-core and runs random simulations until "
+          + "a check fails. Results are saved, so an interrupted command can resume.",
       "Exit code: 0 all bugs detected, 1 some missed, 2 wrong usage."
     })
 final class HuntCommand implements Callable<Integer> {
@@ -63,13 +63,15 @@ final class HuntCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       defaultValue = "600",
-      description = "CPU seconds per bug and seed block.")
+      description = "CPU seconds to search for each bug in each range of seeds (see --blocks).")
   long limitSeconds;
 
   @Option(
       names = "--blocks",
       defaultValue = "5",
-      description = "Number of seed blocks; their median is reported.")
+      description =
+          "Number of separate seed ranges in which to search for each bug. The median "
+              + "result is reported.")
   int blocks;
 
   @Option(
@@ -81,7 +83,7 @@ final class HuntCommand implements Callable<Integer> {
   @Option(
       names = "--html",
       paramLabel = "FILE",
-      description = "Shrink one bug's failure and write its HTML timeline.")
+      description = "Minimize the run that detects the selected bug, and write its HTML timeline.")
   @Nullable Path html;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

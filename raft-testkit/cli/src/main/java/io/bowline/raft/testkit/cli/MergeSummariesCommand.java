@@ -18,12 +18,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Merges the results of a campaign that ran in parts on several machines. */
+/**
+ * The {@code simulate merge} command. When a range of simulation seeds was split into parts that
+ * ran on several machines, it combines their results into one report.
+ */
 @Command(
     name = "merge",
     mixinStandardHelpOptions = true,
     description = {
-      "Merges the summaries of all parts of a campaign.",
+      "Merges the summaries of a campaign (a batch of simulations) that was split "
+          + "with --parts.",
       "Exit code: 0 passed; 1 a check failed, a part is missing or a required "
           + "coverage point was not reached; 2 a file is not a summary of this campaign."
     })
@@ -84,8 +88,8 @@ final class MergeSummariesCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the report, including the hash, that a single process would have produced. The wall
-   * time is the slowest part's.
+   * Combines the parts into the report that one process would have produced by running all seeds,
+   * with the same hash over all runs. The elapsed time is that of the slowest part.
    */
   private static CampaignReport sum(List<SeedRangeSummary> parts) {
     return new CampaignReport(

@@ -43,8 +43,9 @@ record Mutant(
   }
 
   /**
-   * Applies the edit behind a {@link MutantSwitch} condition, so it takes effect only while {@code
-   * number} is enabled.
+   * Returns the source text with both the original and the mutated code in it. A {@link
+   * MutantSwitch} condition selects the mutated code at run time while mutant {@code number} is
+   * enabled.
    */
   String applySwitchable(String text, int number) {
     String old = text.substring(start, end);

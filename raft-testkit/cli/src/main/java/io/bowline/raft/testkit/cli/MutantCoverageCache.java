@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A file cache of each unit test's duration and the mutants that it reaches. An entry is valid for
- * one mutant sample, until its test class changes. Thread-safe.
+ * Caches, in a file, how long each unit test takes and which mutants' code it executes. The cache
+ * is valid only for the same random sample of mutants, and an entry only until its test class
+ * changes. Thread-safe.
  */
 final class MutantCoverageCache {
   /** A test method that passes on unmodified code, with the keys of the mutants that it reaches. */
@@ -28,8 +29,9 @@ final class MutantCoverageCache {
   private record ClassEntry(long checksum, List<Test> tests) {}
 
   /**
-   * The file's contents. Coverage is known only for {@code watched}, the mutants of {@code sample}
-   * that could be compiled together.
+   * The contents of the cache file. {@code sample} lists all mutants selected for testing. {@code
+   * watched} lists those that could be compiled into one shared build; only for them is it known
+   * which tests execute their code.
    */
   private record Contents(
       Set<String> sample, Set<String> watched, Map<String, ClassEntry> classes) {}
@@ -56,7 +58,10 @@ final class MutantCoverageCache {
     return new MutantCoverageCache(file, contents);
   }
 
-  /** Evicts deleted and changed classes, and returns the classes that still need measuring. */
+  /**
+   * Drops the entries of test classes that were deleted or changed. Returns the test classes that
+   * have no entry, whose duration and coverage must be measured.
+   */
   synchronized List<String> unmeasuredClasses(Map<String, Long> checksums) {
     contents
         .classes()
@@ -74,7 +79,10 @@ final class MutantCoverageCache {
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Returns the tests that reach the mutant, or all tests if its coverage is unknown. */
+  /**
+   * Returns the tests that execute the mutated code, or all tests if that was not measured for this
+   * mutant.
+   */
   synchronized List<Test> reaching(Mutant mutant) {
     String key = mutant.key();
     return contents.classes().values().stream()

@@ -16,9 +16,9 @@ record MutantResult(String key, Verdict verdict, String killedBy, double seconds
   enum Verdict {
     /** The mutant does not compile. */
     NONE,
-    /** A simulator check failed. */
+    /** The mutant was detected, because a check failed during a simulation. */
     SEEN,
-    /** A unit test failed. */
+    /** The mutant was detected, because a unit test failed. */
     TESTED,
     LIVED
   }

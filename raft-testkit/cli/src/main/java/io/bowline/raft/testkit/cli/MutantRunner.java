@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests one mutant at a time with the simulator and the unit tests. The simulator detects most
- * mutants in its first few runs or never, so the unit tests run between those runs and the rest of
- * the campaign. Not thread-safe.
+ * Tests whether a mutant is detected, in three steps: a few simulation runs, then the unit tests,
+ * then the remaining simulation runs. The remaining runs come last because the simulator detects
+ * most mutants either in its first few runs or never. Not thread-safe.
  */
 final class MutantRunner implements AutoCloseable {
   private static final int FIRST_RUNS = 12;
@@ -26,7 +26,10 @@ final class MutantRunner implements AutoCloseable {
   private final @Nullable UnitTestRunner tests;
   private final MutantCompiler compiler = new MutantCompiler(ChildJvm.classPath());
 
-  /** The reused JVM with the switchable mutants. Null before first use and after a hang. */
+  /**
+   * A child JVM that contains many mutants and enables one at a time, so it can be reused. Null
+   * before first use and after it hangs.
+   */
   private @Nullable ChildJvm warmJvm;
 
   MutantRunner(

@@ -18,8 +18,9 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A random sample of mutants and their results. A mutant's sort order depends only on the seed and
- * its text, so a code change leaves the rest of the sample and its results valid. Thread-safe.
+ * A random sample of mutants and their results. The sample is the start of a pseudo-random ordering
+ * of all mutants. A mutant's sort key depends only on the seed and the text of its edit, so after a
+ * code change the unaffected mutants keep their order and their saved results. Thread-safe.
  */
 final class MutantSample {
   private final List<Mutant> queue;
@@ -123,8 +124,8 @@ final class MutantSample {
   }
 
   /**
-   * Discards the results of surviving mutants so that they are retested. Also rewrites the file, so
-   * an interrupted retest can resume.
+   * Discards the results of the mutants that no test detected, so that they are tested again. Also
+   * removes them from the results file, so that an interrupted retest can resume.
    */
   synchronized void resetSurvivors() throws IOException {
     known.values().removeIf(result -> result.verdict() == Verdict.LIVED);

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
 /**
- * The child JVM that contains the switchable mutants. Enables the mutant that the parent requests
- * and runs simulations on it.
+ * Main class of a child JVM whose classes contain many mutants, all disabled at first. It enables
+ * the mutant that the parent process requests and runs simulations on it.
  */
 final class MutantSimulationProcess {
   private MutantSimulationProcess() {}
@@ -17,7 +17,7 @@ final class MutantSimulationProcess {
   public static void main(String[] args) throws InterruptedException {
     BlockingQueue<String> lines = ChildJvm.listenToParent();
     double limitSeconds = Double.parseDouble(args[0]);
-    while (true) { // the JVM halts when the parent exits
+    while (true) { // The loop needs no exit, because this JVM halts when its parent process exits.
       String[] fields = lines.take().split(" ", -1);
       MutantSwitch.enable(Integer.parseInt(fields[0]));
       SeededBugSimulationProcess.hunt(

@@ -29,7 +29,7 @@ final class MutantUnitTestProcess {
   public static void main(String[] args) throws InterruptedException {
     BlockingQueue<String> lines = ChildJvm.listenToParent();
     Launcher launcher = LauncherFactory.create();
-    while (true) { // the JVM halts when the parent exits
+    while (true) { // The loop needs no exit, because this JVM halts when its parent process exits.
       String[] fields = lines.take().split(" ", 2);
       long millis = Long.parseLong(fields[0]);
       String verdict = run(launcher, fields[1], millis);
@@ -60,7 +60,8 @@ final class MutantUnitTestProcess {
     return LauncherDiscoveryRequestBuilder.request()
         .selectors(selector)
         .filters(TagFilter.excludeTags("long"))
-        // Do not replay one mutant's failing samples against the next mutant.
+        // Disable jqwik's database of failures, so that inputs that failed with one mutant are not
+        // replayed against the next.
         .configurationParameter("jqwik.database", "")
         .configurationParameter("jqwik.shrinking.default", "OFF")
         .configurationParameter("junit.jupiter.execution.parallel.enabled", "false")

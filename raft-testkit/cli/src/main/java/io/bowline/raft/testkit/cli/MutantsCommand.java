@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
     showDefaultValues = true,
     description = {
       "Runs mutation tests on raft-core.",
-      "Tests a random sample of mutants with the default campaign and the unit "
+      "Tests a random sample of mutants with simulations and the unit "
           + "tests. Results are saved, so an interrupted run resumes.",
       "Exit code: 0 all mutants killed or declared equivalent, 1 otherwise, 2 wrong" + " usage."
     })
@@ -67,7 +67,9 @@ final class MutantsCommand implements Callable<Integer> {
   @Option(
       names = "--test-limit",
       defaultValue = "30",
-      description = "Seconds of unit tests per mutant, measured on unmodified code.")
+      description =
+          "Time budget in seconds for each mutant's unit tests, based on their "
+              + "durations on unmodified code.")
   long testLimitSeconds;
 
   @Option(

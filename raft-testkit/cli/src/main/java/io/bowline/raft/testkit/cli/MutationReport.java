@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The mutation test report: counts per package, followed by unexplained survivors and wrong or
- * stale equivalence entries.
+ * The report of a mutation test. It gives counts per package, then lists the undetected mutants
+ * that are not declared equivalent to the original code, and any such declarations that are wrong
+ * or outdated.
  */
 final class MutationReport {
   private final Map<String, Counts> packages = new TreeMap<>();

@@ -225,7 +225,8 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
           }
         }
         default -> {
-          // Equality is covered by negating the enclosing condition.
+          // == and != need no mutation here, because another mutation negates the whole enclosing
+          // condition.
         }
       }
     }
@@ -247,7 +248,8 @@ final class Mutator extends TreeScanner<@Nullable Void, @Nullable Void> {
       case "Math.min" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("min", "max"));
       case "Math.max" -> add(Operator.MIN_MAX, tree, textOf(tree).replaceFirst("max", "min"));
       default -> {
-        // Other calls are mutated by removing their statement.
+        // Other method calls need no mutation here, because another mutation removes the whole
+        // statement.
       }
     }
     return super.visitMethodInvocation(tree, null);

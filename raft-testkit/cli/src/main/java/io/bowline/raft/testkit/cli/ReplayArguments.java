@@ -16,7 +16,10 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ReplayArguments {
   private ReplayArguments() {}
 
-  /** Reads the argument as a plan file if that file exists, and as a seed otherwise. */
+  /**
+   * Returns the simulation run that a {@code --replay} argument names. The argument is the path of
+   * a saved run plan if such a file exists, and a seed otherwise.
+   */
   static RunPlan plan(String argument, int nodes, Set<FaultArea> areas, CommandSpec spec)
       throws IOException {
     Path file = Path.of(argument);

@@ -16,10 +16,11 @@ final class SeedCoverage {
   private SeedCoverage() {}
 
   /**
-   * Runs the campaign with all mutants disabled, for the time limit of one mutant.
+   * Runs simulations with all mutants disabled, and records which mutants' code each seed executes.
+   * It runs for as long as one mutant may be tested.
    *
-   * @throws IllegalStateException if the campaign fails, because every mutant would then count as
-   *     killed
+   * @throws IllegalStateException if a simulation fails, because every mutant would then wrongly
+   *     count as detected
    */
   static SeedCoverage measure(SeededBugRunner hunt, SwitchableMutants switchable)
       throws IOException, InterruptedException {
@@ -31,7 +32,9 @@ final class SeedCoverage {
             || fields.isEmpty()
             || fields.get(0).equals(SeededBugSimulationProcess.FOUND)) {
           throw new IllegalStateException(
-              "the campaign fails without any mutant; see simulate --replay " + seed);
+              "cannot test mutants, because a simulation fails even on unmodified "
+                  + "code; see simulate --replay "
+                  + seed);
         }
         if (fields.get(0).equals(SeededBugSimulationProcess.NOTHING)) {
           return reach;
@@ -43,7 +46,9 @@ final class SeedCoverage {
     }
   }
 
-  /** Returns the seeds that reach the mutant, in campaign order. */
+  /**
+   * Returns the seeds whose simulations execute the mutated code, in the order in which they ran.
+   */
   List<Long> seedsReaching(Mutant mutant) {
     return seeds.getOrDefault(mutant.key(), List.of());
   }

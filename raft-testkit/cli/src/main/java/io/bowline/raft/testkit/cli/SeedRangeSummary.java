@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The totals of one part of a campaign, stored as JSON.
+ * The results of one part of a campaign (a range of simulation seeds) that was split across
+ * processes, stored as JSON.
  *
  * @param first first seed of the entire campaign
  * @param last last seed of the entire campaign
@@ -42,7 +43,10 @@ record SeedRangeSummary(
   private static final Gson GSON =
       new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
 
-  /** Returns the first seed of a part. Part sizes differ by at most one. */
+  /**
+   * Splits the seeds from {@code first} to {@code last} into ranges whose sizes differ by at most
+   * one, and returns the first seed of range number {@code part}.
+   */
   static long firstSeedOf(long first, long last, int part, int parts) {
     long seeds = last - first + 1;
     return first + seeds / parts * part + Math.min(part, seeds % parts);
@@ -77,7 +81,10 @@ record SeedRangeSummary(
         failure);
   }
 
-  /** Returns whether {@code other} belongs to the same campaign. */
+  /**
+   * Returns whether {@code other} is a part of the same batch of simulations, so that the two can
+   * be merged.
+   */
   boolean isSameCampaign(SeedRangeSummary other) {
     return first == other.first
         && last == other.last
@@ -104,7 +111,7 @@ record SeedRangeSummary(
         return read;
       }
     } catch (JsonParseException e) {
-      // Reported below like any other invalid content.
+      // A file that cannot be parsed gets the same error below as any other invalid summary.
     }
     throw new IOException(file + " is not a summary written by `simulate --summary`");
   }

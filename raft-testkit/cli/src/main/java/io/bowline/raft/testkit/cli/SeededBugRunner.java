@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how quickly the simulator detects a bug. Compiles the bug into a copy of its module,
- * then runs default campaigns on that copy in a child JVM until a check fails.
+ * Measures how quickly the simulator detects a deliberately injected bug. Compiles the bug into a
+ * copy of its module, then runs random simulations on that copy in a child JVM until a check fails.
  */
 final class SeededBugRunner {
   private static final double SLOW_BLOCK_SECONDS = 60;
@@ -25,8 +25,9 @@ final class SeededBugRunner {
   static final String HANGS = "HANGS";
 
   /**
-   * Matches a member declaration or a constant. Other classes may depend on these, so a bug that
-   * edits one recompiles the whole module. Any other bug recompiles only its own files.
+   * Matches source text that declares a member or a constant. If a bug's patch edits such text, the
+   * whole module is recompiled, because other classes may depend on the declaration. Otherwise only
+   * the patched files are recompiled.
    */
   private static final Pattern DECLARATION = Pattern.compile("(?m)^  \\w|static final");
 
@@ -55,7 +56,10 @@ final class SeededBugRunner {
     }
   }
 
-  /** Runs the campaigns on already compiled classes and returns the result. */
+  /**
+   * Runs simulations on compiled classes that contain a bug, and returns whether and how quickly it
+   * was detected.
+   */
   BugDetectionResult hunt(String id, String edit, Path classes)
       throws IOException, InterruptedException {
     try (ChildJvm child = start(classes)) {
@@ -63,7 +67,9 @@ final class SeededBugRunner {
     }
   }
 
-  /** Starts a child JVM that runs the campaigns on {@code classes}. */
+  /**
+   * Starts a child JVM that runs simulations with {@code classes} in place of the original classes.
+   */
   ChildJvm start(Path classes) throws IOException {
     List<String> main = new ArrayList<>();
     main.add(SeededBugSimulationProcess.class.getName());
@@ -136,7 +142,7 @@ final class SeededBugRunner {
       List<String> fields = child.receive();
       if (fields == null || fields.isEmpty()) {
         check = check.isEmpty() ? HANGS : check;
-        message = fields == null ? "a run hung" : "the child JVM exited";
+        message = fields == null ? "a simulation run hung" : "the child JVM exited";
         seeds.add(runs + 1);
         seconds.add(cpuSeconds);
         break;

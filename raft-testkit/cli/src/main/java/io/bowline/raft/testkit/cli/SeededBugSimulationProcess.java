@@ -8,9 +8,9 @@ import java.util.PrimitiveIterator;
 import java.util.stream.LongStream;
 
 /**
- * The child JVM that contains a seeded bug. Runs the default campaign on each seed block until the
- * first failure, and reports to the parent. Limits are in CPU time, so machine load does not affect
- * the result.
+ * Main class of a child JVM whose classes contain a deliberately injected bug. For each range of
+ * seeds, it runs simulations until one fails, and reports to the parent process. Time limits are in
+ * CPU time, so machine load does not affect the result.
  */
 final class SeededBugSimulationProcess {
   static final String ALIVE = "alive";
@@ -33,8 +33,8 @@ final class SeededBugSimulationProcess {
   }
 
   /**
-   * Runs seeds until a check fails or the time limit passes. Reports the mutants that each run
-   * reaches.
+   * Runs one simulation per seed until a check fails or the time limit passes. For mutation
+   * testing, it also tells the parent process which mutants' code each run executed.
    */
   static void hunt(LongStream seeds, double limitSeconds) {
     double began = cpuSeconds();

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
     subcommands = MergeSummariesCommand.class,
     description = {
       "Runs the production code in a deterministic simulator with fault injection.",
-      "Each seed defines one run, and every event is checked.",
+      "Each seed defines one run, and invariants are checked after every simulated " + "event.",
       "Exit code: 0 passed, 1 a check failed or a required coverage point was not "
           + "reached, 2 wrong usage."
     })
@@ -91,7 +91,7 @@ final class SimulateCommand implements Callable<Integer> {
       names = "--output",
       paramLabel = "DIR",
       defaultValue = "target/simulate",
-      description = "Directory for shrunk plans.")
+      description = "Directory for the minimized runs that --shrink saves.")
   Path output = Path.of("target", "simulate");
 
   @Option(
@@ -111,7 +111,9 @@ final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--summary",
       paramLabel = "DIR",
-      description = "Directory for the summary that simulate merge reads.")
+      description =
+          "Directory in which to write a summary of the results, for the 'simulate "
+              + "merge' command.")
   @Nullable Path summary;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();

@@ -18,15 +18,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures the throughput of the default campaign and of the bare event queue, and lists the
- * hottest methods.
+ * The {@code speed} command. It measures how many events per second the simulator processes, both
+ * in full simulations and with its event queue alone, and lists the methods that use the most CPU
+ * time.
  */
 @Command(
     name = "speed",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Measures the simulator's speed on one worker.",
+      "Measures the simulator's speed on one worker thread.",
       "Run it on an idle machine. An extra round is profiled after the measured "
           + "rounds. Exit code: 0, or 1 if a check failed."
     })

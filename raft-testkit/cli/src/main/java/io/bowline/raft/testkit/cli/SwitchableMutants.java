@@ -14,8 +14,8 @@ import java.util.TreeSet;
 
 /**
  * Many mutants compiled into one set of classes, each disabled until {@link MutantSwitch} enables
- * it. One warm JVM can then test them all, which avoids the JIT compilation that dominates a short
- * campaign. Read-only once compiled, and shared between threads.
+ * it. One JVM can then test them all. A new JVM for each mutant would spend most of its short run
+ * on JIT compilation. Read-only once compiled, and shared between threads.
  */
 final class SwitchableMutants {
   private final Path classes;
@@ -88,12 +88,18 @@ final class SwitchableMutants {
     return classes;
   }
 
-  /** Returns the mutant's switch number, or 0 if it must be compiled separately. */
+  /**
+   * Returns the number that enables the mutant in {@code MutantSwitch}, or 0 if these classes do
+   * not contain the mutant and it must be compiled separately.
+   */
   int number(Mutant mutant) {
     return numbers.getOrDefault(mutant.key(), 0);
   }
 
-  /** Returns the keys of all requested mutants, including skipped ones. */
+  /**
+   * Returns the keys of all mutants passed to {@code compile}, including those left out because
+   * they overlap another or do not compile.
+   */
   Set<String> requestedKeys() {
     return requestedKeys;
   }
@@ -103,7 +109,10 @@ final class SwitchableMutants {
     return new TreeSet<>(numbers.keySet());
   }
 
-  /** Returns the keys for a comma-separated list of switch numbers. */
+  /**
+   * Converts a comma-separated list of mutant numbers, as {@code MutantSwitch} uses them, to the
+   * keys of those mutants.
+   */
   Set<String> keys(String numberList) {
     Set<String> some = Set.of(numberList.split(",", -1));
     Set<String> keys = keys();

@@ -11,7 +11,8 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AutoComplete.GenerateCompletion.class,
-    description = "Runs simulations, seeded-bug hunts and mutation tests.")
+    description =
+        "Runs simulations, and tests how well they detect injected bugs and mutated code.")
 final class TestkitMain {
   @Mixin TestkitCommands commands = new TestkitCommands();
 

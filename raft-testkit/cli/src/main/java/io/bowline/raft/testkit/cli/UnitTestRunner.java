@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnitTestRunner {
   /**
-   * A test's timeout is its baseline duration times this factor, plus an allowance for JVM startup.
+   * A test's timeout is its duration on unmodified code times this factor, plus an allowance for
+   * JVM startup.
    */
   private static final int TIMEOUT_FACTOR = 10;
 
@@ -58,7 +59,10 @@ final class UnitTestRunner {
         : "--tests=" + classes + ": there is no such folder; compile the tests, or use none";
   }
 
-  /** Returns at most {@code parts} tasks that measure the test classes missing from the cache. */
+  /**
+   * Returns at most {@code parts} tasks that run test classes on unmodified code, to measure their
+   * duration and which mutants they reach. Classes with cached measurements are skipped.
+   */
   List<Callable<Void>> baselineTasks(SwitchableMutants switchable, int parts) throws IOException {
     Map<String, Long> checksums = checksums();
     List<String> unknown = coverage.unmeasuredClasses(checksums);
@@ -131,7 +135,9 @@ final class UnitTestRunner {
       throws IOException, InterruptedException {
     List<String> main =
         List.of(
-            "-XX:TieredStopAtLevel=1", // the JVM is too short-lived to benefit from C2
+            // Disable the optimizing JIT compiler (C2), because the child JVM exits too soon to
+            // benefit from it.
+            "-XX:TieredStopAtLevel=1",
             "-D" + MutantSwitch.PROPERTY + "=" + number,
             MutantUnitTestProcess.class.getName());
     try (ChildJvm child = start(mutated, main)) {

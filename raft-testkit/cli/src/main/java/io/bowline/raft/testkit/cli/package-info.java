@@ -1,7 +1,7 @@
 /**
- * The testkit's command-line tool. {@code simulate} runs campaigns and replays seeds, {@code hunt}
- * measures how quickly seeded bugs are detected, {@code mutants} runs mutation tests, and {@code
- * speed} profiles the simulator.
+ * The testkit's command-line tool. {@code simulate} runs batches of simulations or replays one,
+ * {@code hunt} measures how quickly they detect deliberately injected bugs, {@code mutants} runs
+ * mutation tests, and {@code speed} profiles the simulator.
  */
 @NullMarked
 package io.bowline.raft.testkit.cli;

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests splitting a campaign into parts and merging their summaries. */
+/**
+ * Tests splitting a range of simulation seeds into parts, and merging the summaries that the parts
+ * write.
+ */
 class MergeSummariesCommandTest {
   @TempDir Path summaries;
 

@@ -78,7 +78,10 @@ class MutatorTest {
             text.replace("of > 1", "of >= 1"));
   }
 
-  /** Identical edits are distinguished by occurrence number, not by line. */
+  /**
+   * A mutant's key contains no line number. Identical edits in one method are told apart by their
+   * order, so the keys stay the same when the code moves.
+   */
   @Test
   void mutantKeyIsStableWhenCodeMoves() throws IOException {
     String method = "  void go() {\n    stop();\n    stop();\n  }\n";
@@ -92,8 +95,9 @@ class MutatorTest {
   }
 
   /**
-   * The source contains both versions, and the switch selects one. Overlapping edits cannot be
-   * combined.
+   * The generated source must contain both the original and the mutated code, with a run-time
+   * condition that selects one. Also tests the detection of overlapping mutants, which cannot share
+   * one source file.
    */
   @Test
   void mutantBehindRuntimeSwitchKeepsOriginalCodeAsTheOtherBranch() throws IOException {

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ChangesUnderLoadTest {
-  /** Defaults to a quarter of the benchmark's throughput with 32-byte commands and 64 in flight. */
+  /**
+   * Writes per second. The default is a quarter of the throughput that the benchmark reaches with
+   * 64 concurrent 32-byte commands.
+   */
   private static final int RATE = Integer.getInteger("bowline.rate", 30_000);
 
   private static final Duration MAX_GAP_SAME_LEADER = Duration.ofMillis(100);
@@ -165,8 +168,9 @@ class ChangesUnderLoadTest {
   }
 
   /**
-   * Adds a learner, then pauses it and one voter. Writes would stall if the learner counted towards
-   * the quorum, because two of four is not a majority.
+   * Adds a learner to the three voters, then pauses the learner and one voter. Writes must
+   * continue. They would stall if the learner counted towards the quorum, because two of four is
+   * not a majority.
    */
   private int addAReadReplica() throws IOException {
     int replica = startNew();
@@ -190,7 +194,10 @@ class ChangesUnderLoadTest {
     return replica;
   }
 
-  /** Replaces the leader last, so that no redirect has yet pointed the clients to a new node. */
+  /**
+   * Replaces all three voters with new nodes, the leader last. This is the hardest order for the
+   * clients: no redirect has told them a new node's address before the last old node leaves.
+   */
   private void replaceAllThree() throws IOException {
     int leader = cluster.leader();
     List<Integer> old = voters.stream().sorted(Comparator.comparing(n -> n == leader)).toList();
@@ -230,12 +237,13 @@ class ChangesUnderLoadTest {
   }
 
   /**
-   * Starts a node while limiting its effect on the measurement. In production it would have its own
-   * CPUs, so the gap during JVM startup is reported separately and, when running as root, the node
-   * has the lowest priority until its membership change completes.
+   * Starts a new node while limiting how much it slows the others, because in production it would
+   * have its own CPUs. Any gap in acknowledgements during its JVM startup is reported separately.
+   * When the test runs as root, the node also has the lowest CPU priority until its membership
+   * change completes.
    *
-   * <p>The voters take a snapshot first. The fourth node still receives the whole log, but later
-   * nodes may not need to.
+   * <p>The voters take a snapshot first. The first node to be added still receives the whole log,
+   * but later nodes may not need to.
    */
   private void start(int node) throws IOException {
     for (int voter : voters) {
@@ -250,7 +258,10 @@ class ChangesUnderLoadTest {
     startGap = Long.toString(load.takeGap().toMillis());
   }
 
-  /** Runs a step and prints the longest gap since the previous step, excluding JVM startup. */
+  /**
+   * Runs one step of the test, and prints the longest time without an acknowledgement since the
+   * previous step. Time during which a new node's JVM starts is excluded.
+   */
   private void measure(String description, Duration bound, Step step) throws IOException {
     long begin = System.nanoTime();
     long before = load.acknowledged();

@@ -38,7 +38,10 @@ final class ChaosCluster implements AutoCloseable {
   /** Extra or overriding options by node number, evaluated each time a node starts. */
   private final IntFunction<List<String>> options;
 
-  /** Starts a fresh cluster on loopback, with a proxy on each link. */
+  /**
+   * Starts a fresh cluster on loopback, in which nodes connect to each other through
+   * fault-injecting proxies.
+   */
   ChaosCluster(String name, String disk) throws IOException {
     this(name, disk, new ProxyNetwork(SIZE));
   }
@@ -98,9 +101,9 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the cluster can tolerate the loss of any node: all have the same term and applied
-   * index, and the membership records every node's incarnation (data directory ID). A replica does
-   * not count towards a quorum until then.
+   * Waits until the cluster can tolerate the loss of any node. All nodes must have the same term
+   * and applied index. The membership must also record the ID of every node's data directory (its
+   * incarnation), because a node does not count towards a quorum before that.
    */
   void awaitConverged() {
     nodes.awaitLeader(TIMEOUT);

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * added to each snapshot).
  */
 final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable {
-  /** Incrementing this counter crashes the leader between apply and reply, once per cluster. */
+  /**
+   * The name of a special counter. The first time that it is incremented in a cluster, the leader
+   * crashes after applying the command and before replying.
+   */
   static final String CRASH_TRIGGER = "last-word";
 
   private final Counters counters = new Counters();
@@ -120,7 +123,9 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       case "damage" -> monitor.setCorrupting(true);
       case "mend" -> monitor.setCorrupting(false);
       case "snapshot" -> {
-        var unused = node.snapshot(); // the parent polls the status for completion
+        // Do not wait for the snapshot. The test process polls this node's status to see when it
+        // is complete.
+        var unused = node.snapshot();
       }
       default -> {} // any other request only returns the status
     }

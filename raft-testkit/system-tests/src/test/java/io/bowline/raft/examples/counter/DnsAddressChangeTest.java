@@ -27,7 +27,10 @@ class DnsAddressChangeTest {
 
   private static final Duration DEFAULT_NEGATIVE_DNS_TTL = Duration.ofSeconds(10);
 
-  /** Allows for 2 s of backoff, a connection attempt, a log probe and scheduling delays. */
+  /**
+   * Time allowed for reconnecting once a name resolves. It covers 2 s of backoff, a connection
+   * attempt, the leader's search for the follower's log position, and scheduling delays.
+   */
   private static final Duration RECONNECT_ALLOWANCE = Duration.ofSeconds(5);
 
   @BeforeEach
@@ -50,7 +53,7 @@ class DnsAddressChangeTest {
       cluster.nodes.start(0);
       cluster.nodes.start(1);
       await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.leader().isPresent());
-      cluster.nodes.start(2); // started last so that it cannot win the election
+      cluster.nodes.start(2); // Start this node last, so that it cannot win the first election.
       await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.report(2).isPresent());
       FaultDuration.elapse(Duration.ofSeconds(8)); // let failed lookups enter the DNS cache
       assertThat(cluster.nodes.report(2).orElseThrow().text("leader")).isEqualTo("null");
@@ -92,7 +95,8 @@ class DnsAddressChangeTest {
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
         network.move(node);
       }
-      cluster.nodes.startAll(); // the names still resolve to the old addresses
+      // The nodes start while their host names still resolve to their old IP addresses.
+      cluster.nodes.startAll();
       FaultDuration.elapse(Duration.ofSeconds(8));
       assertThat(cluster.nodes.leader()).isEmpty();
       HostNameClusters.publish(network, 0, 1, 2);

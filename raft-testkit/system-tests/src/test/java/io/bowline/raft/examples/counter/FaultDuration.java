@@ -20,7 +20,10 @@ final class FaultDuration {
     await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
   }
 
-  /** Scales a default number of rounds up in proportion to the configured fault duration. */
+  /**
+   * Returns how many times a test should repeat its fault: {@code defaultRounds}, increased in
+   * proportion if the configured fault duration is longer than the default.
+   */
   static int rounds(int defaultRounds) {
     return (int) (defaultRounds * Math.max(1, CONFIGURED.toSeconds() / 30));
   }

@@ -17,9 +17,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk that records which log entries each fsync made durable, as a line {@code nanoTime
- * term:first-last ...}. The line is written after the fsync returns and before the caller is
- * notified. It is then in the page cache, so it survives SIGKILL.
+ * A disk that records in a file which log entries each fsync made durable, as a line {@code
+ * nanoTime term:first-last ...}. The line is written after the fsync returns and before the node
+ * learns of it. The line itself needs no fsync, because the OS page cache survives when the process
+ * is killed.
  */
 final class FsyncRecordingDisk extends ForwardingDisk {
   private final FileChannel records;

@@ -21,8 +21,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * A closed-loop workload that adds random amounts to several counters and records every outcome, so
- * that a lost or duplicated increment shows in the totals. Each slot keeps one call in flight.
+ * A workload that adds random amounts to several counters and records every outcome, so that a lost
+ * or duplicated increment shows in the totals. It keeps a fixed number of calls in flight, starting
+ * a new one whenever one completes.
  */
 final class IncrementWorkload implements AutoCloseable {
   private static final int COUNTERS = 16;

@@ -55,7 +55,10 @@ class IsolatedLeaderTest {
     }
   }
 
-  /** Runs one isolation round. Returns false if the leader changed during setup. */
+  /**
+   * Partitions the leader from its peers once, and asserts that it serves no read or write
+   * meanwhile. Returns false if the leader changed during setup.
+   */
   private static boolean isolateOnce(ChaosCluster cluster, CounterHistory history)
       throws Exception {
     int leader = cluster.awaitLeader();
@@ -85,7 +88,8 @@ class IsolatedLeaderTest {
       List<StaleReadDetector.ServedRead> served = reads.stop();
       int successor = cluster.awaitLeader();
       long term = cluster.term(successor);
-      // One write may have committed before the partition and been acknowledged after it.
+      // Wait for two more acknowledged writes to prove that the new leader works. The first may
+      // have been committed before the partition.
       await("writes during the partition")
           .atMost(ChaosCluster.TIMEOUT)
           .until(() -> writes.acknowledged.get() > beforePartition + 1);

@@ -41,7 +41,9 @@ class KilledClientTest {
       }
 
       assertThat(answer).isEqualTo("value=7");
-      add.returned(7); // the original and the retry are one logical call
+      // Record the retry's result for the original call, because the linearizability check must
+      // see both as one increment.
+      add.returned(7);
       try (SingleNodeClient line =
           SingleNodeClient.connect(
               cluster.nodes.addresses().get(cluster.awaitLeader()), ChaosCluster.TIMEOUT)) {

@@ -37,7 +37,8 @@ class LargeSnapshotTest {
           "-Xmx256m",
           "-XX:MaxDirectMemorySize=128m",
           "padding=" + STATE_BYTES,
-          "snapshots=" + (1L << 30)); // high enough to prevent automatic snapshots
+          // Set the snapshot threshold so high that no snapshot is taken automatically.
+          "snapshots=" + (1L << 30));
 
   private static long snapshotIndex(ChaosCluster cluster, int node) {
     return cluster.nodes.report(node).map(report -> report.number("snapshot")).orElse(0L);
@@ -100,7 +101,8 @@ class LargeSnapshotTest {
         takeSnapshots(cluster, leader, other);
         Duration taken = writes.p99Since(taking);
         takeSnapshots(
-            // Take a second snapshot, because the log is compacted only up to the previous one.
+            // Take a second snapshot, because a node discards log entries only up to its
+            // second-newest snapshot.
             cluster, leader, other);
         System.out.printf(
             "two snapshots on each of two nodes took %d s; write p99 %.1f ms, "

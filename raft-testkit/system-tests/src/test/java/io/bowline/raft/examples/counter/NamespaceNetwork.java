@@ -35,8 +35,8 @@ final class NamespaceNetwork implements Network {
     this.size = size;
     this.hosts = IntStream.rangeClosed(1, size).toArray();
     remove(); // clean up after an aborted run
-    // Fix the bridge's MAC address. By default it borrows a port's, and changes when that port is
-    // removed.
+    // Give the bridge a fixed MAC address. By default it uses the address of one of its ports, and
+    // so changes address when that port is removed.
     run("ip link add " + BRIDGE + " address 02:00:00:00:61:fe type bridge");
     run("ip addr add " + SUBNET_PREFIX + "254/24 dev " + BRIDGE);
     run("ip link set " + BRIDGE + " up");
@@ -95,7 +95,8 @@ final class NamespaceNetwork implements Network {
   public void heal() throws IOException {
     for (int node = 0; node < size; node++) {
       for (int peer = 0; peer < size; peer++) {
-        // Ignore failures: the route exists only between partitioned nodes.
+        // Ignore a failure to delete the blackhole route, because it exists only if these two
+        // nodes were partitioned.
         execute("ip -n " + name(node) + " route del blackhole " + host(peer) + "/32");
       }
     }
@@ -225,7 +226,8 @@ final class NamespaceNetwork implements Network {
 
   private void remove() throws IOException {
     for (int node = 0; node < size; node++) {
-      execute("ip netns delete " + name(node)); // also deletes its end of the veth pair
+      // Deleting the namespace also deletes the virtual Ethernet device inside it.
+      execute("ip netns delete " + name(node));
       execute("ip link delete bowline-o" + node);
       for (String file : List.of("hosts", "resolv.conf")) {
         Files.deleteIfExists(NETNS_CONFIG.resolve(name(node)).resolve(file));

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class OpenLoopWorkload implements AutoCloseable {
   private static final int CLIENTS = 16;
 
-  /** A session's reply cache size; about two seconds of one client's calls at 30,000/s in total. */
+  /**
+   * Maximum calls in flight per client, equal to the number of replies that the servers cache per
+   * session. At 30,000 calls per second in total, one client sends this many in about two seconds.
+   */
   private static final int IN_FLIGHT = 4_096;
 
   private final OpenLoopDriver driver = new OpenLoopDriver(ClientCommands.TRANSPORT);

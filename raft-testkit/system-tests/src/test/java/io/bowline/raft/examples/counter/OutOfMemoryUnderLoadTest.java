@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Keeps more command bytes in flight than fit in a node's memory. */
+/**
+ * Tests nodes that run out of memory because the commands in flight are together larger than a
+ * node's memory.
+ */
 @Tag("long")
 @Timeout(300)
 class OutOfMemoryUnderLoadTest {

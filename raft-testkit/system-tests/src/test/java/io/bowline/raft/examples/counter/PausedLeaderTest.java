@@ -58,7 +58,8 @@ class PausedLeaderTest {
       cluster.nodes.process(leader).pause();
       long beforePause = writes.acknowledged.get();
       LockSupport.parkNanos(PAUSE.toNanos());
-      // One write may have committed before the pause and been acknowledged during it.
+      // Wait for two more acknowledged writes to prove that a new leader works. The first may have
+      // been committed before the old leader was paused.
       await("writes during the pause")
           .atMost(ChaosCluster.TIMEOUT)
           .until(() -> writes.acknowledged.get() > beforePause + 1);
@@ -68,7 +69,9 @@ class PausedLeaderTest {
       await()
           .atMost(ChaosCluster.TIMEOUT)
           .until(() -> cluster.nodes.report(leader).map(r -> r.number("term")).orElse(0L) > term);
-      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // give stale reads a chance to appear
+      // Keep reading from the resumed leader for a second, so that any stale read would be
+      // noticed.
+      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
       List<StaleReadDetector.ServedRead> served = reads.stop();
 
       StaleReadDetector.assertFresh(served);

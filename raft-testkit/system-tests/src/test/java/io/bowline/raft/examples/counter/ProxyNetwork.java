@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** A loopback network that injects faults through a {@link TcpProxy} on each directed link. */
+/**
+ * A loopback network that injects faults by routing each node's connections to each peer through a
+ * separate {@link TcpProxy}.
+ */
 final class ProxyNetwork implements Network {
   private record Link(int from, int to) {}
 

@@ -42,8 +42,9 @@ final class ReconfigurableCluster implements AutoCloseable {
   }
 
   /**
-   * Builds a node's command line. Initial members keep {@code --first} across restarts, as an
-   * unchanged start script would. Later nodes are given only their own address.
+   * Builds a node's command line. The initial members get the bootstrap flag {@code --first} on
+   * restarts too, as they would from a start script that nobody edited. Nodes that join later are
+   * given only their own address.
    */
   private List<String> command(int number) {
     List<String> arguments = new ArrayList<>(List.of("serve", "--child", nodes.name(number)));

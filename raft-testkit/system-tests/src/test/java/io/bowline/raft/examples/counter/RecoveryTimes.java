@@ -13,8 +13,9 @@ import java.util.List;
  */
 final class RecoveryTimes {
   /**
-   * About one election in twenty has a split vote and needs another timeout (Raft paper, section
-   * 5.2), so the median of fewer rounds is too noisy to check.
+   * The median outage is checked only with at least this many measurements. With fewer it is too
+   * noisy, because about one election in twenty has a split vote and needs another timeout (Raft
+   * paper, section 5.2).
    */
   private static final int MIN_ROUNDS_FOR_MEDIAN = 10;
 

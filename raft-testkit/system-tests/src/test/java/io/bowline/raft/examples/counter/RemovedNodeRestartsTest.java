@@ -27,7 +27,7 @@ class RemovedNodeRestartsTest {
       int leader = cluster.leader();
       int removed = (leader + 1) % ReconfigurableCluster.INITIAL_MEMBERS;
       int other = (leader + 2) % ReconfigurableCluster.INITIAL_MEMBERS;
-      // Kill the node first, so that it misses its own removal.
+      // Kill the node before removing it from the group, so that it does not learn of its removal.
       cluster.nodes.process(removed).kill();
       cluster.runAdminCommand("remove " + cluster.nodes.name(removed));
       Report before = cluster.report(leader);

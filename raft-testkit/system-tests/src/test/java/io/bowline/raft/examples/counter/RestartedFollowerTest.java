@@ -51,7 +51,8 @@ class RestartedFollowerTest {
         long begin = System.nanoTime();
         cluster.nodes.process(restarted).kill();
         cluster.nodes.start(restarted);
-        // a leader that has lost its quorum steps down, and then either of the two may win
+        // The third node is down, so the leader has no quorum during this restart and may step
+        // down. Either running node may then win the election, so accept either as the follower.
         await()
             .atMost(ChaosCluster.TIMEOUT)
             .pollInterval(Duration.ofMillis(20))

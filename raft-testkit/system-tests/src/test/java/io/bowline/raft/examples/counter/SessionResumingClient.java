@@ -19,7 +19,10 @@ import java.util.function.Function;
 final class SessionResumingClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Constant, so that a restarted process can reuse the session. */
+  /**
+   * The key that identifies this client's session. It is constant so that a restarted process can
+   * reuse the session.
+   */
   private static final SessionKey KEY = new SessionKey(1, 2);
 
   private SessionResumingClient() {}

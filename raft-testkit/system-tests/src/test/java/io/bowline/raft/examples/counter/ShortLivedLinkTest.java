@@ -19,16 +19,24 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ShortLivedLinkTest {
-  /** Enough for the handshake, but not for the messages after it. */
+  /**
+   * The proxy resets each connection after this many bytes, which is enough for the handshake but
+   * not for the messages after it.
+   */
   private static final long BYTES_BEFORE_RESET = 300;
 
   /**
-   * There are two connections in each direction. Each is retried at most once per maximum backoff,
-   * plus once when the peer connects.
+   * The highest acceptable rate of connection attempts. A node keeps two connections to each peer.
+   * It retries each at most once per maximum backoff interval, plus once whenever the peer connects
+   * to it.
    */
   private static final double MAX_ATTEMPTS_PER_SECOND = 8;
 
-  /** Allows for the maximum backoff of 2 s, the handshake, a log probe and the missed entries. */
+  /**
+   * Time allowed for the follower to catch up after the fault ends. It covers the maximum reconnect
+   * backoff of 2 s, the handshake, finding the follower's log position and sending the missed
+   * entries.
+   */
   private static final Duration MAX_CATCH_UP_TIME = Duration.ofSeconds(5);
 
   @Test
@@ -42,7 +50,8 @@ class ShortLivedLinkTest {
       long begin = System.nanoTime();
       long linesBefore = lines(cluster, leader);
       network.resetAfterBytes(leader, follower, BYTES_BEFORE_RESET);
-      FaultDuration.elapse(Duration.ofSeconds(10)); // let the backoff reach its maximum
+      // Wait until the delay between reconnection attempts has grown to its maximum.
+      FaultDuration.elapse(Duration.ofSeconds(10));
 
       int before =
           network.connectionAttempts(leader, follower)

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class SilentPeerTest {
   private static final Duration BASELINE_TIME = Duration.ofSeconds(10);
 
-  /** Twice the default heartbeat interval. */
+  /** The longest acceptable time between heartbeats: twice the default heartbeat interval. */
   private static final long MAX_GAP_MILLIS = 200;
 
   /** Tolerance for scheduling noise when comparing p99 latencies. */

@@ -19,7 +19,10 @@ class SlowApplyTest {
   private static final long MIB = 1 << 20;
   private static final String FULL_LOAD = "callers=256 bytes=1024";
 
-  /** Allowed variation in live heap. The bounded caches are already full at the first sample. */
+  /**
+   * How much the live heap may vary between samples. It needs no room for the node's caches to
+   * grow, because they are already full at the first sample.
+   */
   private static final long MAX_HEAP_VARIATION = 12 * MIB;
 
   @Test
@@ -90,7 +93,8 @@ class SlowApplyTest {
       assertThat(slow.text("limit")).isEqualTo("applyBacklogMillis");
       assertThat(slow.number("overloaded")).isEqualTo(slow.number("refused")).isGreaterThan(50_000);
       assertThat(slow.number("committed")).isGreaterThan(100);
-      // About one second of calls is admitted before the apply rate is known. Only those time out.
+      // The node accepts about one second's worth of calls before it has measured how slow the
+      // state machine is. Only those calls time out; later excess calls are refused at once.
       assertThat(slow.number("mostPending")).isLessThan(12_000);
       assertThat(slow.number("unknown")).isLessThan(12_000).isEqualTo(settled.number("unknown"));
       assertThat(slow.number("pending")).isLessThan(600);

@@ -52,8 +52,9 @@ class SlowLineTest {
   }
 
   /**
-   * The replication window cannot split one entry, so this case relies on TCP congestion control to
-   * keep the queue short.
+   * The leader limits how much data it has in flight, but must send even a large entry whole. This
+   * test therefore relies on TCP congestion control to keep the network queue short enough for
+   * heartbeats.
    */
   @Test
   void heartbeatsArriveWhileReplicatingLargeEntry() throws Exception {
@@ -84,7 +85,8 @@ class SlowLineTest {
 
   /** Makes a follower catch up over a throttled link and returns its final status. */
   private Report catchUp(String how, List<String> options) throws Exception {
-    network.congestionControl("reno"); // Reno fills the queue unless the leader limits itself
+    // Use TCP Reno, which fills the network queue unless the leader limits its own sending.
+    network.congestionControl("reno");
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
         RaftClient<Command, List<Count>> client = client()) {
       cluster.nodes.startAll();

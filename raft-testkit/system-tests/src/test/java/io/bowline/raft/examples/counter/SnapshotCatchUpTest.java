@@ -90,8 +90,8 @@ class SnapshotCatchUpTest {
         for (int other = 0; other < ChaosCluster.SIZE; other++) {
           if (other != lagging) {
             network.resetAfterBytes(
-                // Reset after each quarter of the snapshot, which interrupts a transfer at least
-                // three times.
+                // Reset the connection whenever it has carried a quarter of the snapshot's size,
+                // so that the transfer is interrupted at least three times.
                 other, lagging, STATE_BYTES / 4);
           }
         }

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A fault-injecting proxy for the connections from one node to another. While on hold, it delays
- * traffic in both directions without losing any. A partition looks the same to an application,
- * because TCP retransmits after it heals. Thread-safe.
+ * A fault-injecting proxy for the connections from one node to another. It imitates a partition by
+ * holding back traffic in both directions without losing any. A real partition looks the same to an
+ * application, because TCP retransmits the lost packets after it heals. Thread-safe.
  */
 final class TcpProxy implements AutoCloseable {
   private final InetSocketAddress target;
@@ -96,7 +96,8 @@ final class TcpProxy implements AutoCloseable {
     Socket outbound = new Socket();
     sockets.add(outbound);
     try {
-      awaitRelease(); // a partition also delays connection setup
+      // Wait while a partition is being simulated, because a real one also delays new connections.
+      awaitRelease();
       outbound.connect(target, 1_000);
       inbound.setTcpNoDelay(true);
       outbound.setTcpNoDelay(true);
@@ -123,7 +124,9 @@ final class TcpProxy implements AutoCloseable {
           reset(from, to);
         }
       }
-      awaitRelease(); // a partition also delays the FIN
+      // Wait while a partition is being simulated, because a real one also delays the close (TCP
+      // FIN).
+      awaitRelease();
     } catch (IOException e) {
       // One side has failed; both sockets are closed below.
     } catch (InterruptedException e) {

@@ -51,7 +51,10 @@ final class ThrottledStateMachine implements StateMachine<Command, List<Count>> 
     }
   }
 
-  /** Accumulates short delays into one pause, because parking is too coarse for each one alone. */
+  /**
+   * Delays the current command as configured. Short delays are added up and slept together, because
+   * a thread cannot sleep accurately for such short times.
+   */
   private void simulateWork() {
     pendingDelayNanos += nanosPerCommand;
     while (pendingDelayNanos >= MIN_PARK_NANOS && nanosPerCommand > 0) {

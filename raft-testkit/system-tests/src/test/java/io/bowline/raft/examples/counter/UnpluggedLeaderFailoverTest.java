@@ -55,8 +55,9 @@ class UnpluggedLeaderFailoverTest {
       }
       load.stopAndVerify();
     }
-    // The gap can be slightly under one timeout, because election timers start at the leader's
-    // last message, shortly before its last reply to a client.
+    // The outage that clients see can be slightly shorter than one election timeout. The
+    // followers' timers start at the leader's last message to them, which comes shortly before its
+    // last reply to a client.
     Duration minGap = TIMEOUT.multipliedBy(9).dividedBy(10);
     assertThat(gaps).allSatisfy(gap -> assertThat(gap).isBetween(minGap, TIMEOUT.multipliedBy(2)));
   }

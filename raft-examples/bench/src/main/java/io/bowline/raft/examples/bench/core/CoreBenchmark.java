@@ -116,7 +116,8 @@ public class CoreBenchmark {
     step(new Input.Propose(last, entries, (long) entries * PAYLOAD_BYTES));
     replicate(entries);
     if (committed != last) {
-      throw new IllegalStateException(committed + " of " + last + " are committed");
+      throw new IllegalStateException(
+          "the batch did not commit: the commit index is " + committed + ", expected " + last);
     }
     return committed;
   }
