@@ -12,15 +12,16 @@ import java.util.List;
  */
 public sealed interface BootstrapEffect {
   /**
-   * Persists the next bootstrap state in the identity file, then calls {@link
-   * BootstrapProtocol#onWriteDurable}. Until then the protocol requests no other write, and
-   * handshakes report the previous state.
+   * Asks the runtime to write the next bootstrap state to the identity file and then call {@link
+   * BootstrapProtocol#onWriteDurable}. Until that call, the protocol requests no other write and
+   * keeps reporting the previous state to peers.
    */
   record Write(Founding next) implements BootstrapEffect {}
 
   /**
-   * Opens a handshake by sending a hello message on the link (a stream to one peer). The hello
-   * carries the given sequence number and {@link BootstrapProtocol#state}.
+   * Asks the runtime to send a handshake request ("hello") on the given stream to a peer. The
+   * request carries this replica's {@link BootstrapProtocol#state}, and a sequence number by which
+   * the reply is matched to it.
    */
   record SendHello(GroupLink link, long number) implements BootstrapEffect {}
 

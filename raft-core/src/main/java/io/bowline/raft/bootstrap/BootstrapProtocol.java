@@ -38,7 +38,10 @@ public class BootstrapProtocol {
   private DirectoryState state;
   private @Nullable Founding pendingWrite;
 
-  /** The bootstrap state to adopt from the group that added this replica, or null (identity 16). */
+  /**
+   * The bootstrap state reported by the existing group that added this replica as a member. This
+   * replica adopts it as its own. Null if no group has added this replica (identity 16).
+   */
   private @Nullable Founding joinState;
 
   private @Nullable String exclusionReason;
@@ -78,7 +81,10 @@ public class BootstrapProtocol {
     this.connected = new ConnectedReplicas(self, state.incarnation());
   }
 
-  /** Returns the state to report in handshakes. It includes only durable changes. */
+  /**
+   * Returns the identity and bootstrap progress that this replica reports to peers in handshakes. A
+   * change appears here only once it is on disk.
+   */
   public DirectoryState state() {
     return state;
   }
@@ -94,8 +100,9 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Allocates the sequence number that matches a handshake hello to its reply. The runtime also
-   * calls this for the hellos that it sends itself, such as on streams for log entries.
+   * Returns a new sequence number for a handshake request ("hello"), so that the reply can be
+   * matched to it. The runtime also calls this for handshakes that it starts itself, such as on the
+   * streams that carry log entries.
    */
   public long nextHelloNumber() {
     return ++lastHelloNumber;
@@ -121,7 +128,10 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Handles an outbound control stream that has become ready for a handshake, or for a retry. */
+  /**
+   * Called when this node's stream for control messages to a peer is ready for a handshake, either
+   * for the first time or for a retry.
+   */
   public List<BootstrapEffect> linkOpened(GroupLink link) {
     PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), id -> new PeerBootstrapState());
     peer.link = link;
@@ -149,8 +159,9 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Handles a peer's hello on any stream. A hello may be stale, so it cannot advance the bootstrap;
-   * a changed state only prompts a new hello to that peer (identity 5).
+   * Handles a handshake request ("hello") from a peer. The request may have been delayed, so the
+   * peer state in it is not trusted to advance the bootstrap. If that state has changed, this
+   * replica sends its own request to get a current answer (identity 5).
    */
   public List<BootstrapEffect> onHello(GroupLink link, DirectoryState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -165,9 +176,9 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Handles a peer's report that its effective membership includes this replica. A replica that is
-   * not in the bootstrap record joins this way. The report needs no confirmation, because having
-   * been added never becomes false (identity 16).
+   * Handles a peer's report that its latest membership includes this replica. This is how a replica
+   * that was not an initial member joins the group. Even a delayed report can be trusted, because
+   * it remains true that the replica was once added (identity 16).
    */
   public List<BootstrapEffect> onAddedToMembership(DirectoryState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -181,7 +192,7 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Handles a peer's reply to the hello with the given number. */
+  /** Handles a peer's reply to the handshake request that had the given sequence number. */
   public List<BootstrapEffect> onHelloReply(GroupLink link, long number, DirectoryState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     PeerBootstrapState peer = peerState(link.peer());
@@ -212,7 +223,8 @@ public class BootstrapProtocol {
     List<BootstrapEffect> effects = new ArrayList<>();
     if (durable.isComplete() && durable.record() != null) {
       effects.add(new BootstrapEffect.Completed(durable.record()));
-      // Report an exclusion that was held back while the write was pending.
+      // While the write was pending, this replica learned that the group was bootstrapped without
+      // it. Report that now.
     } else if (exclusionReason != null) {
       effects.add(new BootstrapEffect.Excluded(exclusionReason));
     }
@@ -221,7 +233,10 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Advances the clock, which may end a single initial member's wait for peers (identity 10). */
+  /**
+   * Advances the clock. A group's only initial member may be waiting to see whether the group
+   * already exists on other nodes; this call ends that wait when it is due (identity 10).
+   */
   public List<BootstrapEffect> onTimer(long now) {
     nowNanos = now;
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -239,7 +254,10 @@ public class BootstrapProtocol {
 
   // ---- peer validation (identity 7 to 9)
 
-  /** Records and validates a peer's state. Returns whether the state may count toward bootstrap. */
+  /**
+   * Records and validates the state that a peer reported in a handshake. Returns whether this
+   * replica may use that state to advance its own bootstrap.
+   */
   private boolean validatePeer(
       GroupLink link,
       PeerBootstrapState peer,
@@ -314,8 +332,8 @@ public class BootstrapProtocol {
     }
     for (PeerBootstrapState peer : peers.values()) {
       DirectoryState answer = peer.reply;
-      // A completed peer's record is safe to adopt: its reply was stored only if that record
-      // includes this replica.
+      // If a peer has completed bootstrap, adopt its initial membership. This is safe because its
+      // reply was kept only if that membership includes this replica.
       if (answer != null && answer.founding().isComplete()) {
         return answer.founding();
       }
@@ -335,8 +353,9 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Returns whether every other member has persisted the record. A majority is not enough: one of
-   * its members could lose its disk and bootstrap a second group with the rest (identity 4).
+   * Returns whether every other member has persisted this initial membership. A majority is not
+   * enough: one member of the majority could lose its disk and then bootstrap a second group with
+   * the remaining members (identity 4).
    */
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
@@ -352,7 +371,10 @@ public class BootstrapProtocol {
     return true;
   }
 
-  /** Returns whether a reply answers the latest hello. Older replies may be stale (identity 5). */
+  /**
+   * Returns whether a reply answers the latest handshake request sent to the peer. Replies to older
+   * requests may describe a state that the peer has since left (identity 5).
+   */
   boolean isLatestReply(PeerBootstrapState peer, GroupLink link, long number) {
     return link.equals(peer.link) && number == peer.helloNumber;
   }
@@ -386,8 +408,8 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Returns the first member's record if it matches the initial list and includes this replica,
-   * otherwise null (identity 3).
+   * Returns the initial membership that the first listed member has proposed, if it matches the
+   * locally configured member list and includes this replica. Otherwise returns null (identity 3).
    */
   final @Nullable Membership adoptRecord(NodeId first) {
     DirectoryState answer = peerState(first).reply;
@@ -415,7 +437,10 @@ public class BootstrapProtocol {
 
   // ---- handshakes
 
-  /** Sends every peer a new hello, which invalidates all earlier replies (identity 5). */
+  /**
+   * Sends every peer a new handshake request. From now on, replies to earlier requests no longer
+   * count (identity 5).
+   */
   private void sendHelloToAll(List<BootstrapEffect> effects) {
     for (PeerBootstrapState peer : peers.values()) {
       sendHello(peer, effects);
@@ -431,7 +456,8 @@ public class BootstrapProtocol {
   }
 
   /**
-   * Returns a peer's state. An unknown node gets a temporary object, which keeps the map bounded.
+   * Returns the state kept for a peer. For an unknown node, returns a temporary object that is not
+   * stored, so that unknown nodes cannot make the map of peers grow.
    */
   private PeerBootstrapState peerState(NodeId id) {
     PeerBootstrapState known = peers.get(id);

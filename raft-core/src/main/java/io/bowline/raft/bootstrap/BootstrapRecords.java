@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class BootstrapRecords {
   private BootstrapRecords() {}
 
-  /** Returns whether both records exist and are equal, and so have the same bootstrap ID. */
+  /**
+   * Returns whether both initial memberships are non-null and equal, which means that they belong
+   * to the same group.
+   */
   static boolean same(@Nullable Membership one, @Nullable Membership other) {
     return one != null && one.equals(other);
   }

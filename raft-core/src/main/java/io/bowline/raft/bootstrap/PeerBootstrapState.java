@@ -6,16 +6,25 @@ import org.jspecify.annotations.Nullable;
 
 /** The state that {@link BootstrapProtocol} keeps for one peer. */
 final class PeerBootstrapState {
-  /** The latest outbound control stream to the peer, or null if it has closed. */
+  /**
+   * The latest stream that this node opened to send control messages to the peer, or null if it has
+   * closed.
+   */
   @Nullable GroupLink link;
 
   /** The sequence number of the latest handshake hello sent to the peer. */
   long helloNumber;
 
-  /** The reply to the latest hello. No other message can advance the bootstrap (identity 5). */
+  /**
+   * The state that the peer reported in reply to the latest handshake request. Bootstrap decisions
+   * use only this reply, because any other message from the peer may be out of date (identity 5).
+   */
   @Nullable DirectoryState reply;
 
-  /** The state in the peer's last hello or reply. Used only for status and to detect changes. */
+  /**
+   * The state that the peer last reported in any handshake message. It may be out of date, so it is
+   * used only for status reports and to notice that the peer has changed.
+   */
   @Nullable DirectoryState lastReported;
 
   /** Whether the peer was rejected for having a different initial member list. */

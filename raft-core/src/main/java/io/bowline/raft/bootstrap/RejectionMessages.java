@@ -12,7 +12,10 @@ final class RejectionMessages {
 
   private RejectionMessages() {}
 
-  /** Describes two replicas that have different bootstrap IDs (identity 7). */
+  /**
+   * Builds the error message for two replicas that belong to separately created groups, as their
+   * different bootstrap IDs show (identity 7).
+   */
   static String bootstrapIdMismatch(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
     return self

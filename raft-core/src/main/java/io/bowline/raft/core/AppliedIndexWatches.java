@@ -18,7 +18,10 @@ final class AppliedIndexWatches {
 
   private record Waiting(long ticket, long index, long deadline) {}
 
-  /** Watches that share a membership and a {@link Reach}, ordered by index. */
+  /**
+   * The waiting callers that use the same membership and need the same voters ({@link Reach}: a
+   * majority or all), ordered by the index that they wait for.
+   */
   private final class WatchGroup {
     final Reach reach;
     final long membershipIndex = state.members.effectiveIndex();
@@ -92,8 +95,9 @@ final class AppliedIndexWatches {
   }
 
   /**
-   * Fails the watches that could expire before the next heartbeat's check. Failing slightly early
-   * gives the caller the index reached so far instead of a bare timeout.
+   * Fails the waiting callers whose deadline could pass before this method runs again, one
+   * heartbeat later. Failing them slightly early lets the leader report the index applied so far;
+   * otherwise they would see only a timeout.
    */
   void checkDeadlines() {
     completeSatisfied();

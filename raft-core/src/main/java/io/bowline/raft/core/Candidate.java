@@ -32,8 +32,9 @@ final class Candidate implements Role {
   private long retryInterval;
 
   /**
-   * Whether this candidate may still let a rival go first, by briefly ignoring pre-vote replies. It
-   * does so at most once, and only in an early election after the leader's process has exited.
+   * Whether this candidate may still pause its election so that a rival can win without a split
+   * vote. It pauses by briefly ignoring pre-vote replies, at most once, and only in an election
+   * that started early because the leader's process seemed to have exited.
    */
   private boolean mayYield;
 
@@ -59,9 +60,10 @@ final class Candidate implements Role {
   }
 
   /**
-   * Creates a candidate after a hint that the leader's process has exited. It retries quickly,
-   * because other voters may get the hint later, and uses a quarter of the usual timeout to recover
-   * sooner from a split vote (protocol 30).
+   * Creates a candidate for an election that starts early because the transport suspects that the
+   * leader's process has exited. The candidate resends its requests quickly, because other voters
+   * may notice the exit later. It uses a quarter of the usual timeout, to recover sooner from a
+   * split vote (protocol 30).
    */
   static Candidate forFastFailover(CoreState state) {
     return new Candidate(state, false, true);
@@ -198,9 +200,10 @@ final class Candidate implements Role {
   }
 
   /**
-   * Yields to a rival that comes earlier in the membership. Two slow nodes can start a fast
-   * failover together and grant each other's pre-vote. If both continued, the vote would split
-   * (protocol 30).
+   * Pauses this election if the rival that was just granted a pre-vote is listed before this node
+   * in the membership. After the leader's process exits, two nodes can start early elections
+   * together and grant each other's pre-vote. If both continued, the vote would split (protocol
+   * 30).
    */
   @Override
   public void onPreVoteGranted(Peer candidate) {

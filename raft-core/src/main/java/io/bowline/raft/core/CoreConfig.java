@@ -44,17 +44,18 @@ public record CoreConfig(
   }
 
   /**
-   * Returns whether heartbeats are so rare that a new connection needs one immediately. A firewall
-   * that dropped the previous connection as idle would otherwise drop this one before its first
-   * heartbeat.
+   * Returns whether the heartbeat interval is so long that the leader should send a heartbeat as
+   * soon as a connection opens. Otherwise a firewall that closes idle connections could close each
+   * new one before it has carried a heartbeat.
    */
   public boolean hasLongHeartbeatInterval() {
     return heartbeatNanos > LONG_HEARTBEAT_NANOS;
   }
 
   /**
-   * Returns the delay between successive voters' campaigns in a fast failover. It is long enough
-   * for one election among healthy nodes (protocol 30).
+   * Returns the delay between one voter's election and the next voter's, when they take turns after
+   * detecting that the leader's process has exited. The delay is long enough for one election among
+   * healthy nodes (protocol 30).
    */
   long failoverStaggerNanos() {
     return electionTimeoutNanos / 40;

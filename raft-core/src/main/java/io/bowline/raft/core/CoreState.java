@@ -52,7 +52,10 @@ final class CoreState {
   private TermState termState;
   private long commitIndex;
 
-  /** Replicated time of the last entry in the snapshot loaded at startup, or 0. */
+  /**
+   * The leader-assigned timestamp of the last entry in the snapshot that was loaded at startup, or
+   * 0 if there was no snapshot.
+   */
   private final long snapshotTime;
 
   private boolean hasLostState;
@@ -80,9 +83,9 @@ final class CoreState {
       commitIndex = Math.max(commitIndex, snapshot.last().index());
     }
     members.committed(commitIndex);
-    // If there is a gap between the snapshot and the log, the membership is unknown, because a
-    // missing entry may have changed it. Mark it as lost last, because committing the snapshot's
-    // own membership would clear that mark.
+    // If entries are missing between the snapshot and the start of the log, one of them may have
+    // changed the membership, so mark the membership as unknown. This must come after committing
+    // the snapshot's own membership, which would clear the mark.
     if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
       members.markCommittedMembershipLost();
     }
@@ -246,7 +249,10 @@ final class CoreState {
     effects.add(new Effect.MembershipChanged(id.index(), next));
   }
 
-  /** Appends proposed entries on the leader. The runtime holds their payloads. */
+  /**
+   * Records that the leader has appended {@code count} proposed entries. The core tracks only their
+   * metadata; the runtime holds the payloads.
+   */
   void appendProposed(int count, long time) {
     EntryId first = new EntryId(log.lastIndex() + 1, term());
     long write = nextLogWrite(first.index(), log.lastIndex() + count);
@@ -308,8 +314,9 @@ final class CoreState {
   }
 
   /**
-   * Recovers a lost membership from a received snapshot that reaches the start of the log, even if
-   * the snapshot is not installed (durability P6).
+   * If this node lost its membership along with its snapshots, takes the membership from a snapshot
+   * that the leader sent. The snapshot must leave no gap before the start of the local log, but
+   * need not be installed (durability P6).
    */
   void recoverMembership(SnapshotMeta snapshot) {
     if (snapshot.last().index() >= log.terms().before().index()) {
@@ -324,15 +331,16 @@ final class CoreState {
   }
 
   /**
-   * Allocates the number of a log write. The term is written first, so that recovery never finds an
-   * entry from a later term than the stored one (durability O2).
+   * Returns the sequence number for a new log write. Any unsaved term is written first, so that
+   * after a crash the log never holds an entry from a later term than the stored one (durability
+   * O2).
    */
   private long nextLogWrite(long first, long last) {
     persistTermAndVote();
     return disk.writeEntries(first, last, now);
   }
 
-  /** Records that all writes up to the given number are durable (durability O1). */
+  /** Records that all disk writes up to the given sequence number are durable (durability O1). */
   void onDurable(long write) {
     disk.onDurable(write, now);
     long index = disk.durableIndex();
@@ -388,7 +396,8 @@ final class CoreState {
   }
 
   void readsReady(long ticket, long index) {
-    // If the entry has been compacted, check the term of the last compacted entry instead.
+    // Assert that the entry at the read index is from the current term. If that entry has been
+    // compacted, use the term of the last compacted entry instead.
     long known = Math.max(index, log.terms().before().index());
     long readTerm = log.termAt(known);
     Invariant.READS_AFTER_OWN_COMMIT.require(readTerm == term(), readTerm, term());
@@ -402,8 +411,8 @@ final class CoreState {
   }
 
   /**
-   * Marks the replica unhealthy for the rest of a term whose leader contradicts a locally committed
-   * entry (durability P4).
+   * Marks this replica as unhealthy because the leader's log conflicts with an entry that is
+   * committed here. The mark lasts until that leader's term ends (durability P4).
    */
   void unhealthy(String reason, long untilTermEnds) {
     if (!reason.equals(unhealthy())) {
@@ -428,9 +437,9 @@ final class CoreState {
   }
 
   /**
-   * Arms the timer unless it will already fire by the deadline. A deadline that every message
-   * postpones thus costs one early wake-up per timeout, instead of one effect per message (protocol
-   * 19).
+   * Asks the runtime for a timer at the deadline, unless one is already set to fire by then. Every
+   * message from the leader postpones the election deadline, and letting the old timer fire early
+   * is cheaper than setting a new one for each message (protocol 19).
    */
   void wakeAt(long deadlineNanos) {
     if (deadlineNanos < timerDeadline) {

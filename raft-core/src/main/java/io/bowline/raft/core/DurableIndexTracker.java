@@ -9,7 +9,9 @@ package io.bowline.raft.core;
  */
 final class DurableIndexTracker {
   /**
-   * Pending writes as (write number, last valid index). Neither value decreases along the queue.
+   * The log writes that are not yet durable, oldest first. Each pair holds the write's sequence
+   * number and the log index that will be durable when it completes. Neither value decreases along
+   * the queue.
    */
   private final LongPairQueue pending = new LongPairQueue();
 

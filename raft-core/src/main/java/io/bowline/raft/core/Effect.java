@@ -19,19 +19,21 @@ import org.jspecify.annotations.Nullable;
  * An action that {@link RaftCore} requests from the runtime, which starts the actions in list
  * order.
  *
- * <p>A {@code write} is the sequence number of a disk write, which {@link Input.Durable} later
- * confirms. A {@code ticket} identifies the request being answered. A {@code replication} is the ID
- * of a replication stream (protocol 6).
+ * <p>Several effects share these fields. {@code write} is the sequence number of a disk write,
+ * which {@link Input.Durable} later confirms. {@code ticket} is the ID of the request being
+ * answered. {@code replication} is an ID that changes each time the leader restarts replication to
+ * a follower, so that older messages can be ignored (protocol 6).
  */
 public sealed interface Effect {
   /** Persists the term and vote (§5.2). */
   record SaveBallot(long write, long term, @Nullable Peer votedFor) implements Effect {}
 
   /**
-   * Appends {@code count} entries of the current input, starting at {@code first} and discarding
-   * any existing entries from that index. Proposed payloads receive these IDs and {@code
+   * Asks the runtime to write {@code count} entries to the log, starting at {@code first} and
+   * discarding any existing entries from that index. The entries come from the proposal or message
+   * that the core has just processed. Proposed entries get consecutive IDs and the timestamp {@code
    * replicatedTime}, in nanoseconds. Entries from a leader are stored unchanged, and {@code
-   * replicatedTime} is 0.
+   * replicatedTime} is then 0.
    */
   record Append(long write, EntryId first, int count, long replicatedTime) implements Effect {}
 
@@ -74,8 +76,8 @@ public sealed interface Effect {
   record InstallSnapshot(long write, SnapshotMeta meta) implements Effect {}
 
   /**
-   * Sends a message once write {@code afterWrite} is durable, or drops it if its term has ended by
-   * then (durability O4).
+   * Asks the runtime to send a message once the disk write numbered {@code afterWrite} is durable.
+   * The message is dropped if this node has moved to a later term by then (durability O4).
    */
   record Send(Peer to, Message message, long afterWrite) implements Effect {}
 
@@ -108,12 +110,16 @@ public sealed interface Effect {
   /** Reports the outcome of an {@link Input.ChangeMembers}. */
   record MembersAnswered(long ticket, MembershipOutcome outcome) implements Effect {}
 
-  /** Reports the progress of a learner for which an {@link Input.ChangeMembers} is waiting. */
+  /**
+   * Reports how far a learner has caught up, to the caller whose {@link Input.ChangeMembers}
+   * request is waiting to promote it.
+   */
   record CatchingUp(long ticket, CatchUp progress) implements Effect {}
 
   /**
-   * Connects to these prospective members, replacing the previous list. The runtime reports each
-   * handshake with {@link Input.ReplicaIdentified}.
+   * Asks the runtime to connect to the nodes that a membership change wants to add. The list
+   * replaces that of any earlier such effect. The runtime reports each completed handshake with
+   * {@link Input.ReplicaIdentified}.
    */
   record ConnectTo(List<ProspectiveMember> nodes) implements Effect {}
 
@@ -142,14 +148,15 @@ public sealed interface Effect {
   record Unhealthy(@Nullable String reason) implements Effect {}
 
   /**
-   * Reports that this replica quiesces with the given peers, under the offer identified by leader,
-   * term and round (protocol 36). The runtime must then supply {@link Input.CoalescedHeartbeat}
-   * before each further step, and {@link Input.Unquiesce} if one of those peers is no longer
-   * quiescent.
+   * Reports that this replica and the given peers have stopped their heartbeats and election timers
+   * because the group is idle. Leader, term and round identify the leader's request to do so
+   * (protocol 36). Before each further step, the runtime must report when those peers were last
+   * alive ({@link Input.CoalescedHeartbeat}). If one of them becomes active, it must supply {@link
+   * Input.Unquiesce}.
    */
   record Quiesced(Peer leader, long term, long round, List<Peer> with) implements Effect {}
 
-  /** Reports that this replica has woken from quiescence. */
+  /** Reports that this replica has resumed the timers that it stopped while the group was idle. */
   record Unquiesced() implements Effect {}
 
   /**

@@ -1,12 +1,12 @@
 package io.bowline.raft.core;
 
 /**
- * Lengthens the election timeout after repeated elections, in groups that can quiesce (protocol
- * 40).
+ * Lengthens the election timeout after repeated elections. It applies only to groups that are
+ * configured to stop their timers when idle, as on hosts with many groups (protocol 40).
  *
- * <p>Pre-vote lets an election start only when a quorum is reachable, so repeated elections
- * indicate late replies. On a host with many groups, the elections themselves can cause that
- * overload. Backoff affects only the timers of followers and candidates.
+ * <p>With pre-vote, an election starts only if a quorum is reachable. Repeated elections therefore
+ * suggest that the nodes are overloaded and reply late, and more elections would add to that load.
+ * The backoff affects only the timers of followers and candidates.
  */
 final class ElectionBackoff {
   /** The backoff resets after this many election timeouts without an election. */
@@ -39,7 +39,10 @@ final class ElectionBackoff {
     return since < resetAt ? extraNanos : 0;
   }
 
-  /** Returns a candidate's next retry interval, given its previous one. */
+  /**
+   * Returns how long a candidate waits before it resends unanswered vote requests, given its
+   * previous wait. If backoff applies to this group, the wait doubles, up to the election timeout.
+   */
   long nextRetryInterval(long pauseNanos) {
     return state.config.mayQuiesce()
         ? Math.min(2 * pauseNanos, state.config.electionTimeoutNanos())

@@ -9,14 +9,18 @@ import java.util.Arrays;
  * not earlier than the last retained one. The times of older entries may be discarded.
  */
 final class EntryTimestamps {
-  /** The first index of each run. A run ends just before the next one starts. */
+  /**
+   * The first log index of each run, a range of consecutive entries with the same timestamp. A run
+   * ends just before the next one starts.
+   */
   private long[] firstIndexes = new long[16];
 
   private long[] times = new long[16];
   private int runs;
 
   /**
-   * Sets the time of entries from {@code first} onward. May discard runs below the commit index.
+   * Sets the timestamp of the entries from {@code first} onward. May forget the timestamps of
+   * entries below the commit index, because those can no longer be truncated.
    */
   void append(long first, long time, long commitIndex) {
     if (runs > 0 && times[runs - 1] == time) {
@@ -63,7 +67,7 @@ final class EntryTimestamps {
     }
   }
 
-  /** Returns the replicated time of an entry, or 0 if it is no longer known. */
+  /** Returns the leader-assigned timestamp of an entry, or 0 if it has been discarded. */
   long timeAt(long index) {
     int run = runs - 1;
     while (run >= 0 && firstIndexes[run] > index) {

@@ -34,15 +34,21 @@ final class Follower implements Role {
   private boolean termOrVotePending;
 
   /**
-   * Whether entries were dropped on a full disk, so that the leader needs a reply once space is
-   * free.
+   * Whether this follower dropped received entries because its disk was full. If so, it notifies
+   * the leader once space is free, so that the leader resends them.
    */
   private boolean droppedEntries;
 
-  /** When the leader stops counting as live, after a hint that its process has exited. */
+  /**
+   * The time from which this node treats the leader as dead and so answers candidates. Set when the
+   * transport suspects that the leader's process has exited.
+   */
   private long leaderPresumedDeadAt = NEVER;
 
-  /** When this node campaigns, after a hint that the leader's process has exited. */
+  /**
+   * The time at which this node starts an election without waiting for its election timeout. Set
+   * when the transport suspects that the leader's process has exited.
+   */
   private long fastFailoverAt = NEVER;
 
   /** The highest index received in a ReadIndex reply. Such an index is committed. */
@@ -109,8 +115,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Handles AppendEntries (Figure 2, receiver rules 2 to 5). Messages from an older replication
-   * stream are ignored (protocol 6).
+   * Handles AppendEntries (Figure 2, receiver rules 2 to 5). The leader uses a higher stream ID
+   * after each reconnection, and messages with an outdated ID are ignored (protocol 6).
    */
   void onAppendEntries(Message.AppendEntries message, Peer sender) {
     if (message.replication() < state.termState().verifiedStreamId()) {
@@ -148,7 +154,11 @@ final class Follower implements Role {
     }
   }
 
-  /** Returns whether a snapshot ending at {@code last} would restore lost state (durability P6). */
+  /**
+   * Returns whether this node has lost its state machine's data and could rebuild it from a
+   * snapshot ending at {@code last}. That requires no gap between the snapshot and the local log
+   * (durability P6).
+   */
   private boolean restoresLostState(EntryId last) {
     return state.hasLostState() && last.index() >= state.log.terms().before().index();
   }
@@ -239,8 +249,9 @@ final class Follower implements Role {
   }
 
   /**
-   * Handles a heartbeat. Its commit index is used only if the local log was matched against the
-   * leader's on the same replication stream; each reconnection starts a new stream (protocol 6).
+   * Handles a heartbeat. Its commit index is used only if an AppendEntries message with the same
+   * stream ID has shown that the local log matches the leader's. The leader changes that ID at each
+   * reconnection (protocol 6).
    */
   void onHeartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.termState().verifiedStreamId()) {
@@ -285,8 +296,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Drops the lease grant at the leader's request, so that a successor can be elected (protocol
-   * 32).
+   * Handles the leader's notice that it has given up its read lease. This node drops its promise
+   * not to vote, so that a successor can be elected (protocol 32).
    */
   void onLeaseRelease(Peer sender) {
     state.leaseGrant.release();
@@ -333,12 +344,13 @@ final class Follower implements Role {
   // ---- election timer
 
   /**
-   * Schedules a fast failover after a hint that the leader's process has exited (protocol 30). All
-   * followers get the hint at about the same time. Each stops treating the leader as live before
-   * the first one campaigns, and they campaign in rank order to avoid a split vote.
+   * Schedules an early election because the transport suspects that the leader's process has exited
+   * (protocol 30). All followers notice at about the same time. Each stops treating the leader as
+   * live before the first election starts, and they take turns by priority and membership order to
+   * avoid a split vote.
    *
-   * <p>This requires pre-vote and check-quorum. Without both, one false hint could depose a healthy
-   * leader.
+   * <p>This requires pre-vote and check-quorum. Without both, one false suspicion could depose a
+   * healthy leader.
    */
   @Override
   public void onLeaderExitHint(Input.LeaderGone hint) {
@@ -364,7 +376,10 @@ final class Follower implements Role {
     deadlineCap = state.now();
   }
 
-  /** Postpones this node's fast failover to give the other candidate time to win. */
+  /**
+   * Postpones any early election that this node scheduled after the leader's exit, so that the
+   * candidate which just got its pre-vote has time to win.
+   */
   @Override
   public void onPreVoteGranted(Peer candidate) {
     fastFailoverAt =
@@ -380,7 +395,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Starts the election timer once the term and vote are durable, since no peer sees them earlier.
+   * Starts the election timer once the term and vote are durable. Replies wait for that write, so
+   * starting the timer earlier would count this node's disk delay against its peers.
    */
   @Override
   public Role onDurable() {
@@ -400,8 +416,9 @@ final class Follower implements Role {
   }
 
   /**
-   * Returns when to campaign. A node must not campaign while a lease that it granted to the leader
-   * is running. Jitter is added in that case, because the voters' grants expire together.
+   * Returns when to start an election. If this node has granted the leader a read lease, it must
+   * wait until the grant expires. A random delay is added in that case, because all voters' grants
+   * expire together and the vote would split.
    */
   private long deadline() {
     long grantExpiresAt = state.leaseGrant.expiresAt();

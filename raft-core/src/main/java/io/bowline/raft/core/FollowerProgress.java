@@ -17,9 +17,15 @@ final class FollowerProgress {
   enum State {
     /** Sends one batch at a time until the follower accepts one. */
     PROBE,
-    /** Probes with empty messages, because entries would probably be rejected or lost. */
+    /**
+     * Searches for the index where the logs match by sending empty AppendEntries messages. Used
+     * when entries would probably be rejected or lost, so that sending them would be wasteful.
+     */
     PROBE_WITHOUT_ENTRIES,
-    /** Pipelines as many batches as the window allows. */
+    /**
+     * The logs match, so the leader sends batches without waiting for replies, up to the limit on
+     * unacknowledged data.
+     */
     REPLICATE,
     /** Sends a snapshot, because the follower's next entry has been compacted. */
     SNAPSHOT;
@@ -59,14 +65,20 @@ final class FollowerProgress {
    */
   private final RetransmitBackoff backoff = new RetransmitBackoff();
 
-  /** First index of the outstanding {@link Effect.SendEntries}, or 0 if there is none. */
+  /**
+   * The first index of the entries that the runtime was asked to send ({@link Effect.SendEntries})
+   * and has not yet reported on, or 0 if there are none.
+   */
   private long requestedIndex;
 
   private long retryAt = Long.MIN_VALUE;
 
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
-  /** The leader's last index at the start of the current catch-up round (thesis §4.2.1). */
+  /**
+   * The index that the follower must reach to finish its current round of catching up. It is the
+   * leader's last index when the round began (thesis §4.2.1).
+   */
   private long catchUpTarget;
 
   private long catchUpStartedAt;
@@ -74,10 +86,16 @@ final class FollowerProgress {
   /** Duration of the previous catch-up round, or {@code Long.MAX_VALUE} before one has finished. */
   private long lastCatchUpNanos = Long.MAX_VALUE;
 
-  /** The latest heartbeat round acknowledged on the current replication stream. */
+  /**
+   * The sequence number of the latest heartbeat that the follower has acknowledged since
+   * replication to it last restarted.
+   */
   private long round;
 
-  /** Send time of the latest heartbeat round acknowledged on any replication stream. */
+  /**
+   * When the leader sent the latest heartbeat that the follower has acknowledged, even if it was
+   * sent before a reconnection.
+   */
   private long lastContact;
 
   private long silentSince;
@@ -92,7 +110,11 @@ final class FollowerProgress {
   private boolean isDiskFull;
   private long sentBytes;
 
-  /** Since when the follower has passed every health check on this connection (protocol 29). */
+  /**
+   * The time since which the follower has been connected and healthy without interruption. A
+   * follower with a higher priority must stay healthy for a while before it is given the leadership
+   * (protocol 29).
+   */
   private long healthySince;
 
   FollowerProgress(Peer peer, int replication, long nextIndex, long now) {
@@ -251,8 +273,8 @@ final class FollowerProgress {
   }
 
   /**
-   * Restarts and doubles the retransmission timeout after sending an empty append, which tests
-   * whether the unacknowledged batches were lost.
+   * Records that an empty AppendEntries message was sent to find out whether the unacknowledged
+   * batches were lost. Restarts the retransmission timer with twice the timeout.
    */
   void onStallProbeSent(long now) {
     backoff.onTimeout();
@@ -284,8 +306,9 @@ final class FollowerProgress {
   }
 
   /**
-   * Returns whether a rejection of {@code prevIndex} is current rather than a reply to an outdated
-   * message. A rejection that is the stream's first reply also resets the match index.
+   * Returns whether the leader should act on the follower's rejection of {@code prevIndex}; false
+   * means that it answers an outdated message. If this is the first reply since replication
+   * restarted, also resets the match index, because the follower may have lost entries.
    */
   boolean acceptRejection(long prevIndex) {
     if (!hasReplied) {
@@ -323,8 +346,9 @@ final class FollowerProgress {
   }
 
   /**
-   * Returns whether the follower has applied the entire log, or finishes its catch-up rounds in at
-   * most {@code within} nanoseconds.
+   * Returns whether the follower is close enough to the leader. It must have applied the entire
+   * log, or need at most {@code within} nanoseconds per round, where a round means reaching the
+   * index that was the leader's last when the round began.
    */
   boolean isCaughtUp(long lastIndex, long now, long within) {
     return state == State.REPLICATE
@@ -374,8 +398,8 @@ final class FollowerProgress {
   // ---- heartbeat rounds
 
   /**
-   * Records a heartbeat reply. A reply from an older replication stream proves liveness but
-   * confirms no reads.
+   * Records a heartbeat reply. If the heartbeat was sent before the last reconnection, the reply
+   * shows that the follower is alive, but does not count toward confirming leadership for reads.
    */
   void onHeartbeatReply(long number, int replyStreamId, long sentAt, long now) {
     lastContact = Math.max(lastContact, sentAt);
@@ -391,8 +415,9 @@ final class FollowerProgress {
   }
 
   /**
-   * Returns the contact time for check-quorum. This is the heartbeat's send time, because a delayed
-   * reply does not show that the follower still accepts this leader (thesis §6.2).
+   * Returns the time of last contact, which the leader uses to decide whether it has lost its
+   * quorum. This is when the last acknowledged heartbeat was sent, not when the reply arrived: a
+   * delayed reply does not show that the follower still accepts this leader (thesis §6.2).
    */
   long lastContact() {
     return lastContact;

@@ -44,8 +44,8 @@ public sealed interface Input {
   record Watch(long ticket, long index, Reach reach, long withinNanos) implements Input {}
 
   /**
-   * Transfers leadership to a member, or to the best voter if {@code to} is null. Ticket 0 gets no
-   * reply.
+   * Requests a leadership transfer to a member, or to the best voter if {@code to} is null. If the
+   * request ID ({@code ticket}) is 0, the outcome is not reported.
    */
   record Transfer(long ticket, @Nullable NodeId to) implements Input {}
 
@@ -77,14 +77,18 @@ public sealed interface Input {
   record CancelChange() implements Input {}
 
   /**
-   * Reports which replica answers under a node ID, which may be this node's own; null if none does.
+   * Reports the data directory ID and versions of the replica that is now connected under a node
+   * ID, or null if none is. The runtime also uses this input to describe the local node.
    */
   record ReplicaIdentified(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
 
   /** A peer reports that a committed membership has removed this replica (identity 17). */
   record Removed() implements Input {}
 
-  /** Reports the applied index. Supplied before heartbeats are answered and watches are checked. */
+  /**
+   * Reports the state machine's applied index. The runtime supplies it before the core needs it to
+   * answer a heartbeat or a caller that waits for an index to be applied.
+   */
   record Applied(long index) implements Input {}
 
   /** Writes 1 to {@code write} are all durable, whichever files they went to (durability O1). */
@@ -93,7 +97,10 @@ public sealed interface Input {
   /** The given write failed, which also fails all later writes (durability D-e). */
   record WriteFailed(long write) implements Input {}
 
-  /** Entries up to {@code lastIndex} were passed to the transport. May be delayed by a log read. */
+  /**
+   * Reports that the entries up to {@code lastIndex}, which the core asked to send, were passed to
+   * the transport. Other inputs may come first if the entries had to be read from disk.
+   */
   record Sent(Peer to, int replication, long lastIndex, long bytes) implements Input {}
 
   /**
@@ -135,12 +142,16 @@ public sealed interface Input {
       implements Input {}
 
   /**
-   * A host-level heartbeat, shared by all idle groups, showed that the member was alive and still
-   * quiescent at that time (protocol 37).
+   * Reports that the member was alive and still idle at the given time. Idle groups send no
+   * heartbeats of their own, so this comes from one heartbeat between the two hosts that covers all
+   * such groups (protocol 37).
    */
   record CoalescedHeartbeat(NodeId member, long atNanos) implements Input {}
 
-  /** Wakes a quiescent replica because a peer is no longer known to be quiescent. */
+  /**
+   * Tells an idle replica to resume its stopped timers, because a peer may have become active or
+   * failed.
+   */
   record Unquiesce() implements Input {}
 
   /**

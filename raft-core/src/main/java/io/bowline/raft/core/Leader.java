@@ -39,7 +39,10 @@ final class Leader implements Role {
   private long round;
   private long nextHeartbeatAt;
 
-  /** When membership changes, watches and leadership transfers last had their periodic check. */
+  /**
+   * When the leader last checked for timed-out membership changes, timed-out waits for an applied
+   * index, and reasons to transfer leadership.
+   */
   private long lastPeriodicCheckAt;
 
   /** Proposed batches that are not yet committed. */
@@ -83,8 +86,9 @@ final class Leader implements Role {
   }
 
   /**
-   * Returns the timestamp for a new entry: the log's time at the election plus the monotonic time
-   * since then. It never decreases along the log, whatever the clock skew (protocol 13).
+   * Returns the timestamp for a new entry: the latest entry timestamp when this leader was elected,
+   * plus the monotonic time elapsed since. Timestamps thus never decrease along the log, even if
+   * the nodes' clocks disagree (protocol 13).
    */
   private long replicatedTime() {
     return Math.min(Message.MAX_NUMBER, timeAtElection + state.now() - electedAt);
@@ -134,8 +138,8 @@ final class Leader implements Role {
     if (!state.transfer.isInProgress() && changes.advance(replicatedTime())) {
       replicator.sendToAll();
       if (!state.members.selfIsVoter()) {
-        // This leader is leaving the voters. Release its lease now, so that they can elect a
-        // successor as soon as the change commits.
+        // This leader is about to stop being a voter. Give up its read lease now, because the
+        // other voters cannot elect a successor while the lease lasts.
         lease.release();
       }
     }
@@ -281,8 +285,8 @@ final class Leader implements Role {
     }
     replicator.onFollowerAlive(peer);
     advanceMembershipChange();
-    // Rounds started for reads postpone the heartbeat timer, so steady reads would starve these
-    // checks.
+    // The periodic checks normally run on the heartbeat timer. Each heartbeat sent to confirm a
+    // read postpones that timer, so under steady reads they must run here instead.
     if (state.now() - lastPeriodicCheckAt > state.config.heartbeatNanos()) {
       runPeriodicChecks();
     }
@@ -314,9 +318,10 @@ final class Leader implements Role {
   }
 
   /**
-   * Handles a follower's ReadIndex request. The request proves that the follower was still in this
-   * term after its reads arrived, just as a heartbeat reply would. If the two nodes form a quorum,
-   * no later term had committed anything by then, and no heartbeat round is needed (protocol 33).
+   * Handles a follower's request for the commit index at which it may serve its waiting reads. The
+   * leader must first confirm that a quorum still follows it. The request itself shows that this
+   * follower did so after the reads arrived. If the leader and this follower form a quorum, no
+   * heartbeat round is therefore needed (protocol 33).
    */
   private void onReadIndex(Message.ReadIndex request, Peer sender) {
     Peer self = state.selfPeer();
@@ -359,7 +364,8 @@ final class Leader implements Role {
   }
 
   /**
-   * Returns when contact with a quorum expires. The election itself counts as the first contact.
+   * Returns when this leader must step down unless it hears from a quorum again. Winning the
+   * election counts as hearing from one.
    */
   private long quorumDeadline() {
     long contact = replicator.quorumContact();

@@ -16,20 +16,26 @@ import java.util.Set;
 final class LeaderLease {
 
   /**
-   * One tenth of each grant is discounted, because the voter's clock may run faster than the
-   * leader's.
+   * The leader treats each voter's lease grant as one tenth shorter than stated, because the
+   * voter's clock may run faster than its own.
    */
   private static final int CLOCK_DRIFT_DIVISOR = 10;
 
   private final CoreState state;
   private final Set<Peer> released = new LinkedHashSet<>();
 
-  /** Index of the membership under which grants are counted. A new membership voids them. */
+  /**
+   * The log index of the membership for which the voters' lease grants were collected. The grants
+   * stop counting when the membership changes.
+   */
   private long membershipIndex = -1;
 
   private long firstRound;
 
-  /** The expiry of each member's grant, by position in the membership. */
+  /**
+   * When each member's promise not to vote expires, indexed by the member's position in the
+   * membership.
+   */
   private long[] grantedUntil = new long[0];
 
   private long expiresAt = Long.MIN_VALUE;
@@ -79,8 +85,8 @@ final class LeaderLease {
         Math.max(grantedUntil[slot], sentAt + granted - granted / CLOCK_DRIFT_DIVISOR);
     int own = state.members.slot(state.selfPeer());
     if (own < grantedUntil.length) {
-      // The leader's own grant never expires, because it steps down before it votes for another
-      // node.
+      // The leader counts toward its own lease quorum without a time limit, because it always
+      // steps down before it votes for another node.
       grantedUntil[own] = Long.MAX_VALUE;
     }
     expiresAt = Quorum.quorumValue(state.members.effective(), grantedUntil);
@@ -106,8 +112,8 @@ final class LeaderLease {
   }
 
   /**
-   * Gives up the lease for the rest of the term, and notifies each voter that has not yet confirmed
-   * that.
+   * Gives up the lease for the rest of the term. Tells the voters that they may vote again,
+   * skipping those that have already acknowledged this.
    */
   void release() {
     isStopped = true;

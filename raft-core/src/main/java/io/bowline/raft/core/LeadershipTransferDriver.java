@@ -105,8 +105,8 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * Returns the other voters of the incoming configuration in membership order, filtered by ID if
-   * one is given.
+   * Returns the voters other than this node, in membership order. In a joint configuration, only
+   * the new voter set counts. If {@code onlyId} is not null, only voters with that ID are returned.
    */
   private List<FollowerProgress> voters(@Nullable NodeId onlyId) {
     List<FollowerProgress> voters = new ArrayList<>();
@@ -137,8 +137,9 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * Starts a transfer if the disk is failing or a stable voter has a higher priority. Called once
-   * per heartbeat interval; {@code mayYield} is false during a membership change.
+   * Starts a leadership transfer if the local disk is failing, or if a voter with a higher priority
+   * has been healthy for long enough. Called once per heartbeat interval. During a membership
+   * change, {@code mayYield} is false, which rules out the second reason.
    */
   void maybeStartTransfer(boolean mayYield) {
     Peer preferred = preferredLeader();
@@ -153,9 +154,9 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * Returns the highest-priority voter that outranks this node and has stayed healthy throughout
-   * the probation period, or null. The probation stops a node in a crash loop from disrupting the
-   * group (protocol 29).
+   * Returns the highest-priority voter that outranks this node and has been healthy for {@code
+   * PROBATION_TIMEOUTS} election timeouts, or null. The wait keeps leadership from moving
+   * repeatedly to a node that keeps crashing (protocol 29).
    */
   private @Nullable Peer preferredLeader() {
     Peer preferred = null;

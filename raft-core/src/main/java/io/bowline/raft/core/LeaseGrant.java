@@ -19,7 +19,10 @@ final class LeaseGrant {
 
   private long startedAt;
 
-  /** True while a grant from before the restart may be running and its length is unknown. */
+  /**
+   * True while this node may still be bound by a lease that it granted before restarting, and does
+   * not know the group's maximum lease duration because it lost its snapshots.
+   */
   private boolean boundIsUnknown;
 
   LeaseGrant(CoreState state) {
@@ -45,8 +48,9 @@ final class LeaseGrant {
   }
 
   /**
-   * Grants a lease and returns its duration in nanoseconds. The duration is capped at the bound in
-   * the newest durable membership, because a restart would honour no more than that.
+   * Promises the leader not to vote for a while, and returns for how many nanoseconds. The duration
+   * is capped at the maximum lease in the newest membership on disk. Promises are not persisted, so
+   * after a restart this node would withhold its vote only for that maximum.
    */
   long grant(long requestedNanos) {
     if (requestedNanos == 0 || releasedInTerm == state.term()) {
@@ -58,8 +62,8 @@ final class LeaseGrant {
   }
 
   /**
-   * Drops the grant. This is safe because the current leader has given up its lease, and earlier
-   * leases expired before its election (protocol 32).
+   * Ends this node's promise not to vote. This is safe because the current leader has given up its
+   * lease, and the leases of earlier leaders expired before it was elected (protocol 32).
    */
   void release() {
     releasedInTerm = state.term();
@@ -73,8 +77,9 @@ final class LeaseGrant {
 
   long expiresAt() {
     if (boundIsUnknown && !state.members.isCommittedMembershipLost()) {
-      // The learned membership may be newer than the lost one. Its bound is still safe, because
-      // every membership entry ends the leases that were granted before it.
+      // This node had lost its membership, which holds the maximum lease duration, and has now
+      // learned one. Using that maximum is safe even if the membership is newer than the lost one,
+      // because each membership change ends all earlier leases.
       boundIsUnknown = false;
       assumeLongestGrant();
     }

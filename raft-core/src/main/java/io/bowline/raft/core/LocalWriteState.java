@@ -38,14 +38,18 @@ final class LocalWriteState {
     return ++lastWrite;
   }
 
-  /** Allocates the write number for a change of term or vote. */
+  /**
+   * Records the start of a disk write of the term and vote, and returns the write's sequence
+   * number.
+   */
   long writeTermAndVote(long now) {
     lastTermAndVoteWrite = nextWrite(now);
     return lastTermAndVoteWrite;
   }
 
   /**
-   * Allocates the write number for entries that replace the log from index {@code first} onward.
+   * Records the start of a disk write of entries that replace the log from index {@code first}
+   * onward, and returns the write's sequence number.
    */
   long writeEntries(long first, long last, long now) {
     long write = nextWrite(now);
@@ -114,8 +118,9 @@ final class LocalWriteState {
   }
 
   /**
-   * Returns whether the disk is within half an election timeout of forcing a leader to step down.
-   * That margin leaves time for a leadership transfer.
+   * Returns whether the disk has been stalled or full for so long that a leader would have to step
+   * down within half an election timeout. The leader uses the remaining time to transfer
+   * leadership.
    */
   boolean isFailing(long now) {
     return isStalled(now + timeoutNanos / 2) || isFullTooLong(now + timeoutNanos / 2);

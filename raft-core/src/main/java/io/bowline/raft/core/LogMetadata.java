@@ -8,8 +8,8 @@ import io.bowline.raft.model.TermRuns;
 import java.util.List;
 
 /**
- * The core's view of the log, without payloads: its bounds, each entry's term, and the replicated
- * times of entries that may still be truncated.
+ * The core's view of the log, without payloads: its first and last index, each entry's term, and
+ * the timestamps of the entries that may still be truncated.
  */
 final class LogMetadata {
   private TermRuns terms;
@@ -47,12 +47,12 @@ final class LogMetadata {
     return new EntryId(index, termAt(index));
   }
 
-  /** Returns the replicated time of the last entry. */
+  /** Returns the leader-assigned timestamp of the last entry. */
   long lastTime() {
     return lastTime;
   }
 
-  /** Returns the replicated time of an entry, or 0 if it is no longer known. */
+  /** Returns the leader-assigned timestamp of an entry, or 0 if it is no longer known. */
   long timeAt(long index) {
     return index == lastIndex() ? lastTime : times.timeAt(index);
   }

@@ -38,8 +38,9 @@ final class MembershipChangeDriver {
   // ---- requests
 
   /**
-   * Accepts a change unless a different one is pending. {@code round} is the latest heartbeat
-   * round.
+   * Accepts a membership change unless a different one is pending. {@code round} is the number of
+   * the latest heartbeat; replies to a later one prove that this node was still the leader after
+   * the request arrived.
    */
   void request(Input.ChangeMembers change, long round) {
     PendingMembershipChange running = pendingChange;
@@ -52,7 +53,10 @@ final class MembershipChangeDriver {
     }
   }
 
-  /** Cancels the pending change, unless its joint or final entry is already in the log. */
+  /**
+   * Cancels the pending membership change. It is too late for that once the joint configuration or
+   * the target membership is in the log.
+   */
   void cancel() {
     PendingMembershipChange pending = pendingChange;
     if (pending != null && !isDecided(pending)) {
@@ -97,10 +101,18 @@ final class MembershipChangeDriver {
 
   private static Unknown unknown(PendingMembershipChange pending, String why) {
     long readIndex = pending.request().readIndex();
-    return new Unknown(readIndex, why + ": retry on the current leader with index " + readIndex);
+    return new Unknown(
+        readIndex,
+        why
+            + ": retry on the current leader with index "
+            + readIndex
+            + " as the membership index that the change is based on");
   }
 
-  /** Extends a refusal with a warning if the change has already added learners. */
+  /**
+   * Returns the refusal to give the caller. If the change has already added its new nodes as
+   * learners, the message also warns that they remain in the group.
+   */
   private Refused refusal(PendingMembershipChange pending, Refused why) {
     return pending.isInLog()
         ? new Refused(
@@ -111,7 +123,8 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Returns whether the change's joint or final entry is in the log, so that only commits remain.
+   * Returns whether the change can no longer be abandoned, because its joint configuration or
+   * target membership is already in the log.
    */
   private boolean isDecided(PendingMembershipChange pending) {
     return pending.isInLog()
@@ -215,8 +228,9 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Returns the replica connected under an ID, or null. An unresponsive member counts as absent,
-   * because another replica may have replaced it since its handshake.
+   * Returns the replica that is connected under a node ID, or null. Also returns null for a member
+   * that has stopped responding, because the node may since have restarted with a different data
+   * directory.
    */
   private @Nullable ReplicaInfo connectedReplica(NodeId id) {
     ReplicaInfo replica = state.connections.connectedReplica(id);
@@ -264,9 +278,9 @@ final class MembershipChangeDriver {
   }
 
   /**
-   * Returns whether the change may proceed as far as unresponsive members are concerned. If one
-   * blocks the change, it is refused only after an election timeout, because the member may be
-   * about to reply.
+   * Returns true if no unresponsive member blocks the change, that is, if {@code tentativeRefusal}
+   * is null. Otherwise the change waits, because the member may be about to reply, and is refused
+   * after an election timeout.
    */
   private boolean passesTentativeCheck(
       PendingMembershipChange pending, @Nullable Refused tentativeRefusal) {
@@ -310,7 +324,10 @@ final class MembershipChangeDriver {
                 pending,
                 new Refused(
                     Reason.NOT_CAUGHT_UP,
-                    lags + ", but only " + pending.request().withinBytes() + " were allowed")));
+                    lags
+                        + ", but only "
+                        + pending.request().withinBytes()
+                        + " were allowed for catching up")));
         return false;
       }
       pending.markBlocked(

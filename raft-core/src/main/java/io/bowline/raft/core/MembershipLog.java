@@ -19,13 +19,17 @@ import org.jspecify.annotations.Nullable;
  * once its removal commits (identity 13, 14).
  */
 final class MembershipLog {
-  /** Memberships, oldest first. The first is committed; initially it is the bootstrap record. */
+  /**
+   * The known memberships, oldest first. The first one is always committed, and starts out as the
+   * group's initial membership.
+   */
   private final List<MembershipAt> memberships = new ArrayList<>();
 
   private final Peer self;
 
   /**
-   * Whether the first membership is a placeholder for one lost with the snapshots (protocol 27).
+   * Whether the committed membership is unknown because the snapshots that held it were lost. If
+   * so, the first element of {@code memberships} is only a placeholder (protocol 27).
    */
   private boolean isCommittedMembershipLost;
 
@@ -92,10 +96,11 @@ final class MembershipLog {
   }
 
   /**
-   * Replaces a lost membership with that of a snapshot which reaches the start of the log.
+   * Restores the committed membership after it was lost with this node's snapshots. It is taken
+   * from a received snapshot that leaves no gap before the local log.
    *
    * <p>Restoring only the state machine would be unsafe. If a group has grown from three voters to
-   * five, a node that fell back to the bootstrap record would treat two votes as a majority.
+   * five, a node that fell back to the initial membership would treat two votes as a majority.
    */
   void recoverLost(MembershipAt entry) {
     if (isCommittedMembershipLost) {
@@ -150,7 +155,10 @@ final class MembershipLog {
     return isCommittedMembershipLost;
   }
 
-  /** The largest lease bound of any known membership, in nanoseconds. */
+  /**
+   * Returns the longest leader lease, in nanoseconds, that the settings of any known membership
+   * allow.
+   */
   long longestLease() {
     return memberships.stream()
         .mapToLong(at -> at.membership().settings().leaseBoundNanos())
@@ -159,7 +167,8 @@ final class MembershipLog {
   }
 
   /**
-   * Counts the voters, except the leader, that outrank this node by priority and then by position.
+   * Returns how many other voters get to start an election before this node when the given leader
+   * exits. Voters are ordered by priority, then by position in the membership.
    */
   int failoverRank(NodeId leader) {
     List<Member> members = effective().members();
@@ -175,8 +184,9 @@ final class MembershipLog {
   }
 
   /**
-   * Returns whether the hash selects this node from the voters with the highest priority (protocol
-   * 39).
+   * Returns whether this node should start an election as soon as the group starts. The hash of the
+   * group ID picks one of the voters with the highest priority, so all members pick the same one
+   * (protocol 39).
    */
   boolean isStartupCandidate(int groupHash) {
     List<Member> voters = effective().members().stream().filter(one -> one.role().votes()).toList();

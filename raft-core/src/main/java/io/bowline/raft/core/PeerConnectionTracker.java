@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which peers are connected, which replica answers under each node ID, and the latest stream
- * reset.
+ * Tracks which peers are connected and which replica (data directory) each node ID belongs to. Also
+ * remembers the last time that the core closed a peer's streams, to avoid doing so repeatedly.
  */
 final class PeerConnectionTracker {
   private final Set<Peer> connected = new LinkedHashSet<>();
@@ -57,8 +57,9 @@ final class PeerConnectionTracker {
   }
 
   /**
-   * Marks a peer as disconnected. Returns false if this repeats the last reset within {@code pause}
-   * nanoseconds, as happens when several bad messages are queued.
+   * Marks a peer as disconnected, and returns whether the caller should close its streams. Returns
+   * false if that was just done, within {@code pause} nanoseconds, as happens when several bad
+   * messages from the peer are queued.
    */
   boolean reset(Peer peer, long now, long pause) {
     connected.remove(peer);

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerMessageValidator {
   /**
-   * The largest accepted term increase. No real group holds this many elections while a member is
-   * down.
+   * A message is rejected if its term exceeds the local term by more than this, so that one corrupt
+   * message cannot use up the range of terms. No real group holds this many elections while a
+   * member is down.
    */
   static final long MAX_TERM_STEP = 1L << 32;
 

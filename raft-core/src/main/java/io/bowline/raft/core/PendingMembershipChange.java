@@ -35,8 +35,8 @@ final class PendingMembershipChange {
   private final List<ProspectiveMember> prospectiveMembers = new ArrayList<>();
 
   /**
-   * The latest heartbeat round when the last caller arrived. Only a later round proves to that
-   * caller that this node is still the leader.
+   * The number of the latest heartbeat when the most recent caller arrived. Only replies to a later
+   * heartbeat prove that this node was still the leader after that call.
    */
   private long round;
 
@@ -59,8 +59,9 @@ final class PendingMembershipChange {
   }
 
   /**
-   * Returns the FNV-1a hash of the changes' text form. Membership entries store it, so a retry on a
-   * release that hashes differently ends as a conflict.
+   * Returns the FNV-1a hash of the changes' text form. Membership entries store it so that a leader
+   * can recognise a retried request. If a later release computed it differently, a retry across the
+   * upgrade would be reported as a conflict.
    */
   private static long hash(List<MemberChange> changes) {
     String text = changes.toString();
@@ -125,15 +126,19 @@ final class PendingMembershipChange {
 
   // ---- the change's log entries (protocol 23)
 
-  /** Returns whether the effective membership is a step of this change, appended by any leader. */
+  /**
+   * Returns whether the newest membership in the log was appended for this change, by this leader
+   * or an earlier one.
+   */
   boolean isInLog() {
     return isStepOf(request.readIndex());
   }
 
   /**
-   * Returns whether the effective membership belongs to this change as requested at {@code
-   * readIndex}. A caller that had already seen the final step is making a new request, not
-   * retrying.
+   * Returns whether the newest membership in the log was appended for this request. {@code
+   * readIndex} is the index of the membership that the caller last saw. If the caller had already
+   * seen an identical change finish, this is a new request rather than a retry, and the result is
+   * false.
    */
   private boolean isStepOf(long readIndex) {
     Origin origin = origin();

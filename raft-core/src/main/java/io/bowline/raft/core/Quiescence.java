@@ -21,24 +21,27 @@ final class Quiescence {
   private final CoreState state;
   private final Replicator replicator;
 
-  /** Followers that have not yet accepted the offer to quiesce. */
+  /**
+   * The followers that have not yet accepted the leader's offer to stop heartbeats while the group
+   * is idle.
+   */
   private final Set<Peer> awaitingReply = new LinkedHashSet<>();
 
   /**
-   * The heartbeat round that identifies the leader's current offer to quiesce, or 0 if there is
-   * none.
+   * The heartbeat number that identifies the leader's current offer to stop heartbeats, or 0 if
+   * there is no offer.
    */
   private long round;
 
   /**
-   * The round of the previous offer. Followers must acknowledge a later round before the next
-   * offer.
+   * The heartbeat number of the leader's previous offer to stop heartbeats. It makes no new offer
+   * until the followers have acknowledged a later heartbeat.
    */
   private long lastOfferRound;
 
   /**
-   * The earliest time at which the leader may offer to quiesce. Client requests and failed offers
-   * postpone it; elections do not.
+   * The earliest time at which the leader may offer its followers to stop heartbeats. Client
+   * requests and offers that were not accepted postpone this time; elections do not.
    */
   private long notBefore = Long.MIN_VALUE;
 
@@ -72,8 +75,8 @@ final class Quiescence {
   }
 
   /**
-   * Accepts an offer to quiesce if this follower is healthy and has the entire log. Returns whether
-   * it did.
+   * Accepts the leader's offer to stop heartbeats and election timers, if this follower is healthy
+   * and has the entire log. Returns whether it accepted.
    */
   static boolean tryAcceptOffer(CoreState state, Message.Rest offer, Peer leader) {
     boolean accepts =
@@ -147,8 +150,8 @@ final class Quiescence {
   }
 
   /**
-   * Returns whether a follower is reachable. Others can be ignored, because reconnecting wakes the
-   * group.
+   * Returns whether a follower is reachable. The group may stop its heartbeats without the consent
+   * of an unreachable follower, because they resume when that follower reconnects.
    */
   private boolean isReachable(FollowerProgress peer) {
     return replicator.isAlive(peer.peer())
@@ -157,8 +160,8 @@ final class Quiescence {
   }
 
   /**
-   * Returns whether a follower is healthy, up to date, and not due to take over by priority
-   * (protocol 29).
+   * Returns whether heartbeats to a follower may stop. It must be healthy and up to date, and must
+   * not be due to receive the leadership because of a higher priority (protocol 29).
    */
   private boolean isReadyToQuiesce(FollowerProgress peer) {
     Membership members = state.members.effective();
@@ -180,8 +183,9 @@ final class Quiescence {
   }
 
   /**
-   * Counts a host-level heartbeat, which all idle groups share, as contact for check-quorum. It
-   * confirms no read and grants no lease.
+   * Records that a follower answered the heartbeat that its host exchanges with this one on behalf
+   * of all idle groups. This keeps the leader from stepping down for lack of a quorum, but does not
+   * confirm reads or extend a lease.
    */
   void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
@@ -191,7 +195,10 @@ final class Quiescence {
     }
   }
 
-  /** Wakes the group or withdraws an open offer. Returns whether there was either to do. */
+  /**
+   * Ends the idle state in which heartbeats are stopped, or withdraws the leader's pending offer to
+   * enter it. Returns false if the group was active and no offer was pending.
+   */
   boolean end(boolean postponeNextOffer) {
     boolean wasOffered = round != 0;
     if (wasOffered) {
@@ -204,8 +211,9 @@ final class Quiescence {
   }
 
   /**
-   * Returns the next heartbeat time. Groups that can quiesce align it to a multiple of the
-   * interval, so that a host can send their heartbeats in one message.
+   * Returns when to send the next heartbeat. If quiescence is enabled, the time is aligned to a
+   * multiple of the heartbeat interval, so that a host can send the heartbeats of many groups in
+   * one message.
    */
   long nextHeartbeatAt() {
     long interval = state.config.heartbeatNanos();

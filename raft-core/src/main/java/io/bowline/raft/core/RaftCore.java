@@ -178,8 +178,9 @@ public final class RaftCore {
   }
 
   /**
-   * Campaigns immediately if this node is the voter selected for startup. Requires pre-vote and
-   * check-quorum, because each restart could otherwise depose a healthy leader (protocol 39).
+   * Starts an election immediately if this node is the one voter that the hash of the group ID
+   * picks to do so at startup. Requires pre-vote and check-quorum, because each restart of this
+   * node could otherwise depose a healthy leader (protocol 39).
    */
   private void maybeCampaignAtStartup(int groupHash) {
     if (state.config.preVote()
@@ -271,9 +272,9 @@ public final class RaftCore {
   }
 
   /**
-   * Returns whether to ignore a message because its sender was removed (identity 14). A leader that
-   * removed itself is exempt for TimeoutNow and Release, which may arrive after the removal
-   * commits.
+   * Returns whether to ignore a message because its sender was removed from the group (identity
+   * 14). A leader that removed itself may still send TimeoutNow and release its lease, because it
+   * hands over leadership with these messages, and they may arrive after the removal commits.
    */
   private boolean isFromRemovedReplica(Message message, Peer sender) {
     return state.members.isRemoved(sender)
@@ -391,8 +392,8 @@ public final class RaftCore {
   }
 
   /**
-   * Switches to the given role if it is a new one. Loops because a role may end as soon as it
-   * begins.
+   * Switches to the given role unless it is already current. This loops because starting a role may
+   * lead straight to another one.
    */
   private void become(Role next) {
     Role following = next;

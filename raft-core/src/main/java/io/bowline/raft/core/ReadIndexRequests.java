@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadIndexRequests {
 
-  /** A batch of reads, with the ID of the first request whose reply may serve it. */
+  /**
+   * A batch of reads that waits for a read index from the leader. Only the reply to request {@code
+   * minRequestId} or a later one may be used, because earlier requests were sent before these reads
+   * arrived.
+   */
   private record Waiting(long ticket, int count, long minRequestId, long since) {}
 
   private final CoreState state;
@@ -70,8 +74,9 @@ final class ReadIndexRequests {
   }
 
   /**
-   * Passes reads to the local leader, expires them, or sends a request as needed. Called after
-   * every step.
+   * Moves the waiting reads forward after each input to the core. If this node is now the leader,
+   * it takes them over. Otherwise expired reads fail, and a ReadIndex request goes to the leader if
+   * one is needed.
    */
   void advance(Role role) {
     while (!waiting.isEmpty() && role instanceof Leader leader && leader.canServeReads()) {

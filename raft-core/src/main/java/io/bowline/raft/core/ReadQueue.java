@@ -77,14 +77,17 @@ final class ReadQueue {
   }
 
   /**
-   * Returns whether reads need a new round. While earlier reads await theirs, new ones accumulate.
+   * Returns whether the leader should send a round of heartbeats to confirm its leadership for
+   * waiting reads. While such a round is unanswered, newer reads wait so that they can share the
+   * next one.
    */
   boolean needsRound() {
     return awaitingQuorum.isEmpty() && !awaitingRound.isEmpty();
   }
 
   /**
-   * Assigns the new round to all reads that have none, with the commit index as their read index.
+   * Records the start of a heartbeat round. Reads that were not yet waiting for a round now wait
+   * for this one, and will be served at the current commit index.
    */
   void onRoundStarted(long round) {
     Invariant.ROUNDS_GROW.require(round > newestRound, round, newestRound);
@@ -94,7 +97,10 @@ final class ReadQueue {
     }
   }
 
-  /** Releases the reads of all rounds up to the given one, which a quorum has acknowledged. */
+  /**
+   * Lets all reads proceed that were waiting for the given heartbeat round or an earlier one.
+   * Called when a quorum has acknowledged that round.
+   */
   void onRoundConfirmed(long round) {
     for (Waiting next = awaitingQuorum.peek();
         next != null && next.round() <= round;
@@ -106,8 +112,8 @@ final class ReadQueue {
   }
 
   /**
-   * Releases all reads on a sole voter. It is its own quorum, so a round would only burden its
-   * learners.
+   * Lets all waiting reads proceed without a heartbeat round. Used when the leader is the only
+   * voter, and so needs no other node to confirm its leadership.
    */
   void releaseAll() {
     onRoundConfirmed(newestRound);

@@ -52,14 +52,18 @@ final class ReconfigurationPlanner {
   }
 
   /**
-   * Returns a refusal if part of the change is already in effect, otherwise null. It applies only
-   * to a caller that has seen the current membership, and so is not retrying.
+   * Returns a refusal if part of the change is already in effect, otherwise null. Use it only if
+   * the request was based on the current membership. A request based on an older one may be a retry
+   * of a change that succeeded.
    */
   @Nullable Refused redundancyRefusal() {
     return target.redundancyRefusal();
   }
 
-  /** Returns a refusal caused by an unresponsive member, which may still reply, or null. */
+  /**
+   * Returns the refusal to use if a member that the change needs stays unresponsive, or null if
+   * there is no such member. It is not final, because the member may still reply.
+   */
   @Nullable Refused tentativeRefusal() {
     return target.tentativeRefusal();
   }
@@ -67,8 +71,9 @@ final class ReconfigurationPlanner {
   /**
    * Returns the nodes that must complete a handshake before the change can proceed.
    *
-   * @param isResuming whether this change has already added its learners; if not, an existing
-   *     member must respond too, because the caller may mean another incarnation
+   * @param isResuming whether this change has already added its learners. If not, a node to be
+   *     added must respond even if its ID is already a member, because it may now have a different
+   *     data directory
    */
   List<ProspectiveMember> nodesToConnect(boolean isResuming) {
     return isResuming
@@ -184,7 +189,10 @@ final class ReconfigurationPlanner {
     return new Membership(members, joint.settings(), removed(joint, members, index), last);
   }
 
-  /** Extends the list of removed incarnations, which can never be added again (identity 17). */
+  /**
+   * Returns the group's list of removed replicas, extended by those that this step removes. A
+   * listed replica cannot be added again with the same data directory (identity 17).
+   */
   private static List<Removal> removed(Membership before, List<Member> after, long index) {
     List<Removal> removed = new ArrayList<>(before.removed());
     for (Member member : before.members()) {

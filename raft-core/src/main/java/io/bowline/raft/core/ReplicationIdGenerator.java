@@ -1,8 +1,9 @@
 package io.bowline.raft.core;
 
 /**
- * Issues replication stream IDs that are unique across terms, so a late reply cannot match a new
- * stream.
+ * Issues the IDs with which a leader tags its messages to a follower. The leader takes a new ID
+ * after each election or reconnection. IDs are not reused across terms, so a late reply is never
+ * mistaken for a current one.
  */
 final class ReplicationIdGenerator {
   private int last;

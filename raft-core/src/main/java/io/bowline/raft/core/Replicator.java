@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replicator {
   /**
-   * The initial retransmission timeout for a follower that answers heartbeats but acknowledges no
-   * data.
+   * The number of heartbeat intervals after which unacknowledged data is first suspected to be
+   * lost, if the follower still answers heartbeats.
    */
   private static final int RETRANSMIT_AFTER_HEARTBEATS = 3;
 
@@ -107,9 +107,11 @@ final class Replicator {
 
   /**
    * Sends a heartbeat to every follower (thesis §6.2, §6.4). The commit index is capped at the
-   * follower's match index, so that it cannot commit a divergent entry. A lease is requested only
-   * from followers that have stored the effective membership, because a restarted follower honours
-   * only its stored lease bound.
+   * follower's match index, so that it cannot commit a divergent entry.
+   *
+   * <p>A read lease is requested only from followers that have stored the latest membership. That
+   * entry holds the maximum lease duration, which tells a restarted follower how long to withhold
+   * its vote.
    */
   void sendHeartbeats(long round, long leaseNanos) {
     for (FollowerProgress peer : slots) {
@@ -145,8 +147,9 @@ final class Replicator {
   }
 
   /**
-   * Sends the next snapshot chunk (§7). The snapshot must reach the start of the leader's log and,
-   * if the follower has lost its state, the start of the follower's log too.
+   * Sends the next snapshot chunk (§7). The snapshot must cover all entries that the leader has
+   * compacted. If the follower has lost its state machine's data, it must also cover all entries
+   * that the follower has compacted.
    */
   private void sendSnapshotChunk(FollowerProgress peer) {
     SnapshotSendState snapshot = peer.snapshot();
@@ -250,8 +253,9 @@ final class Replicator {
   }
 
   /**
-   * Chooses the next probe after a rejection. The follower's term runs, newest first, usually
-   * reveal where the logs diverge in one round trip (§5.3, protocol 8).
+   * Chooses the index to try next after a follower has rejected AppendEntries. The rejection lists
+   * the follower's index ranges for each term, newest first, which usually reveals in one round
+   * trip where the logs diverge (§5.3, protocol 8).
    */
   private void probeBelow(FollowerProgress peer, List<TermRun> runs) {
     long common = state.log.terms().lastCommon(runs);
@@ -280,8 +284,9 @@ final class Replicator {
   }
 
   /**
-   * Tests a stalled window with an empty append, which the follower rejects if earlier batches were
-   * lost. Resending the batches would further delay a follower that is merely slow (protocol 7).
+   * Sends an empty AppendEntries message when earlier batches have gone unacknowledged for too
+   * long. The follower rejects it if those batches were lost. Resending them right away would
+   * further delay a follower that is merely slow (protocol 7).
    */
   private void onWindowStalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;

@@ -56,13 +56,18 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   default void onConnected(Peer peer) {}
 
-  /** Called when the replica connected under some node ID changes or disconnects. */
+  /**
+   * Called when a peer disconnects, or a handshake shows that a different replica now uses its node
+   * ID.
+   */
   default void onReplicaChanged() {}
 
   default void cancelChange() {}
 
   /**
-   * Wakes the role from quiescence. A client request also restarts the idle period (protocol 36).
+   * Resumes the timers that were stopped while the group was idle. If the cause is a client
+   * request, the group must be idle for the full configured time before they stop again (protocol
+   * 36).
    */
   default void unquiesce(boolean isClientRequest) {}
 

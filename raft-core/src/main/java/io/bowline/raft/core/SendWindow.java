@@ -16,7 +16,10 @@ final class SendWindow {
   /** The shortest round trip observed, in nanoseconds, taken as that of an idle link. */
   private long minRoundTripNanos = Long.MAX_VALUE;
 
-  /** How much longer than the shortest round trip the latest one took. */
+  /**
+   * The estimated queueing delay on the network: the latest heartbeat round-trip time minus the
+   * shortest one observed.
+   */
   private long queueDelayNanos;
 
   private long halvedAt = Long.MIN_VALUE;
@@ -38,8 +41,9 @@ final class SendWindow {
   }
 
   /**
-   * Records a heartbeat's round trip, and halves the window if the delay is too high. A heartbeat
-   * sent before the last halving cannot cause another.
+   * Records a heartbeat's round-trip time, and halves the limit on bytes in flight if the time
+   * indicates congestion. A heartbeat sent before the last halving does not halve it again, because
+   * its delay reflects the old limit.
    */
   void onRoundTrip(long sentAt, long now, CoreConfig config) {
     minRoundTripNanos = Math.min(minRoundTripNanos, now - sentAt);

@@ -32,7 +32,10 @@ final class SnapshotSendState {
 
   private long retryAt = Long.MIN_VALUE;
 
-  /** The index that the snapshot must cover, for a follower that has lost its state. */
+  /**
+   * The lowest last index that the snapshot may have, as requested by a follower that has lost its
+   * state machine's data.
+   */
   private long requiredIndex;
 
   private long requestExpiresAt = Long.MIN_VALUE;
@@ -91,10 +94,10 @@ final class SnapshotSendState {
   }
 
   /**
-   * Records the offset in a follower's reply. A reply without progress means that the follower is
-   * busy, so the retry waits for the timeout. A reply about a different snapshot is stale and
-   * ignored. Otherwise chunks of two snapshots could alternate, and the follower would start over
-   * with each.
+   * Records how many snapshot bytes the follower reports as stored. If that number has not grown,
+   * the follower is busy, so the chunk is resent only after a timeout. A reply about a different
+   * snapshot is ignored as stale. Acting on it could make chunks of two snapshots alternate, and
+   * the follower would start over with each.
    */
   void onReply(SnapshotId snapshotId, long upTo) {
     if (snapshotId.equals(lastSentId) && (!snapshotId.equals(id) || upTo != offset)) {

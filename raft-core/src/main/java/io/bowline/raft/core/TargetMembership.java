@@ -34,7 +34,10 @@ final class TargetMembership {
   private @Nullable Refused redundancyRefusal;
   private @Nullable Refused tentativeRefusal;
 
-  /** The number of new members. They count toward the size limit before any old member leaves. */
+  /**
+   * The number of members that the change adds. Old members leave only after these have joined, so
+   * both count toward the maximum group size.
+   */
   private int added;
 
   TargetMembership(
@@ -50,7 +53,7 @@ final class TargetMembership {
         try {
           apply(change);
         } catch (IllegalArgumentException e) {
-          // Member rejects an address or attributes that a membership entry cannot hold.
+          // The Member constructor throws if an address or attribute is too large to store.
           refuse(Reason.INVALID, String.valueOf(e.getMessage()));
         }
       }
@@ -68,12 +71,18 @@ final class TargetMembership {
     return settings;
   }
 
-  /** Returns the first new node that is not connected, if any. Later changes were not evaluated. */
+  /**
+   * Returns the first node to be added that is not connected yet, or an empty list. Evaluation of
+   * the requested changes stops at that node.
+   */
   List<ProspectiveMember> unconnectedNodes() {
     return unconnectedNodes;
   }
 
-  /** Returns the existing members that the request adds again and that do not respond. */
+  /**
+   * Returns the nodes that the request asks to add although their IDs are already members, and that
+   * are not responding.
+   */
   List<ProspectiveMember> unresponsiveMembers() {
     return unresponsiveMembers;
   }
@@ -203,7 +212,8 @@ final class TargetMembership {
               + member.address()
               + ", not at "
               + address
-              + ": move it, or replace it");
+              + ": move it, or replace it if the node at the new address has a different "
+              + "data directory");
     } else if (connected == null) {
       unresponsiveMembers.add(new ProspectiveMember(id, address));
     } else if (!connected.incarnation().equals(member.incarnation())) {
@@ -259,8 +269,8 @@ final class TargetMembership {
   }
 
   /**
-   * Refuses an address that another node ID uses, even temporarily. Incarnations of one ID may
-   * share it.
+   * Refuses the change if a member with another node ID has this address, even one that is about to
+   * leave. A replica and its replacement under the same node ID may share an address.
    */
   private void requireFreeAddress(String address, NodeId id) {
     Stream.concat(current.members().stream(), members.stream())
@@ -270,7 +280,7 @@ final class TargetMembership {
             member ->
                 refuse(
                     Reason.ADDRESS_TAKEN,
-                    "'"
+                    "the address is already in use, because member '"
                         + member.id()
                         + "' is at "
                         + address
@@ -307,8 +317,8 @@ final class TargetMembership {
   }
 
   /**
-   * Replaces a member with a new incarnation, which inherits its role, priority and attributes
-   * (identity 18).
+   * Replaces a member with a replica that has the same node ID but a new data directory. The new
+   * replica inherits the role, priority and attributes (identity 18).
    */
   private void replaceIncarnation(NodeId id, String address) {
     List<Member> matching = membersWithId(id);

@@ -4,8 +4,9 @@ import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one term: the vote, the leader and the verified log prefix. It survives role changes
- * within the term, and is replaced when the term changes (§5.1).
+ * The state of one term: this node's vote, the leader, and how far the local log is known to match
+ * the leader's. It survives role changes within the term, and is replaced when the term changes
+ * (§5.1).
  */
 final class TermState {
   private final long number;
@@ -13,7 +14,10 @@ final class TermState {
   private boolean saved;
   private @Nullable Peer leader;
 
-  /** ID of the replication stream on which an AppendEntries message last matched. */
+  /**
+   * The stream ID in the last AppendEntries message that matched the local log. The leader uses a
+   * new ID after each reconnection.
+   */
   private int verifiedStreamId;
 
   private long verifiedIndex;
@@ -88,8 +92,9 @@ final class TermState {
   }
 
   /**
-   * Returns whether to act on a hint of the leader's exit. At most one hint counts per {@code
-   * pause}, and it must concern a newer connection than the last accepted one (protocol 30).
+   * Returns whether to act on the transport's suspicion that the leader's process has exited. To
+   * limit needless elections, at most one report is accepted per {@code pause} nanoseconds, and it
+   * must concern a newer connection than the last accepted report (protocol 30).
    */
   boolean tryAcceptExitHint(long connection, long now, long pause) {
     if (connection <= hintedConnection || hintedAt > now - pause) {
@@ -112,7 +117,8 @@ final class TermState {
   }
 
   /**
-   * Records a match up to the index. A new replication stream starts over and may lower the value.
+   * Records that the local log matches the leader's up to the index. If the leader has restarted
+   * replication under a new stream ID, the index replaces the recorded one even if it is lower.
    */
   void recordVerifiedIndex(int replication, long index) {
     verifiedIndex = replication == verifiedStreamId ? Math.max(verifiedIndex, index) : index;

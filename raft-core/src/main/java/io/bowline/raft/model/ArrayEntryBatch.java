@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Consecutive entry frames in one array, from position {@code from} (inclusive) to {@code to}
- * (exclusive). {@code offsets} holds the start of each frame and the end of the last.
+ * Consecutive encoded log entries ("frames") that share one byte array. {@code offsets} holds the
+ * byte offset of each frame and the end of the last. This batch covers the frames numbered {@code
+ * from} (inclusive) to {@code to} (exclusive).
  */
 final class ArrayEntryBatch {
   final byte[] bytes;
@@ -54,7 +55,8 @@ final class ArrayEntryBatch {
   private static EntryType requireValidFrame(byte[] bytes, int from, int at, int to, CRC32C crc)
       throws CorruptFrameException {
     if (!Frame.headerIsValid(bytes, at, to, crc)) {
-      throw new CorruptFrameException("no valid frame header at byte " + (at - from));
+      throw new CorruptFrameException(
+          "the encoded log entries are corrupt: no valid frame header at byte " + (at - from));
     }
     if (!Frame.payloadIsValid(bytes, at, to, crc)) {
       throw new CorruptFrameException(
@@ -80,7 +82,7 @@ final class ArrayEntryBatch {
         || Frame.term(bytes, at) < Frame.term(bytes, before)
         || Frame.time(bytes, at) < Frame.time(bytes, before)) {
       throw new CorruptFrameException(
-          "frame "
+          "log entries are out of order by index, term or timestamp: frame "
               + new EntryId(Frame.index(bytes, at), Frame.term(bytes, at))
               + " follows "
               + new EntryId(Frame.index(bytes, before), Frame.term(bytes, before)));

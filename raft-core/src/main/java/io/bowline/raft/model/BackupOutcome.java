@@ -10,7 +10,10 @@ public sealed interface BackupOutcome {
    */
   record Written(long index, long bytes) implements BackupOutcome {}
 
-  /** The backup failed. A restore rejects the partial output in the sink. */
+  /**
+   * The backup failed. Partial output may have been written, but an attempt to restore from it is
+   * rejected.
+   */
   record NotWritten(Reason reason, String detail) implements BackupOutcome {}
 
   /** Why a backup failed. */
@@ -19,7 +22,7 @@ public sealed interface BackupOutcome {
     NO_SNAPSHOT,
     /** The snapshot could not be read intact, or the node has stopped. */
     UNREADABLE,
-    /** The sink threw. */
+    /** The destination that the caller supplied for the backup threw an exception. */
     SINK_FAILED,
     /**
      * The backup timed out. A call to the sink may still be running, but no further call is made.

@@ -12,7 +12,7 @@ public record Ballot(long term, @Nullable Peer votedFor) {
   /** The initial state: term 0 and no vote. */
   public static final Ballot NONE = new Ballot(0, null);
 
-  /** Returns whether the vote went to any incarnation of the given node. */
+  /** Returns whether the vote went to the given node ID, whichever data directory that node had. */
   public boolean isFor(NodeId id) {
     return votedFor != null && votedFor.id().equals(id);
   }

@@ -8,7 +8,10 @@ public sealed interface ClientReply {
   /** Returns the ID of the request that this reply answers. */
   long id();
 
-  /** The handshake reply to {@link ClientRequest.Greet}, with the group's bootstrap ID. */
+  /**
+   * The reply to the client's handshake, {@link ClientRequest.Greet}. It carries the bootstrap ID,
+   * which tells this group apart from any other that was created under the same name.
+   */
   record Founded(long id, FoundingId founding) implements ClientReply {}
 
   /**

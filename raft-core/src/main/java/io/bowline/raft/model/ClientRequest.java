@@ -14,9 +14,10 @@ public sealed interface ClientRequest {
   long timeoutNanos();
 
   /**
-   * The client handshake, which verifies the group's bootstrap ID and is answered by {@link
-   * ClientReply.Founded}. The node executes no other request for the group on this connection until
-   * it succeeds.
+   * The client's handshake, answered by {@link ClientReply.Founded}. It compares bootstrap IDs to
+   * check that the group has not been recreated under the same name since the client last
+   * connected. The node executes no other request for the group on this connection until it
+   * succeeds.
    *
    * @param pinned the bootstrap ID from an earlier handshake, or null on the first
    */
@@ -35,9 +36,9 @@ public sealed interface ClientRequest {
       implements ClientRequest {}
 
   /**
-   * A command within a session.
+   * A command sent within a client session, so that a retry is not applied twice.
    *
-   * @param trace null unless its client traces it
+   * @param trace the distributed tracing context, or null if the client does not trace this command
    */
   record Command(
       long id,

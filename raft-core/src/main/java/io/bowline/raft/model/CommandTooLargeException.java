@@ -17,7 +17,7 @@ public final class CommandTooLargeException extends IllegalArgumentException {
             + bytes
             + " bytes is over maxCommandBytes="
             + limit
-            + ": split it, or store the data elsewhere and replicate its name");
+            + ": split it, or store the data elsewhere and replicate only a reference to it");
     this.bytes = bytes;
     this.limit = limit;
   }

@@ -58,7 +58,10 @@ public final class EntryBatch {
         long expected = all.isEmpty() ? slice.firstIndex : all.get(all.size() - 1).endIndex();
         if (slice.firstIndex != expected) {
           throw new IllegalArgumentException(
-              "entries from " + slice.firstIndex + " do not follow those before " + expected);
+              "cannot join batches that are not consecutive: entries from "
+                  + slice.firstIndex
+                  + " do not follow those before "
+                  + expected);
         }
         all.add(slice);
       }
@@ -111,7 +114,10 @@ public final class EntryBatch {
     return Frame.time(slice.bytes, slice.offset(index));
   }
 
-  /** Returns the last entry's replicated time in nanoseconds. The batch must not be empty. */
+  /**
+   * Returns the leader-assigned timestamp of the last entry, in nanoseconds. The batch must not be
+   * empty.
+   */
   public long lastTime() {
     return slices[slices.length - 1].lastTime();
   }
@@ -131,7 +137,9 @@ public final class EntryBatch {
     return true;
   }
 
-  /** Bytes of the frame at that index, header included. */
+  /**
+   * Returns the encoded size in bytes of the entry at the given log index, including its header.
+   */
   public int frameBytes(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return slice.offsets[slice.from + (int) (index - slice.firstIndex) + 1] - slice.offset(index);
@@ -228,12 +236,15 @@ public final class EntryBatch {
     return range(first, index - 1);
   }
 
-  /** Returns the number of backing array slices. */
+  /** Returns the number of separate byte array ranges in which this batch's entries are stored. */
   public int sliceCount() {
     return slices.length;
   }
 
-  /** The frames of one array, as a read-only view: nothing is copied. */
+  /**
+   * Returns a read-only view of the encoded entries in the i-th of this batch's byte array ranges,
+   * without copying.
+   */
   public ByteBuffer slice(int i) {
     ArrayEntryBatch slice = slices[i];
     return ByteBuffer.wrap(slice.bytes, slice.start(), slice.end() - slice.start())
@@ -304,7 +315,7 @@ public final class EntryBatch {
       return Frame.term(bytes(), at);
     }
 
-    /** Returns this entry's replicated time in nanoseconds. */
+    /** Returns this entry's leader-assigned timestamp (replicated time), in nanoseconds. */
     public long time() {
       return Frame.time(bytes(), at);
     }
@@ -337,8 +348,8 @@ public final class EntryBatch {
   }
 
   /**
-   * Encodes entries with the same term and time into one array. They are never re-encoded. Not
-   * thread-safe.
+   * Builds a batch by encoding entries with the same term and timestamp into one array. The same
+   * bytes are later written to disk and sent to followers. Not thread-safe.
    */
   public static final class Builder {
     private final byte[] bytes;

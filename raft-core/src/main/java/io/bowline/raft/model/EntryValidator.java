@@ -50,7 +50,8 @@ final class EntryValidator {
     int length = Frame.payloadLength(bytes, at);
     return switch (type) {
       case COMMAND -> null; // opaque application data
-      case NO_OP -> length == 0 ? null : "a no-op has a payload of " + length + " bytes";
+      case NO_OP ->
+          length == 0 ? null : "a no-op has a payload of " + length + " bytes, but must be empty";
       case MEMBERSHIP -> checkMembership(bytes, at);
       case SESSION_OPEN -> checkSessionOpen(bytes, at);
       case SESSION_COMMAND ->
@@ -75,8 +76,8 @@ final class EntryValidator {
   }
 
   /**
-   * Requires the canonical encoding. Throws {@link IllegalArgumentException} if the payload cannot
-   * be decoded.
+   * Checks that a membership entry's payload is exactly what encoding that membership would
+   * produce. Throws {@link IllegalArgumentException} if the payload cannot be decoded.
    */
   private static @Nullable String checkMembership(byte[] bytes, int at) {
     ByteBuffer payload = payload(bytes, at);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *     wrote that log
  */
 public record Founding(State state, @Nullable Membership record) {
-  /** The state of a replica that has not written a bootstrap record. */
+  /** The state of a new replica that has not yet stored the group's initial membership. */
   public static final Founding FRESH = new Founding(State.FRESH, null);
 
   /** The state of a replica that is waiting to be added to an existing group. */
@@ -24,11 +24,14 @@ public record Founding(State state, @Nullable Membership record) {
      * The replica takes no part in bootstrap and waits to be added to the membership (identity 16).
      */
     JOINING,
-    /** No bootstrap record has been written. */
+    /** The replica has not yet stored a proposal for the group's initial membership. */
     FRESH,
-    /** A bootstrap record has been written but may still be replaced. */
+    /**
+     * The replica has stored a proposal for the group's initial membership, which may still be
+     * replaced.
+     */
     WRITTEN,
-    /** All initial members have written the same record, which is now permanent. */
+    /** All initial members have stored the same initial membership, which is now permanent. */
     COMPLETE
   }
 
@@ -44,7 +47,10 @@ public record Founding(State state, @Nullable Membership record) {
     }
   }
 
-  /** Returns the state of a replica that has written the given record. */
+  /**
+   * Returns the state of a replica that has stored the given initial membership, but does not yet
+   * know that all other members have.
+   */
   public static Founding written(Membership record) {
     return new Founding(State.WRITTEN, record);
   }
@@ -55,16 +61,16 @@ public record Founding(State state, @Nullable Membership record) {
   }
 
   /**
-   * Returns the state of a replica that has a log and may rejoin only the group with the given
-   * record.
+   * Returns the state of a replica that waits to be added to a group but already has a log. It may
+   * join only the group that wrote the log, which the given initial membership identifies.
    */
   public static Founding rejoining(Membership record) {
     return new Founding(State.JOINING, record);
   }
 
   /**
-   * Returns whether the replica may have a log, because this or an earlier incarnation completed
-   * bootstrap.
+   * Returns whether the data directory may contain a log. It may if the replica has completed
+   * bootstrap, or did so before the directory was given a new identity in order to rejoin.
    */
   public boolean mayHaveLog() {
     return record != null && state != State.WRITTEN;
@@ -84,7 +90,10 @@ public record Founding(State state, @Nullable Membership record) {
     return state == State.COMPLETE;
   }
 
-  /** Returns the bootstrap ID, or null if there is no record. */
+  /**
+   * Returns the bootstrap ID, a hash of the group's initial membership, or null if no such
+   * membership is stored.
+   */
   public @Nullable FoundingId id() {
     return record == null ? null : FoundingId.of(record);
   }

@@ -5,18 +5,23 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * A bootstrap ID: the first 128 bits of the SHA-256 of a group's bootstrap record. It distinguishes
- * groups that were created separately under the same name (identity 1).
+ * A bootstrap ID, which distinguishes groups that were created separately under the same name. It
+ * is the first 128 bits of the SHA-256 of the group's initial membership, including the random IDs
+ * of the members' data directories (identity 1).
  */
 public record FoundingId(long high, long low) {
-  /** Computes the ID of an initial membership in which every member has an incarnation. */
+  /**
+   * Computes the ID of an initial membership. Every member's incarnation (the ID of its data
+   * directory) must be set.
+   */
   public static FoundingId of(Membership founding) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(founding.encode());
       ByteBuffer bytes = ByteBuffer.wrap(digest);
       return new FoundingId(bytes.getLong(), bytes.getLong());
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+      throw new IllegalStateException(
+          "SHA-256 is unavailable, although every Java platform must provide it", e);
     }
   }
 

@@ -24,11 +24,11 @@ public record FoundingStatus(
     NOT_MET,
     /** The member is configured to join an existing group and does not bootstrap. */
     JOINING,
-    /** The member has not written a bootstrap record. */
+    /** The member has not yet stored a proposal for the group's initial membership. */
     FRESH,
-    /** The member has written the same record as this replica. */
+    /** The member has stored the same initial membership as this replica. */
     WRITTEN,
-    /** The member has written a different record. */
+    /** The member has stored a different initial membership than this replica. */
     WRITTEN_ANOTHER,
     /** The member has completed bootstrap. */
     COMPLETE,

@@ -83,8 +83,8 @@ public record GroupSettings(
   }
 
   /**
-   * Whether the values meet the minimum that the session table needs. A membership entry that fails
-   * this is rejected.
+   * Returns whether the limits are large enough for client sessions to work. A membership entry
+   * whose settings fail this check is rejected.
    */
   boolean areUsable() {
     return sessionLifetimeNanos > 0
@@ -104,7 +104,10 @@ public record GroupSettings(
     return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, Membership.FEATURE_LEVEL);
   }
 
-  /** Returns a copy with the given feature and application levels. */
+  /**
+   * Returns a copy with the given compatibility versions: the feature level for the library's
+   * formats, and the application level for the application's commands.
+   */
   public GroupSettings withLevels(int features, int application) {
     return new GroupSettings(
         sessionLifetimeNanos,

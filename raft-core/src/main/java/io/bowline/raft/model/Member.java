@@ -137,7 +137,10 @@ public record Member(
     }
   }
 
-  /** Creates a member with application level 1. */
+  /**
+   * Creates a member that supports application level 1, the first version of the application's
+   * commands.
+   */
   public Member(
       NodeId id,
       @Nullable Incarnation incarnation,
@@ -160,7 +163,10 @@ public record Member(
     this(id, incarnation, address, role, priority, featureLevel, List.of());
   }
 
-  /** Creates a voter for an initial member list. Bootstrap fills in its incarnation. */
+  /**
+   * Creates a voter for an initial member list. Its incarnation (the ID of its data directory) is
+   * null until the group is bootstrapped.
+   */
   public static Member voter(NodeId id, String address) {
     return new Member(id, null, address, Role.VOTER, 0, Membership.FEATURE_LEVEL);
   }
@@ -199,7 +205,10 @@ public record Member(
         id, incarnation, address, role, newPriority, featureLevel, applicationLevel, newAttributes);
   }
 
-  /** Returns a copy with the given supported feature and application levels. */
+  /**
+   * Returns a copy with the given highest supported versions of the library's formats (feature
+   * level) and of the application's commands (application level).
+   */
   public Member able(int features, int application) {
     return new Member(id, incarnation, address, role, priority, features, application, attributes);
   }

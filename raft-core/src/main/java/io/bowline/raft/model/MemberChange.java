@@ -19,10 +19,15 @@ public sealed interface MemberChange {
   /** A voter becomes a learner. */
   record Demote(NodeId id) implements MemberChange {}
 
-  /** Removes a voter. The same incarnation can never rejoin (identity 17). */
+  /**
+   * Removes a voter. The node can be added again only with a new incarnation (data directory ID)
+   * (identity 17).
+   */
   record Remove(NodeId id) implements MemberChange {}
 
-  /** Removes a learner. The same incarnation can never rejoin. */
+  /**
+   * Removes a learner. The node can be added again only with a new incarnation (data directory ID).
+   */
   record RemoveLearner(NodeId id) implements MemberChange {}
 
   /**
@@ -41,18 +46,21 @@ public sealed interface MemberChange {
     }
   }
 
-  /** Changes the session and lease limits. The levels in {@code settings} are ignored. */
+  /**
+   * Changes the group's limits on client sessions and leader leases. The feature and application
+   * levels in {@code settings} are ignored, because separate changes raise them.
+   */
   record Settings(GroupSettings settings) implements MemberChange {}
 
   /**
-   * Raises the feature level, allowing the library to write that level's formats from this entry
-   * on.
+   * Raises the group's feature level, the version of the library's formats that all members must
+   * support. The library may write the newer formats from this change's log entry on.
    */
   record RaiseFeatureLevel(int level) implements MemberChange {}
 
   /**
-   * Raises the application level, allowing the application to use that level's features from this
-   * entry on.
+   * Raises the group's application level, an application-defined version that all members must
+   * support. The application may use that version's features from this change's log entry on.
    */
   record RaiseApplicationLevel(int level) implements MemberChange {}
 }

@@ -86,8 +86,8 @@ public record Membership(
   }
 
   /**
-   * Returns the member with the ID, or null. While a voter is replaced under the same ID, returns
-   * the old incarnation.
+   * Returns the member with the node ID, or null. While a voter is being replaced by a new replica
+   * with the same ID, both are members, and this returns the old one.
    */
   public @Nullable Member member(NodeId id) {
     Member found = null;
@@ -119,7 +119,10 @@ public record Membership(
     return members.stream().anyMatch(m -> m.role().isJoint());
   }
 
-  /** Returns a copy with the given member's incarnation set. Used to build the bootstrap record. */
+  /**
+   * Returns a copy in which the given member has the given incarnation (data directory ID).
+   * Bootstrap uses this to turn the configured member list into the group's first membership.
+   */
   public Membership naming(NodeId id, Incarnation replica) {
     return new Membership(
         members.stream().map(m -> m.id().equals(id) ? m.named(replica) : m).toList(),

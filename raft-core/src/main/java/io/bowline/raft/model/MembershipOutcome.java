@@ -28,8 +28,9 @@ public sealed interface MembershipOutcome {
   }
 
   /**
-   * The change may have taken effect, or may do so later. Repeat the request on the current leader
-   * with {@code readIndex}.
+   * The change may have taken effect, or may do so later. To find out, repeat the request on the
+   * current leader and pass {@code readIndex}, the index of the membership on which the request was
+   * based.
    */
   record Unknown(long readIndex, String reason) implements MembershipOutcome {}
 
@@ -47,7 +48,7 @@ public sealed interface MembershipOutcome {
     WRONG_ROLE,
     /** The replacement is the same replica as the member that it should replace. */
     SAME_DIRECTORY,
-    /** A member already has this ID, with a different incarnation or address. */
+    /** A member already has this node ID, but with a different data directory or address. */
     ID_TAKEN,
     /** Another member has this address. */
     ADDRESS_TAKEN,
@@ -57,9 +58,15 @@ public sealed interface MembershipOutcome {
     LAST_VOTER,
     /** The group would exceed 64 members. */
     TOO_MANY,
-    /** A member does not support the required level, or has not yet reported that it does. */
+    /**
+     * A member's software does not support the feature or application level (compatibility version)
+     * that the group requires, or the member has not yet reported its version.
+     */
     TOO_OLD,
-    /** No eligible replica responded at the address in time. */
+    /**
+     * The node to be added did not respond at its address in time, or the node that responded
+     * cannot join this group.
+     */
     NOT_REACHED,
     /** The learner has not caught up with the leader. Forcing the change skips this check. */
     NOT_CAUGHT_UP,

@@ -22,8 +22,9 @@ public sealed interface Message {
   int MAX_CHUNK_BYTES = 1 << 20;
 
   /**
-   * The maximum number of term runs (ranges of entries with one term) in an AppendEntries
-   * rejection. Each conflicting run implies a failed leader, so more are rarely needed.
+   * The maximum number of term runs (ranges of entries with one term) that a follower lists when it
+   * rejects AppendEntries. The leader uses them to find where the logs diverge, which is rarely
+   * more than a few terms back.
    */
   int MAX_RUNS = 64;
 
@@ -60,8 +61,8 @@ public sealed interface Message {
   record VoteReply(NodeId from, long term, boolean granted) implements Message {}
 
   /**
-   * Replicates log entries (§5.3). {@code replication} identifies the leader's replication stream
-   * to this peer.
+   * Replicates log entries (§5.3). {@code replication} is a stream ID that the leader raises after
+   * each election or reconnection, so that delayed messages and replies can be ignored.
    */
   record AppendEntries(
       NodeId from, long term, int replication, EntryId prev, EntryBatch entries, long commit)
@@ -123,9 +124,9 @@ public sealed interface Message {
       implements Message {}
 
   /**
-   * Sent with each heartbeat reply by a node that has its log, term and vote but has lost its state
-   * machine state. It needs a snapshot covering {@code atLeast}, regardless of its match index
-   * (durability P6).
+   * Asks the leader for a snapshot that covers index {@code atLeast}, even if the sender's log is
+   * up to date. A node sends this with each heartbeat reply if it still has its log, term and vote
+   * but cannot rebuild its state machine (durability P6).
    */
   record StateLostReply(NodeId from, long term, int replication, long atLeast) implements Message {}
 
@@ -165,7 +166,10 @@ public sealed interface Message {
       boolean full,
       long promisedNanos)
       implements Message {
-    /** Creates a reply with applied index 0, free disk space and no lease grant. */
+    /**
+     * Creates a reply that reports applied index 0 and a disk that is not full, and grants the
+     * leader no lease.
+     */
     public HeartbeatReply(NodeId from, long term, int replication, long round) {
       this(from, term, replication, round, 0, false, 0);
     }

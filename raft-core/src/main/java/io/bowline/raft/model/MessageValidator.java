@@ -68,7 +68,14 @@ final class MessageValidator {
             && entries.firstIndex() <= Message.MAX_NUMBER - entries.count()
             && entries.termAt(entries.firstIndex()) >= prev.term()
             && entries.termAt(entries.lastIndex()) <= append.term();
-    return fits ? null : entries + " does not follow " + prev + " in term " + append.term();
+    return fits
+        ? null
+        : "inconsistent AppendEntries message: the batch "
+            + entries
+            + " does not follow "
+            + prev
+            + " in term "
+            + append.term();
   }
 
   private static @Nullable String checkChunk(Message.SnapshotChunk chunk) {
@@ -96,7 +103,10 @@ final class MessageValidator {
     return problem == null ? checkRuns(reply.runs()) : problem;
   }
 
-  /** Requires contiguous runs with strictly decreasing terms. */
+  /**
+   * Checks the per-term index ranges in an AppendEntries rejection. They must be contiguous, with
+   * strictly decreasing terms.
+   */
   private static @Nullable String checkRuns(List<TermRun> runs) {
     if (runs.size() > Message.MAX_RUNS) {
       return runs.size() + " term runs exceed the limit of " + Message.MAX_RUNS;
@@ -127,8 +137,9 @@ final class MessageValidator {
   }
 
   /**
-   * Bounds the stream number, because a huge one would make the follower ignore all later streams
-   * as stale.
+   * Checks the range of the replication stream ID and of the other numbers. A follower ignores
+   * messages with a lower stream ID than it has seen, so one huge ID would make it ignore all later
+   * messages.
    */
   private static @Nullable String checkReplication(int replication, long... numbers) {
     return replication < 0 || replication > Message.MAX_REPLICATION

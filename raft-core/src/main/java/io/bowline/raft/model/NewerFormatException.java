@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 public final class NewerFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates an exception for an unknown version, type or flag whose feature level is not known. */
+  /**
+   * Creates an exception for an unrecognized format version, type or flag, when the data does not
+   * say which feature level (version of the library's formats) can read it.
+   */
   public NewerFormatException(String what) {
     this(what, (Membership.FEATURE_LEVEL + 1) + " or higher");
   }
@@ -34,7 +37,8 @@ public final class NewerFormatException extends IllegalArgumentException {
 
   /** Returns whether the failure or any of its causes is a {@code NewerFormatException}. */
   public static boolean caused(@Nullable Throwable failure) {
-    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>()); // Causes can cycle.
+    // Track the exceptions already visited, because a chain of causes can contain a cycle.
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
       if (cause instanceof NewerFormatException) {
         return true;

@@ -1,8 +1,9 @@
 package io.bowline.raft.model;
 
 /**
- * A replica's identity: node ID plus incarnation. Votes and acknowledgements count for this pair,
- * never for the node ID alone.
+ * A replica's identity: its node ID and its incarnation, the random ID of its data directory. Votes
+ * and acknowledgements count only for this pair, so a node that has lost its disk is not mistaken
+ * for the member that it used to be.
  */
 public record Peer(NodeId id, Incarnation incarnation) {
   @Override

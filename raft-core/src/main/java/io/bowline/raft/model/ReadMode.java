@@ -29,8 +29,9 @@ public sealed interface ReadMode {
   record AnyMember() implements ReadMode {}
 
   /**
-   * A read of a state that has applied {@code index} in the group with the given bootstrap ID.
-   * Index 0 accepts any state.
+   * A read that is served once the member has applied {@code index}; index 0 accepts any state.
+   * {@code founding} is the bootstrap ID of the group that the index came from, because an index
+   * means nothing in a group that was recreated.
    */
   record AtLeast(FoundingId founding, long index) implements ReadMode {
 
@@ -45,7 +46,10 @@ public sealed interface ReadMode {
           // Check first, so that a valid query does not allocate a Problems collector.
           || !EntryValidator.isInRange(index)) {
         Problems problems = new Problems("ReadMode.atLeast");
-        problems.given("founding", founding, "take it from the outcome that has the index");
+        problems.given(
+            "founding",
+            founding,
+            "pass founding() of the Outcome.Committed that the index came from");
         problems.within("index", index, 0, Message.MAX_NUMBER);
         problems.throwIfAny();
       }

@@ -52,7 +52,8 @@ public sealed interface Refusal {
   }
 
   /**
-   * A read or watch waited for {@code index}, but only {@code applied} was reached by its deadline.
+   * The request waited for log index {@code index} to be applied, but only {@code applied} had been
+   * reached by its deadline.
    */
   record NotYet(long index, long applied) implements Refusal {
     @Override
@@ -61,7 +62,10 @@ public sealed interface Refusal {
     }
   }
 
-  /** This member got no read index from a leader within an election timeout. Try another member. */
+  /**
+   * This member could not serve the read, because no leader told it the current commit index within
+   * an election timeout. Try another member.
+   */
   record Unconfirmed(String detail) implements Refusal {
     @Override
     public boolean retryable() {

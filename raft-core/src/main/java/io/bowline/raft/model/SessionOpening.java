@@ -17,7 +17,9 @@ public record SessionOpening(SessionKey key, String name) {
   public SessionOpening {
     if (!isName(name)) {
       throw new IllegalArgumentException(
-          "the name of a session is not printable ASCII of at most " + MAX_NAME_BYTES + " bytes");
+          "the client name of a session is not printable ASCII of at most "
+              + MAX_NAME_BYTES
+              + " bytes");
     }
   }
 

@@ -7,8 +7,8 @@ import io.bowline.raft.model.EntryBatch.MembershipAt;
  *
  * @param id the snapshot's unique ID, independent of its content
  * @param last the last included entry, which is committed
- * @param replicatedTime that entry's replicated time in nanoseconds
- * @param founding the bootstrap record, which is the membership at index 0
+ * @param replicatedTime that entry's leader-assigned timestamp, in nanoseconds
+ * @param founding the group's initial membership, at index 0
  * @param membership the latest membership at or before {@code last}
  */
 public record SnapshotMeta(

@@ -126,8 +126,8 @@ public final class TermRuns {
   }
 
   /**
-   * Returns up to {@code atMost} runs at or below {@code index}, newest first. They extend down to
-   * and include {@link #before()}.
+   * Returns up to {@code atMost} runs (ranges of entries with one term) at or below {@code index},
+   * newest first. The oldest run may include {@link #before()}, the entry that precedes the log.
    */
   public List<TermRun> below(long index, int atMost) {
     List<TermRun> found = new ArrayList<>();
@@ -162,7 +162,10 @@ public final class TermRuns {
     return runs;
   }
 
-  /** The highest index at which this log and those runs have the same term; 0 if there is none. */
+  /**
+   * Returns the highest index at which this log has the same term as another node's log, given as
+   * per-term index ranges. Returns 0 if there is none.
+   */
   public long lastCommon(List<TermRun> theirs) {
     for (int i = 0; i < theirs.size(); i++) {
       TermRun run = theirs.get(i);

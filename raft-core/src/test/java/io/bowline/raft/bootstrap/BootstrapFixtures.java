@@ -14,11 +14,17 @@ import io.bowline.raft.transport.GroupWord;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Factories for the node IDs, incarnations, records and fake links of the bootstrap tests. */
+/**
+ * Creates the node IDs, data directory IDs, initial memberships and fake peer connections that the
+ * bootstrap tests use.
+ */
 final class BootstrapFixtures {
   private BootstrapFixtures() {}
 
-  /** A link that does nothing, identified by its peer and name. */
+  /**
+   * A fake connection to a peer that does nothing. The name distinguishes connections to the same
+   * peer.
+   */
   record FakeLink(NodeId peer, String name) implements GroupLink {
     @Override
     public GroupId group() {
@@ -67,13 +73,17 @@ final class BootstrapFixtures {
     return Membership.of(members.toArray(Member[]::new));
   }
 
-  /** Returns the given node's incarnation with the given number. */
+  /**
+   * Returns a fixed data directory ID for a node. Different numbers stand for different disks of
+   * that node.
+   */
   static Incarnation incarnation(int node, int number) {
     return new Incarnation(node, number);
   }
 
   /**
-   * Returns a bootstrap record with the given incarnation number for each node, starting with n1.
+   * Returns an initial membership of n1, n2 and so on. Each argument selects the data directory ID
+   * of one node.
    */
   static Membership record(int... incarnations) {
     Membership list = list(incarnations.length);

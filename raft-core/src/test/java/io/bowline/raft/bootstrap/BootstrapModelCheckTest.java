@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Checks exhaustively that a bootstrap never creates two groups, and that it can once a rule of
- * docs/design/identity.md is disabled.
+ * Explores every bootstrap state to check that the nodes never form two separate groups. Also
+ * disables rules of docs/design/identity.md, and expects the checker to find two groups then.
  */
 class BootstrapModelCheckTest {
   private static BootstrapModelChecker explored(
@@ -66,8 +66,8 @@ class BootstrapModelCheckTest {
   }
 
   /**
-   * Node n3 combines a stale "fresh" reply from n2 with one from the wiped n1, and forms a second
-   * group.
+   * In the expected failure, n3 gets an outdated reply from n2 and a reply from n1 after its disk
+   * was wiped. Both say that bootstrap has not begun, so n3 forms a second group.
    */
   @Test
   @Tag("slow")

@@ -30,13 +30,22 @@ final class BootstrapModelChecker {
   /** The protocol rules to disable, to show that they are needed. */
   enum Without {
     NOTHING,
-    /** Completes as soon as a record is written, without waiting for the other members. */
+    /**
+     * A member completes bootstrap as soon as it has stored the initial membership, without waiting
+     * for the others to store it.
+     */
     BARRIER,
-    /** Accepts replies to old hellos. */
+    /** A member accepts replies to any of its handshake requests, not only to the latest one. */
     NEWEST_ANSWERS,
-    /** Disables both rules above, and lets every member create records. */
+    /**
+     * Disables three rules: members do not wait for each other before completing, they accept
+     * outdated handshake replies, and any member may propose the initial membership.
+     */
     ALL_THREE,
-    /** Like {@link #ALL_THREE}, but still waits until all members have written the record. */
+    /**
+     * Like {@link #ALL_THREE}, except that a member still completes only after all members have
+     * stored the initial membership.
+     */
     ALL_BUT_BARRIER;
 
     boolean barrier() {
@@ -56,8 +65,8 @@ final class BootstrapModelChecker {
   private record Transition(int before, String step) {}
 
   /**
-   * A member's reaction to a set of replies: the state to write (-1 for none), and whether it is
-   * excluded.
+   * A member's reaction to a set of handshake replies: the encoded bootstrap state that it writes
+   * next (-1 for none), and whether it finds that the group was formed without it.
    */
   private record Decision(int next, boolean isExcluded) {}
 
@@ -149,8 +158,9 @@ final class BootstrapModelChecker {
   }
 
   /**
-   * Tries every combination of replies and returns whether any has an effect. In {@code choice}, 0
-   * means no reply; other values are the encoded state plus 1.
+   * Tries every combination of handshake replies that member {@code a} could receive, and returns
+   * whether any makes it act. {@code choice} has one element per peer: 0 for no reply, otherwise
+   * the peer's encoded state plus 1.
    */
   private boolean decide(int at, BootstrapModelState world, int a, int b, int[] choice) {
     if (b == size) {
@@ -194,7 +204,10 @@ final class BootstrapModelChecker {
     return true;
   }
 
-  /** Feeds the chosen replies to a new protocol instance in the member's state. */
+  /**
+   * Creates a real protocol instance with the stored state of member {@code a}, feeds it the
+   * handshake replies in {@code choice}, and returns its reaction.
+   */
   private Decision runProtocol(BootstrapModelState world, int a, int[] choice) {
     Membership list = BootstrapFixtures.list(size);
     int durableState = world.durable[a];
@@ -274,7 +287,10 @@ final class BootstrapModelChecker {
     };
   }
 
-  /** Adds a state in which a member's durable record has changed, and checks it for safety. */
+  /**
+   * Queues a model state in which a member's stored bootstrap state has changed, and checks that no
+   * second group has formed.
+   */
   private void addAndCheckSafety(int before, BootstrapModelState next, int a, String step) {
     int at = add(next, before, step);
     if (at < 0 || !BootstrapStateEncoder.isComplete(next.durable[a])) {
@@ -298,8 +314,8 @@ final class BootstrapModelChecker {
   }
 
   /**
-   * Checks liveness: in a terminal state, each member is complete, excluded, or blocked by an
-   * excluded one.
+   * Checks that bootstrap is not stuck without cause when no step remains. Each member must have
+   * completed it, have been left out of the group, or be waiting for a member that was left out.
    */
   private void checkLiveness(int at, BootstrapModelState world) {
     boolean anyComplete = false;

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.function.IntFunction;
 
 /**
- * One state of {@link BootstrapModelChecker}: each member's durable state and pending write, and
- * the replies that may still arrive for its latest hellos.
+ * One state of {@link BootstrapModelChecker}: each member's stored bootstrap state, its pending
+ * disk write, and the handshake replies that it may still receive.
  */
 final class BootstrapModelState {
   private static final int[] NOTHING = {};
@@ -16,7 +16,8 @@ final class BootstrapModelState {
   final boolean[] isExcluded;
 
   /**
-   * {@code [a][b]} is true if the latest hello of member a reaches the current process of member b.
+   * {@code [a][b]} is true if the latest handshake request of member a reaches the running process
+   * of member b, rather than one that has died.
    */
   final boolean[][] isAlive;
 
@@ -25,8 +26,8 @@ final class BootstrapModelState {
   int restarts;
 
   /**
-   * One plus the number of the first record under which entries were acknowledged, or 0 if none
-   * were.
+   * Identifies the first group that became able to acknowledge writes: the number that encodes its
+   * initial membership, plus 1. It is 0 while there is no such group.
    */
   private int servingRecord;
 
@@ -64,7 +65,10 @@ final class BootstrapModelState {
     return copy;
   }
 
-  /** Connects a to b, after which a sends a new hello to every peer (identity 5). */
+  /**
+   * Connects member a to member b. Member a then sends a new handshake request to every peer
+   * (identity 5).
+   */
   void connect(int a, int b, boolean keepsStaleReplies) {
     isAlive[a][b] = true;
     if (pending[a] < 0 || keepsStaleReplies) {
@@ -84,8 +88,8 @@ final class BootstrapModelState {
   }
 
   /**
-   * Completes a member's write. The member sends new hellos, and its replies now carry the new
-   * state.
+   * Completes a member's pending write of its bootstrap state. The member sends new handshake
+   * requests, and reports the new state in its own replies.
    */
   void becomeDurable(int a, boolean keepsStaleReplies) {
     durable[a] = pending[a];
@@ -107,7 +111,10 @@ final class BootstrapModelState {
     }
   }
 
-  /** Replaces a member with a fresh incarnation of the same node ID. */
+  /**
+   * Simulates the loss of a member's disk: it restarts with the same node ID and a new, empty data
+   * directory.
+   */
   void wipe(int a) {
     wipes++;
     recordWipe(a);
@@ -157,8 +164,9 @@ final class BootstrapModelState {
   // ---- data loss detection
 
   /**
-   * Records the first group with a complete majority, which can acknowledge writes. Returns true if
-   * a second group reaches that point although no majority of the first was wiped.
+   * Remembers the first group in which a majority has completed bootstrap, since that group can
+   * acknowledge writes. Returns true if a second group gets that far, which would lose those
+   * writes, unless a majority of the first group lost their disks.
    */
   boolean detectSecondServingGroup(IntFunction<int[]> directories) {
     for (int a = 0; a < size; a++) {
@@ -209,8 +217,8 @@ final class BootstrapModelState {
   }
 
   /**
-   * Returns a key shared by all states that differ only in a rotation of the members after the
-   * first.
+   * Returns a key for recognising states that were already explored. All members except the first
+   * behave alike, so states that differ only by a rotation of those members get the same key.
    */
   String canonicalKey(BootstrapStateEncoder encoder, boolean withService) {
     String best = keyFor(0, order(0), encoder, withService);

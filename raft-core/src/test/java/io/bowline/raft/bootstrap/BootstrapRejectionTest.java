@@ -16,9 +16,9 @@ import io.bowline.raft.model.Membership;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how bootstrap handles different records, duplicate node IDs and different initial lists
- * (identity 7 to 9). These rules stop a wiped or misconfigured node from disrupting a running
- * group.
+ * Tests how bootstrap handles peers from a separately created group, with a duplicate node ID, or
+ * with a different configured member list (identity 7 to 9). These rules stop a wiped or
+ * misconfigured node from disrupting a running group.
  */
 class BootstrapRejectionTest extends BootstrapTestBase {
   // ---- different bootstrap records (identity 7)

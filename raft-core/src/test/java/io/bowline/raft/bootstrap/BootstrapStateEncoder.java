@@ -37,7 +37,11 @@ final class BootstrapStateEncoder {
     return records.get(encoded >> 8);
   }
 
-  /** Re-encodes a state for a rotated member order. Results are cached by rotation number. */
+  /**
+   * Returns the encoding that a state has after the members are renumbered as in {@code order}. The
+   * model checker uses this to recognise symmetric states. {@code rotation} identifies the order,
+   * for caching.
+   */
   int rotated(int encoded, int rotation, int[] order) {
     int number = encoded >> 8;
     while (rotations.size() <= number) {
@@ -56,8 +60,9 @@ final class BootstrapStateEncoder {
   }
 
   /**
-   * Encodes a state: the incarnation in bits 0 to 3, the phase in bits 4 to 7, the record number
-   * above.
+   * Packs a replica's state into an int. Bits 0 to 3 hold the number of its data directory, bits 4
+   * to 7 its bootstrap phase, and the higher bits a number that stands for its stored initial
+   * membership.
    */
   int encode(int incarnation, Founding founding) {
     Membership record = founding.record();

@@ -60,7 +60,7 @@ abstract class BootstrapTestBase {
     }
   }
 
-  /** Returns the number of the latest hello sent on the link. */
+  /** Returns the sequence number of the latest handshake request sent on the given connection. */
   long helloNumber(GroupLink link) {
     return requireNonNull(helloNumbers.get(link));
   }

@@ -41,7 +41,10 @@ final class RandomBootstrapRun {
     }
   }
 
-  /** A hello or a reply. Its endpoints are specific processes, which a restart replaces. */
+  /**
+   * A handshake request or reply in transit. It is addressed to one process, so a node does not
+   * receive it after restarting.
+   */
   private record Handshake(
       boolean isHello,
       Node from,
@@ -219,7 +222,10 @@ final class RandomBootstrapRun {
     }
   }
 
-  /** Returns whether each node is complete, excluded, or blocked by an excluded node. */
+  /**
+   * Returns whether each node has completed bootstrap, has been left out of the group, or is
+   * waiting for a node that was left out.
+   */
   boolean hasTerminated() {
     boolean anyExcluded = false;
     boolean anyComplete = false;

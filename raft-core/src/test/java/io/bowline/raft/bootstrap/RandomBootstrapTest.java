@@ -28,7 +28,8 @@ class RandomBootstrapTest {
       assertThat(walk.hasTerminated()).as("seed %d: %s", seed, walk).isTrue();
       completeRuns += walk.allComplete() ? 1 : 0;
     }
-    // The fixed seeds must cover both outcomes: all nodes complete, and some are excluded.
+    // The seeds must produce both kinds of run: those in which every node completes bootstrap, and
+    // those in which a node is left out of the group.
     assertThat(completeRuns).isBetween(100, 960);
   }
 }

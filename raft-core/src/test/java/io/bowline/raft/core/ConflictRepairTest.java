@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that the term runs in a rejection repair even extremely divergent logs quickly (protocol
- * 8).
+ * Tests that a leader repairs even an extremely divergent follower log in few round trips, using
+ * the per-term index ranges that the follower lists when it rejects AppendEntries (protocol 8).
  */
 class ConflictRepairTest {
   private static final NodeId LEADER = NodeId.of("n1");
@@ -99,7 +99,10 @@ class ConflictRepairTest {
     return new Input.Receive(message, ScenarioCoreHarness.incarnationOf(message.from()));
   }
 
-  /** Builds the last AppendEntries message that the effects request. */
+  /**
+   * Builds the AppendEntries message for the last send that the leader's core requested in {@code
+   * effects}, as the runtime would.
+   */
   private static Message.AppendEntries toSend(List<Effect> effects, EntryBatch log) {
     EntryId noOp = new EntryId(log.lastIndex() + 1, TERM);
     for (int i = effects.size() - 1; i >= 0; i--) {

@@ -11,8 +11,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a follower rejects entries whose replicated time decreases (protocol 13). Otherwise it
- * would acknowledge entries that it cannot read back after a restart.
+ * Tests that a follower rejects an entry whose timestamp is earlier than its predecessor's
+ * (protocol 13). Reading the log rejects such entries, so the follower would otherwise acknowledge
+ * data that it cannot recover after a restart.
  */
 class DecreasingTimestampTest {
   private final ScenarioCoreHarness world =

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests election backoff with a 1 s timeout and the largest possible random draws (protocol 40).
+ * Tests how the election timeout grows after repeated elections. The base timeout is 1 s, and the
+ * random jitter is fixed at its maximum (protocol 40).
  */
 class ElectionBackoffTest {
   private static final long SECOND = 1_000_000_000L;

@@ -27,7 +27,10 @@ class ExhaustiveDispatchTest {
           "n1 candidate of n1 n2 n3, term 2",
           "n1 leader of n1 n2 n3, term 2, log 1@2");
 
-  /** The fields without a usable default, by input type. */
+  /**
+   * For each input type, the field values that the test must spell out because the defaults (0,
+   * null or empty) would not give a valid input.
+   */
   private static final Map<String, String> REQUIRED_FIELDS =
       Map.of(
           "Sent",

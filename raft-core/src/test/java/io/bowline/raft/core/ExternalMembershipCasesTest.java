@@ -24,11 +24,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the membership change cases of other Raft projects (see {@link ExternalTestCases}). Where
- * they reject a simple change of several voters, Bowline uses a joint configuration.
+ * Runs membership change test cases from other Raft projects (see {@link ExternalTestCases}). One
+ * difference is expected: those projects reject a single-step change of several voters, whereas
+ * Bowline performs it through a joint configuration.
  */
 class ExternalMembershipCasesTest {
-  /** The state of one test file: its membership and the latest incarnation of each node ID. */
+  /**
+   * The group that one test file operates on: its membership and each node's current data directory
+   * ID.
+   */
   private static final class Group {
     private final Map<Integer, Integer> incarnations = new TreeMap<>();
     private @Nullable Membership now;
@@ -39,8 +43,8 @@ class ExternalMembershipCasesTest {
     }
 
     /**
-     * Runs a "simple" command and returns the resulting membership or error, in the file's
-     * notation.
+     * Runs a test file's "simple" command, which requests a membership change without a joint
+     * configuration. Returns the resulting membership or error in the file's notation.
      */
     String simple(List<String> words) {
       if (now == null && words.stream().noneMatch(word -> word.startsWith("v"))) {
@@ -84,8 +88,8 @@ class ExternalMembershipCasesTest {
     }
 
     /**
-     * Translates an operation. The files give only the target role; Bowline's changes also depend
-     * on the current one.
+     * Translates one operation of a test file into membership changes. The file gives only the
+     * node's target role, so its current role decides whether to add, promote, demote or remove it.
      */
     private void add(char what, int id, List<MemberChange> changes) {
       NodeId name = peer(id).id();

@@ -16,8 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends messages with extreme field values to each role, from a member and from an unknown
- * incarnation. The core must not throw or jump to a huge term, and must still be able to vote.
+ * Sends messages with extreme field values to a core in each Raft role, both from a member and from
+ * a replica with an unknown data directory ID. The core must not throw or jump to a huge term, and
+ * must still be able to vote.
  */
 class ExtremeMessageValuesTest {
   private static final NodeId N3 = NodeId.of("n3");

@@ -7,7 +7,10 @@ import io.bowline.raft.model.SnapshotId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a follower's send window counts as stalled, and which state a reconnection resets. */
+/**
+ * Tests when the leader considers its unacknowledged batches to a follower overdue, and which of
+ * its state for that follower a reconnection resets.
+ */
 class FollowerProgressTest {
   private static final long TIMEOUT = 300;
 

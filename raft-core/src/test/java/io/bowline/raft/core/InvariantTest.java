@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Violates each invariant to check that it is reported, and checks the table in the design docs.
+ * Deliberately breaks each of the core's invariants and expects the violation to be reported. Also
+ * checks that the table of invariants in the design docs matches the code.
  */
 class InvariantTest {
   private static final Path DOCS = Path.of("../docs/design/protocol.md");

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * How long a restarted voter withholds its vote. The group was bootstrapped without leases, and the
- * log is compacted, so only a snapshot holds the current lease bound.
+ * Tests how long a restarted voter refuses to vote, in case it granted the leader a lease before
+ * the restart. Leases were enabled after the group was created, and that entry has been compacted,
+ * so only a snapshot holds the maximum lease duration.
  */
 class LeaseAfterRestartTest {
   private static final long SECOND = 1_000_000_000L;

@@ -129,8 +129,8 @@ class LogProperties {
   }
 
   /**
-   * In the model, an index is durable once the latest writes of it and of all lower indexes are
-   * (durability O3).
+   * Compares the tracked durable index with a simple model, in which an index is durable once the
+   * most recent write of every entry up to that index has completed (durability O3).
    */
   @Property(tries = 500)
   void durableIndexMatchesTheModel(@ForAll("changes") List<Change> changes, @ForAll int when) {

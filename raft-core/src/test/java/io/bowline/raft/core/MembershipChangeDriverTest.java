@@ -81,7 +81,8 @@ class MembershipChangeDriverTest {
   }
 
   /**
-   * Makes the log durable on the leader and the peers. Each entry after the first took one write.
+   * Reports the entire log as durable on the leader and the given peers. To compute the leader's
+   * write sequence number, it assumes one disk write for each entry after the first.
    */
   private void replicateTo(String... peers) {
     long last = world.status().last().index();
@@ -178,8 +179,8 @@ class MembershipChangeDriverTest {
   }
 
   /**
-   * Without confirmation, a deposed leader could report a membership that its successor has
-   * changed.
+   * Even if there is nothing to change, the leader must hear from a quorum before it reports
+   * success. Otherwise a deposed leader could report a membership that its successor has changed.
    */
   @Test
   void changeAlreadyInEffectSucceedsOnlyAfterLeadershipIsConfirmed() {
@@ -325,7 +326,8 @@ class MembershipChangeDriverTest {
   }
 
   /**
-   * Results from other stages may arrive after their member was removed or their stream replaced.
+   * Sends complete asynchronously, so the core may get a result after the member was removed or
+   * replication to it was restarted.
    */
   @ParameterizedTest
   @ValueSource(

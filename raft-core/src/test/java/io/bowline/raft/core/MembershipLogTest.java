@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that quorums follow the effective membership, and removals the committed one (identity 13,
- * 14).
+ * Tests that quorums use the newest membership in the log, whereas a replica counts as removed only
+ * once its removal has committed (identity 13, 14).
  */
 class MembershipLogTest {
   private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));

@@ -151,14 +151,17 @@ final class RaftSafetyChecker {
   }
 
   /**
-   * Returns whether the group can survive one wiped node. The new incarnation does not count
-   * (identity 13), so the remaining voters must form a quorum.
+   * Returns whether the group can survive the loss of one node's disk. A node with a new disk no
+   * longer counts as a member (identity 13), so the remaining voters must form a quorum.
    */
   boolean toleratesWipe() {
     return initial.members().stream().filter(m -> m.role().votesIncoming()).count() >= 3;
   }
 
-  /** Returns whether the node's current incarnation is a member. */
+  /**
+   * Returns whether the node is a member with its current data directory, which is not so after a
+   * wipe.
+   */
   boolean isMember(TestNode node) {
     return initial.names(node.peer());
   }

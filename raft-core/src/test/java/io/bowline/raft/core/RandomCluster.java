@@ -188,8 +188,9 @@ final class RandomCluster {
   }
 
   /**
-   * Allows only one node to lose its state. It cannot campaign and may have the longest log, so the
-   * others must be able to win without its vote.
+   * Returns whether the test may destroy a node's snapshots. Only one node at a time may be in that
+   * state. Such a node cannot become leader, and refuses its vote if it has the longest log, so the
+   * others must be able to win without it.
    */
   private boolean mayLoseState() {
     return !wiped

@@ -37,7 +37,10 @@ final class ScenarioCoreHarness {
     now += nanos;
   }
 
-  /** Makes later times relative to now, and write numbers relative to the given write. */
+  /**
+   * Marks the end of a scenario's setup. From here on, the scenario counts time from now, and
+   * numbers disk writes from the given one.
+   */
   void begin(long durableWrite) {
     timeBase = now;
     writeBase = durableWrite;
@@ -52,7 +55,10 @@ final class ScenarioCoreHarness {
     return new Peer(id, incarnationOf(id));
   }
 
-  /** Expands each peer written as nX to include its default incarnation. */
+  /**
+   * Adds the default data directory ID to each peer that the scenario text gives only by node ID,
+   * such as n2.
+   */
   static String withPeers(String text) {
     return SHORT_PEER.matcher(text).replaceAll("$1=n$2#$2");
   }

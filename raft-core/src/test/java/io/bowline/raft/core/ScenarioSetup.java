@@ -52,7 +52,10 @@ final class ScenarioSetup {
   private final EntryBatch log;
   private final ScenarioCoreHarness world;
 
-  /** Write numbers, keyed by the last index of each write. */
+  /**
+   * The sequence number of each log write issued during setup, keyed by the last log index in that
+   * write.
+   */
   private final TreeMap<Long, Long> logWrites = new TreeMap<>();
 
   private long ballotWrite;

@@ -96,8 +96,8 @@ final class SnapshotSimulator {
   }
 
   /**
-   * Clears the node's lost-state flag if the received snapshot repairs it, and returns whether it
-   * did.
+   * If the node had lost its state machine's data and the snapshot that it received can restore it,
+   * marks the node as recovered. Returns whether it did.
    */
   boolean tryRestoreState(TestNode node) {
     boolean found =

@@ -211,8 +211,9 @@ final class TestNode {
   }
 
   /**
-   * Removes and returns the held messages whose write is durable, dropping those of past terms.
-   * Adds their recipients to {@code to}.
+   * Removes and returns the outgoing messages that were waiting for a disk write which has now
+   * completed. Messages from earlier terms are dropped. Adds the recipient of each returned message
+   * to {@code to}.
    */
   List<Message> releaseHeldMessages(List<Peer> to) {
     List<Message> messages = new ArrayList<>();
