@@ -61,9 +61,9 @@ final class ClientRequestBatch<C, R> {
   }
 
   /**
-   * Answers client handshakes and executes the other requests. A request is refused unless an
-   * earlier handshake on its connection confirmed the group's current bootstrap ID, which
-   * distinguishes this group from an earlier one with the same name.
+   * Answers client handshakes and executes the other requests. The handshake tells the client the
+   * group's bootstrap ID, which distinguishes this group from an earlier one with the same name.
+   * Any other request is refused unless a handshake on its connection confirmed the current ID.
    */
   void process(List<ClientRequest> batch, Greetings greetings) {
     FoundingId bootstrapId = runtime.bootstrapId();
@@ -93,8 +93,8 @@ final class ClientRequestBatch<C, R> {
                 : new Refusal.OtherFounding(confirmedId, bootstrapId));
       }
     }
-    // Call this even with no requests, so that its classes are loaded before a failover needs
-    // them.
+    // Call execute() even if the batch held only a handshake. The JVM then loads the request
+    // handling classes now, instead of delaying the first requests after this node becomes leader.
     execute(accepted, greetings.name());
   }
 
@@ -220,7 +220,10 @@ final class ClientRequestBatch<C, R> {
     }
   }
 
-  /** A query from a remote client. It is decoded and executed on the apply stage. */
+  /**
+   * A query from a remote client. It is decoded and executed on the thread that runs the state
+   * machine.
+   */
   private final class RemoteQuery extends Query {
     private final long id;
     private final Payload query;

@@ -16,7 +16,10 @@ import java.util.List;
  */
 record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
-  /** Rejects a different member list while bootstrap is still in progress (identity 9). */
+  /**
+   * Throws if the node is reopened during an unfinished bootstrap with a member list other than the
+   * one that it stored when the bootstrap began (identity 9).
+   */
   void requireUnchangedDuringBootstrap(Identity stored) throws RaftException {
     boolean bootstrapping = !stored.founding().isComplete() && !stored.past().joined();
     if (bootstrapping && list.listHash() != stored.list().listHash()) {

@@ -5,7 +5,10 @@ import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.apply.Applier;
 import java.util.List;
 
-/** Presents the apply stage's cursor as a {@link CommittedBatch}, decoding commands on demand. */
+/**
+ * The {@link CommittedBatch} that the application's state machine receives. It wraps the runtime's
+ * cursor over committed log entries, and decodes a command only when the state machine asks for it.
+ */
 final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   private final Applier.Commands cursor;
   private final Codec<C> commands;

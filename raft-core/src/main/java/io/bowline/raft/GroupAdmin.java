@@ -23,12 +23,12 @@ import java.util.function.LongFunction;
  * Each target host needs a {@link HostDirectory}, whose {@link GroupFactory} supplies the state
  * machine.
  *
- * <p>A call is retried until it is answered or times out. A host refuses it as stale if that host
- * has created or destroyed a replica of the group since the call started, or if it has restarted
- * and cannot rule that out. The outcome then has a problem for that host; repeat the call if it is
- * still intended. Calls that start within two seconds of each other may take effect in either
- * order. The check needs a release that supports it on both hosts. With an older host on either
- * side, calls still work but a late one is obeyed.
+ * <p>A call is retried until it is answered or times out, so it can arrive late and could undo a
+ * newer call. A host therefore refuses it as stale if that host has created or destroyed a replica
+ * of the group since the call started, or if it has restarted and cannot rule that out. The outcome
+ * then has an error message for that host; repeat the call if it is still intended. Calls that
+ * start within two seconds of each other may take effect in either order. If either host runs an
+ * older release without the staleness check, calls still work, but stale ones are executed too.
  *
  * <p>Thread-safe and non-blocking. Futures complete on the callback executor, never exceptionally.
  * The outcome lists the hosts that failed or did not finish within the timeout set by {@link

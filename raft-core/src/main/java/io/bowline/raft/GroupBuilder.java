@@ -65,9 +65,10 @@ public final class GroupBuilder<C, R> {
   /**
    * Sets the codec for replies. Required.
    *
-   * <p>Sessions cache encoded replies, and the cache is limited by size. A reply must therefore
-   * encode to the same bytes on every replica, and in every version of the application until the
-   * application level is raised.
+   * <p>Every replica caches encoded replies in order to answer client retries. The cache is limited
+   * by size, so replicas that encoded a reply differently could evict different sessions and
+   * diverge. A reply must therefore encode to the same bytes on every replica. A new version of the
+   * application may change the encoding only after the group's application level has been raised.
    *
    * @param codec the codec
    * @return this builder
@@ -217,13 +218,16 @@ public final class GroupBuilder<C, R> {
    * Resumes the replica if the storage holds one, and otherwise bootstraps it.
    *
    * <p>Use this method for the first start only, and {@link #resume} whenever the data must exist.
-   * This method cannot detect lost data: a node that lost its disk returns as a new incarnation,
-   * which does not count toward the quorum, and if all members lose their disks they silently form
-   * a new, empty group. Before a single member bootstraps, it waits two election timeouts for
-   * contact from an existing group that has moved to other nodes (identity 10).
+   * This method cannot tell lost data from a first start. A node that lost its disk returns with a
+   * new incarnation (storage ID), so the other members do not count it toward the quorum. If all
+   * members lose their disks, they silently form a new, empty group.
+   *
+   * <p>If this node is the only initial member, it waits two election timeouts before it
+   * bootstraps. The group may already exist and have added other nodes, and the wait gives them
+   * time to contact this one (identity 10).
    *
    * @param initial all initial members, including this node; after bootstrap they serve only as
-   *     hints, as in {@link #resume(Membership)}
+   *     fallback addresses, as in {@link #resume(Membership)}
    * @return the running node
    * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
    *     problem

@@ -36,7 +36,10 @@ final class GroupRegistry implements OpenGroups {
       return closedText();
     }
     if (open.putIfAbsent(opened.group(), opened) != null) {
-      return "group '" + opened.group() + "' was opened concurrently on this host";
+      return "group '"
+          + opened.group()
+          + "' was opened concurrently on this host by another caller. A host can run "
+          + "only one replica of each group";
     }
     unclosed.add(opened);
     return null;

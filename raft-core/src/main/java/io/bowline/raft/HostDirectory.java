@@ -199,7 +199,7 @@ public final class HostDirectory {
                 why = e.getMessage() == null ? e.toString() : e.getMessage();
               } catch (Error e) {
                 why = e.toString();
-                throw e; // the executor logs the stack trace
+                throw e; // Rethrow the error so that the executor logs its stack trace.
               } finally {
                 busyGroups.remove(group);
                 problem.complete(why);
@@ -224,7 +224,10 @@ public final class HostDirectory {
     }
   }
 
-  /** Whether the application has yet to clean up after a destroyed replica of the group. */
+  /**
+   * Whether a replica of the group was destroyed here and {@code GroupFactory.destroyed}, which
+   * deletes the application's own data for it, has not succeeded yet.
+   */
   boolean awaitsCleanup(GroupId group) {
     return journal.contains(group);
   }
@@ -266,10 +269,12 @@ public final class HostDirectory {
   }
 
   /**
-   * Closes and erases a replica, unless it has another bootstrap ID, and lets the application clean
-   * up.
+   * Closes and erases this directory's replica of the group, and then asks the application to
+   * delete its own data. Fails if the replica has a different bootstrap ID, because it then belongs
+   * to another group with the same name.
    *
-   * @param incarnation the replica to erase; null only completes an earlier destruction
+   * @param incarnation the storage ID of the replica to erase; if null, nothing is erased, and only
+   *     the unfinished cleanup of an earlier destroy request is run
    */
   CompletableFuture<String> destroy(
       GroupId group, FoundingId bootstrapId, @Nullable Incarnation incarnation) {
@@ -298,13 +303,17 @@ public final class HostDirectory {
                 }));
   }
 
-  /** Notifies the application if it has yet to clean up after a replica of the group. Blocks. */
+  /**
+   * Calls {@code GroupFactory.destroyed} if the application has not yet deleted its own data for a
+   * destroyed replica of the group. Blocks until that call returns.
+   */
   private void finishDestroy(GroupId group) throws RaftException, StorageException {
     if (!journal.contains(group)) {
       return;
     }
-    // If a replica exists, the application's data belongs to it. Either the destruction never
-    // happened, or the group was created again by hand or by an older release.
+    // Do not ask the application to delete its data if this host has a replica of the group,
+    // because that replica uses the data. This happens if the destroy was recorded but never
+    // carried out, or if the group has since been created again, manually or by an older release.
     boolean hasReplica =
         holds(group)
             || host.groups.containsKey(group)
@@ -338,7 +347,11 @@ public final class HostDirectory {
     }
   }
 
-  /** A failed cleanup blocks only its own group, so it does not keep the directory from opening. */
+  /**
+   * Asks the application to delete its data for each replica whose destruction was interrupted, for
+   * example by a crash. A failure affects only that group, so it is logged and the directory still
+   * opens.
+   */
   private void finishInterruptedDestroys() {
     for (GroupId group : journal.groups()) {
       try {

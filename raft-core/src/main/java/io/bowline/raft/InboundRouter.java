@@ -83,7 +83,8 @@ final class InboundRouter implements TransportHandler {
   @Override
   public void received(GroupId group, Peer from, Message message) {
     NodeRuntime runtime = runtime(group);
-    // Drop a message whose sender is not the node that completed the handshake on this connection.
+    // Drop a message that claims to come from a node other than the one that identified itself
+    // when this connection was opened.
     if (runtime != null && message.from().equals(from.id())) {
       runtime.onMessage(message, from.incarnation());
     }
@@ -122,8 +123,9 @@ final class InboundRouter implements TransportHandler {
   }
 
   /**
-   * Passes requests to a node. If its codec runs out of memory, the node halts but the transport
-   * thread survives.
+   * Passes client requests to the node of their group. If the application's command codec runs out
+   * of memory, that node halts, but the error does not reach the transport thread, which also
+   * serves other groups.
    */
   private static void dispatch(
       RaftNode<?, ?> node, List<ClientRequest> batch, ReplySink replies, ReplyBuffer buffer) {

@@ -30,7 +30,8 @@ final class InitialMembersValidator {
         problems.add(
             "member '"
                 + member.id()
-                + "' has an incarnation, but bootstrap assigns incarnations. Leave it unset");
+                + "' has an incarnation (a storage ID) in the initial member list, but "
+                + "bootstrap assigns incarnations. Leave it unset");
       }
     }
 
@@ -45,7 +46,10 @@ final class InitialMembersValidator {
     return List.copyOf(problems);
   }
 
-  /** Reports malformed and duplicate addresses. Also used for the address hints of a resume. */
+  /**
+   * Reports malformed and duplicate addresses in a member list. It checks both the list for a
+   * bootstrap and the fallback addresses that are passed to {@code GroupBuilder.resume}.
+   */
   static List<String> addressProblems(Membership list) {
     List<String> problems = new ArrayList<>();
     Map<String, NodeId> addresses = new LinkedHashMap<>();

@@ -114,7 +114,8 @@ final class ListenerAdapter implements NodeEventListener {
           return;
         }
       }
-      guard.call("a RaftListener", call); // an exception does not stop later events
+      // The guard catches exceptions from the listener, so later events are still delivered.
+      guard.call("a RaftListener", call);
     }
   }
 }

@@ -10,14 +10,18 @@ final class LocalOutcomeFactory {
   private LocalOutcomeFactory() {}
 
   /**
-   * Returns a {@code Committed} outcome. It includes the group's bootstrap ID, which is always
-   * known here because nothing commits before bootstrap completes.
+   * Returns a {@code Committed} outcome. The outcome includes the unique ID that the group received
+   * when it was bootstrapped. That ID is always known here, because nothing commits before
+   * bootstrap completes.
    */
   static <T> Outcome<T> committed(NodeRuntime runtime, long index, T reply) {
     return new Outcome.Committed<>(Objects.requireNonNull(runtime.bootstrapId()), index, reply);
   }
 
-  /** Counts the refusal, and returns it with the current leader as a hint. */
+  /**
+   * Adds the refusal to the node's statistics, and returns a {@code NotCommitted} outcome that
+   * names the current leader so that the caller can retry there.
+   */
   static <T> Outcome<T> refused(NodeRuntime runtime, Refusal refusal) {
     runtime.refusals().count(refusal);
     return new Outcome.NotCommitted<>(refusal, runtime.view().leader());

@@ -33,7 +33,8 @@ final class LocalProposal<R> extends Proposal {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
+  // The cast to R is safe, because the reply came from CommittedBatch.reply(R).
+  @SuppressWarnings("unchecked")
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
     runtime.tracer().finishTrace(this, null);
     if (reply != null) {

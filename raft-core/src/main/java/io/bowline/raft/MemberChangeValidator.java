@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * left to the leader.
  */
 final class MemberChangeValidator {
-  /** Allows four changes for each member. */
+  /**
+   * The largest number of individual changes in one membership change request: four for each member
+   * of the largest allowed group.
+   */
   private static final int MAX_CHANGES = 4 * Membership.MAX_MEMBERS;
 
   private MemberChangeValidator() {}
@@ -34,7 +37,7 @@ final class MemberChangeValidator {
     } else if (change instanceof MemberChange.AddLearner add) {
       checkIdAndAddress(add.id(), add.address(), problems);
     } else if (change instanceof MemberChange.Replace replace) {
-      problems.given("old", replace.old(), "name the member to replace");
+      problems.given("old", replace.old(), "pass the ID of the member to replace");
       checkIdAndAddress(replace.id(), replace.address(), problems);
     } else if (change instanceof MemberChange.Move move) {
       checkIdAndAddress(move.id(), move.address(), problems);
@@ -45,7 +48,7 @@ final class MemberChangeValidator {
 
   private static void checkIdAndAddress(
       @Nullable NodeId id, @Nullable String address, Problems problems) {
-    problems.given("id", id, "name the node");
+    problems.given("id", id, "pass the ID of the node that the change applies to");
     String problem = address == null ? "is missing. Use host:port" : AddressParser.problem(address);
     problems.unless(problem == null, "address '%s' of '%s' %s", address, id, problem);
   }

@@ -18,8 +18,9 @@ import java.util.Optional;
 record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
 
   NodeStatus status() {
-    // Read the halt reason before the applied index, so that the status of a halted node never
-    // shows an applied index from before the halt.
+    // Read the halt reason before the applied index. In the opposite order, the node could apply
+    // more entries and halt between the two reads, and the status would show a halted node with an
+    // outdated applied index.
     String haltReason = runtime.haltedBecause();
     return new NodeStatus(
         core.self(),
@@ -118,9 +119,9 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
     return other == null
         ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
         : Optional.of(
-            "another incarnation, "
+            "a node with a different data directory (another incarnation, "
                 + other
-                + ", is using this member's ID. To admit it, replace the member");
+                + ") is using this member's ID. To admit it, replace the member");
   }
 
   private SnapshotStatus snapshots() {

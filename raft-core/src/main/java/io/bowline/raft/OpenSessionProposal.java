@@ -12,7 +12,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local proposal that opens a session. The index of its entry becomes the session ID.
+ * A proposal that opens a client session for a caller in this process. The index of its log entry
+ * becomes the session ID.
  *
  * @param <S> the session object that the caller receives
  */

@@ -245,8 +245,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Removes a voter. The removed incarnation can never become a member again (identity 17). A
-   * leader that removes itself completes the change and then transfers leadership.
+   * Removes a voter. The removed node can never become a member again with the same incarnation
+   * (storage ID); to return, it must join as a new replica (identity 17). A leader that removes
+   * itself completes the change and then transfers leadership.
    *
    * @param id the voter
    * @return the outcome of the change
@@ -306,10 +307,12 @@ public final class RaftAdmin {
   }
 
   /**
-   * Changes the group's session and lease limits. If a limit is lowered, excess sessions expire at
-   * the index of the change: the least recently used ones, or those that hold the most reply bytes.
+   * Changes the group's limits for client sessions and leader leases. If the open sessions exceed a
+   * lowered limit, some expire when the change is applied: the least recently used ones, or those
+   * with the most bytes of cached replies.
    *
-   * @param settings replaces the current settings; its feature and application levels are ignored
+   * @param settings replaces the current settings; its feature and application levels are ignored,
+   *     because separate methods raise them
    * @return the outcome of the change
    */
   public CompletableFuture<MembershipOutcome> set(GroupSettings settings) {

@@ -52,7 +52,10 @@ public record RaftConfig(
   private static final Duration HOUR = Duration.ofHours(1);
   private static final int DEFAULT_MAX_PENDING_PROPOSALS = 1 << 16;
 
-  /** The space that an entry reserves for the session header. */
+  /**
+   * Bytes reserved in each log entry for the header that identifies the command's client session
+   * and sequence number.
+   */
   private static final int SESSION_BYTES = 64;
 
   /**
@@ -280,7 +283,7 @@ public record RaftConfig(
     }
 
     /**
-     * Limits the number of requests queued for the Raft stage. Default 65,536.
+     * Limits the number of requests that are queued for the node's Raft event loop. Default 65,536.
      *
      * @param value see {@link RaftConfig#maxMailboxItems()}
      * @return this builder

@@ -14,7 +14,8 @@ public final class RaftException extends Exception {
      */
     MADE_BY_BOOTSTRAP,
     /**
-     * {@code bootstrap} found a directory that {@code join} or the {@code renew} command created.
+     * {@code bootstrap} was called on a directory that is meant for joining an existing group.
+     * Either {@code join} or the {@code renew} command-line tool prepared it.
      */
     MADE_BY_JOIN,
     /** Any other cause; see the exception message. */

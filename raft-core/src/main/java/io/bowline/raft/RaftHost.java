@@ -104,8 +104,8 @@ public final class RaftHost implements AutoCloseable {
    * Opens or creates a directory in which many groups share one log, and blocks while that log is
    * read. A host may have several, for example one per disk.
    *
-   * <p>Use this method for the first start only, and {@link #resumeDirectory} afterwards: this one
-   * cannot tell an unmounted disk from a new one.
+   * <p>Use this method for the first start only, and {@link #resumeDirectory} afterwards. If the
+   * disk is not mounted, this method finds no data and silently creates an empty directory.
    *
    * @param path a directory that only this host uses
    * @param options the options of the shared log; its blocks are always aligned to 4096 bytes
@@ -352,11 +352,12 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Sets when an idle group quiesces, that is, stops its heartbeats and timers until the next
      * request. By default, groups in a {@link HostDirectory} quiesce after one election timeout and
-     * other groups never do. Has no effect unless the transport supports host messages.
+     * other groups never do. Has no effect unless the transport supports host messages, which hosts
+     * exchange outside of any group.
      *
      * @param idleTime how long a group must receive no requests before it quiesces; at most one
      *     day; zero disables quiescence
-     * @return this
+     * @return this builder
      */
     public Builder quiesceAfter(Duration idleTime) {
       quiesceAfter = idleTime;
@@ -377,8 +378,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Sets the memory budget for the entry caches of all groups that can quiesce. The groups that
-     * are awake share it, and each uses at most its {@link RaftConfig#tailCacheBytes}.
+     * Sets the total memory for caching recent log entries in the groups that can quiesce (pause
+     * while idle). The groups that are currently active share this budget, and each uses at most
+     * its {@link RaftConfig#tailCacheBytes}.
      *
      * @param bytes 0 to 16 GiB; by default 256 MiB
      * @return this builder
@@ -389,8 +391,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Enables leader balancing, which spreads group leaders by count and load over all hosts that
-     * enable it. Requires a transport that supports host messages.
+     * Enables leader balancing. The hosts that enable it transfer leaderships to each other, to
+     * even out the number and load of the groups that they lead. Requires a transport that supports
+     * host messages, which hosts exchange outside of any group.
      *
      * @return this builder
      */

@@ -50,7 +50,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final StateMachineAdapter<C, R> adapter;
   private final String storageName;
 
-  /** Generates the keys of new sessions. It is not thread-safe, so callers synchronize on it. */
+  /**
+   * Generates the random key that proves ownership of each new client session. The generator is not
+   * thread-safe, so callers synchronize on it.
+   */
   private final RandomGenerator sessionKeys;
 
   RaftNode(
@@ -178,7 +181,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
         new LocalAppliedIndexWatch(runtime, index, Objects.requireNonNull(reach), deadline());
     Refusal refusal =
         index < 0
-            ? new Refusal.Invalid("index=" + index + " is negative. Use the index of an outcome")
+            ? new Refusal.Invalid(
+                "index="
+                    + index
+                    + " is negative. Pass a log index, such as that of a committed command")
             : runtime.read(List.of(watch), false);
     if (refusal != null) {
       watch.refused(refusal);

@@ -41,7 +41,8 @@ public final class RaftSession<C, R> {
   }
 
   /**
-   * Returns the key that, together with the ID, identifies this session, also after a node restart.
+   * Returns the random key that was chosen when this session opened. The ID and the key together
+   * identify the session, even after the node restarts.
    */
   SessionKey key() {
     return key;
@@ -106,8 +107,9 @@ public final class RaftSession<C, R> {
   }
 
   /**
-   * Turns a refusal into an unknown outcome unless all other attempts of the command were refused
-   * too.
+   * Returns the outcome to report for one attempt of a command. A refusal promises that the command
+   * was not applied, so it is changed to {@code Unknown} if another attempt of the same command is
+   * in flight or may have been applied.
    */
   private synchronized Outcome<R> combineWithOtherAttempts(
       Attempts attempts, boolean began, Outcome<R> outcome) {
@@ -116,7 +118,8 @@ public final class RaftSession<C, R> {
     }
     if (outcome instanceof Outcome.NotCommitted<R> not && attempts.uncertain > 0) {
       return new Outcome.Unknown<>(
-          "another attempt may have been applied; this one was refused: " + not.refusal());
+          "another attempt of the same command may have been applied; this one was refused: "
+              + not.refusal());
     }
     return outcome;
   }

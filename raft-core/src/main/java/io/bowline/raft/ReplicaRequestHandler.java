@@ -17,11 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives requests to create or destroy a replica on this host, refuses the stale ones, and passes
- * the others to a host directory. {@link ReplicaRequestSender} is the sending side.
+ * Receives requests to create or destroy a replica on this host, and passes them to the directory
+ * that stores the host's groups. It refuses stale requests: delayed ones that could undo a newer
+ * create or destroy. {@link ReplicaRequestSender} is the sending side.
  *
  * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
- * are one atomic step. Answers are sent outside the lock, because the transport is user code.
+ * are one atomic step. Answers are sent outside the lock, because the application may supply its
+ * own transport.
  */
 final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private static final int MAX_PROBLEM_LENGTH = 2_000;
@@ -45,7 +47,10 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     this.sender = sender;
   }
 
-  /** Handles a request from an older release, which carries nothing that could show it is stale. */
+  /**
+   * Handles a create or destroy request in the format of older releases. That format does not say
+   * when the request was made, so the request is executed even if a newer one has overtaken it.
+   */
   @Override
   public void onPlainRequest(NodeId from, HostMessage.Request request) {
     if (!ReplicaRequestSender.isCompatibilityCopy(request)) {
@@ -68,14 +73,21 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     }
   }
 
-  /** Returns the reply, or null while the group is busy. The sender then retries. */
+  /**
+   * Checks a create or destroy request, starts it if it is acceptable, and returns the future
+   * reply. Returns null if another operation on the same group is still running; the sender then
+   * gets no reply and retries.
+   */
   private synchronized @Nullable CompletableFuture<HostMessage> start(
       HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
     HostDirectory directory = directoryFor(group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
-          answer(request, "the host has no host directory: open one with RaftHost.directory"));
+          answer(
+              request,
+              "the host has no host directory in which to store replicas: open one with"
+                  + " RaftHost.directory"));
     }
     if (directory.isBusyWith(group)) {
       return null;
@@ -92,7 +104,9 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
       }
     }
     if (isNoOp(request, current)) {
-      // Real changes are recorded where they happen. A no-op must supersede older requests too.
+      // This request changes nothing, but record it so that older requests that arrive later are
+      // refused. For example, a delayed create must not follow a destroy that found no replica.
+      // Requests that do change a replica are recorded by the code that changes it.
       if (guarded == null) {
         guard.recordChange(group);
       } else {
@@ -106,7 +120,10 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     return problem.thenApply(text -> answer(request, text));
   }
 
-  /** The directory that is responsible for the group, or else the one with the fewest groups. */
+  /**
+   * Returns the storage directory that already holds the group or has unfinished work for it. For a
+   * new group, returns the directory with the fewest groups.
+   */
   private @Nullable HostDirectory directoryFor(GroupId group) {
     return directories.stream()
         .min(
@@ -120,7 +137,10 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     return request instanceof HostMessage.DestroyReplica ? current == null : current != null;
   }
 
-  /** Explains why the request is stale, or returns null if it may proceed. */
+  /**
+   * Returns an error message if this create or destroy request could undo a newer one for the same
+   * group, or null if it may proceed.
+   */
   private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
     boolean destroys = guarded.request() instanceof HostMessage.DestroyReplica;
     if (isNoOp(guarded.request(), current)) {
@@ -140,9 +160,9 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     if (verdict == Verdict.CHANGED || namesAnother) {
       return "stale request: the host " + change;
     }
-    // If staleness cannot be determined, refuse. The exception is a create on a host that has
-    // never destroyed a replica: it cannot bring back a destroyed one, so it is safe even if it
-    // was sent before the host started.
+    // If the host no longer knows whether a newer request has overtaken this one, refuse it. A
+    // create is still allowed if this host has never destroyed a replica: however old the request
+    // is, it cannot bring a destroyed replica back.
     if (verdict == Verdict.UNKNOWN
         && (destroys || directories.stream().anyMatch(HostDirectory::hasEverDestroyed))) {
       return "stale request: the host has restarted or changed many groups, and may have " + change;

@@ -21,7 +21,8 @@ record StateMachineAdapter<C, R>(
   }
 
   @Override
-  @SuppressWarnings("unchecked") // CommittedBatch.reply accepts only an R
+  // The cast to R is safe, because the reply came from CommittedBatch.reply(R).
+  @SuppressWarnings("unchecked")
   public byte[] encodeReply(Object reply) {
     return requireEncoded(replies.encode((R) reply), "encoded a reply to null");
   }

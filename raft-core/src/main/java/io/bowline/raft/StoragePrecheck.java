@@ -50,8 +50,9 @@ record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable
   }
 
   /**
-   * Rejects a join on storage that bootstrap created. Resuming it silently would hide that the node
-   * is not new and may belong to a different group.
+   * Throws if {@code join()} is called on storage that {@code bootstrap()} created. The caller
+   * expects a new replica, so opening the storage would hide that it already holds data, possibly
+   * of a different group.
    */
   void requireJoinable() throws RaftException {
     if (owner != null && !owner.past().joined()) {

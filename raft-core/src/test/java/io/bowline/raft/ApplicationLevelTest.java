@@ -29,8 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a restarted node recovers the application level from its log, a snapshot or durable
- * state.
+ * Tests that a restarted node recovers the application level (the version of the application's
+ * behavior that the group has enabled) from its log, from a snapshot, or from a state machine that
+ * persists its own state.
  */
 class ApplicationLevelTest {
   private static final NodeId N1 = NodeId.of("n1");
@@ -80,7 +81,10 @@ class ApplicationLevelTest {
     }
   }
 
-  /** A state machine whose library records survive a node restart. */
+  /**
+   * A state machine that keeps the library's bookkeeping records, such as the applied index, across
+   * a node restart.
+   */
   private final class Durable extends RecordingMachine implements DurableState {
     private final Map<String, StateRecord> records = new ConcurrentHashMap<>();
 
@@ -129,8 +133,8 @@ class ApplicationLevelTest {
   }
 
   /**
-   * Bootstraps at level 1 and raises the level between two commands. Returns the index of the
-   * raise.
+   * Bootstraps a group at application level 1, commits a command, raises the level and commits
+   * another command. Returns the log index of the entry that raised the level.
    */
   private long bootstrapAndRaiseLevel(RecordingMachine machine, boolean withSnapshot)
       throws RaftException {
@@ -186,8 +190,9 @@ class ApplicationLevelTest {
     long raise;
     try (RaftNode<String, Long> node = group(new RecordingMachine(), 2).resume()) {
       commit(node, "b");
-      // This is the last write, so the log never records that it committed. The old version
-      // therefore opens, and detects the higher level only during replay.
+      // Raising the level is the node's last write, so nothing on disk shows that this entry
+      // committed. An application that supports only level 1 can therefore open the node, and
+      // discovers the unsupported level only when it replays the log.
       raise = ((MembershipOutcome.Done) node.admin().raiseApplicationLevel(2).join()).index();
     }
     applied.clear();

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Enforces the allowed package dependencies and the purity of the core
+ * Enforces the allowed package dependencies, and that the Raft core uses no I/O, threads or clock
  * (docs/design/architecture.md).
  */
 @AnalyzeClasses(packages = "io.bowline.raft", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -109,7 +109,10 @@ class ArchitectureTest {
   static final ArchRule bootstrapUsesModelAndTransport =
       mayUse(RAFT + ".bootstrap", RAFT + ".model", RAFT + ".transport");
 
-  /** The runtime declares its own interfaces for user code, and the public API adapts to them. */
+  /**
+   * The runtime may depend only on lower layers, not on the public API. It calls application code
+   * through its own interfaces, for which the public API supplies adapters.
+   */
   @ArchTest
   static final ArchRule runtimeUsesTheLayersBelow =
       mayUse(
@@ -124,7 +127,10 @@ class ArchitectureTest {
           RAFT + ".threads",
           RAFT + ".transport");
 
-  /** Each runtime package may use only those before it. The parent package wires them together. */
+  /**
+   * Each subpackage of the runtime may depend only on those that this test lists before it. The
+   * parent package wires them together.
+   */
   @ArchTest
   static void runtimePackagesDependInOneDirection(JavaClasses classes) {
     String[] order = {
@@ -198,7 +204,10 @@ class ArchitectureTest {
                 }
               });
 
-  /** The logging backend is user code that may throw, so all logging must go through the guard. */
+  /**
+   * The application chooses the logging backend, which may throw. All logging must therefore go
+   * through {@code GuardedLogger}, which catches those exceptions.
+   */
   @ArchTest
   static final ArchRule onlyGuardedLoggerCreatesLoggers =
       noClasses()

@@ -38,7 +38,8 @@ class CallerStackOverflowTest {
   }
 
   /** Recurses until the stack overflows, then calls the node from each frame while unwinding. */
-  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"}) // imitates a buggy caller
+  // The endless recursion and ignored futures deliberately imitate a buggy application.
+  @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"})
   private static void callNearStackLimit(RaftNode<String, Long> node, AtomicInteger left) {
     try {
       callNearStackLimit(node, left);

@@ -71,8 +71,9 @@ class CatchUpReadFailureTest {
   }
 
   /**
-   * Makes a follower miss entries that are not cached, arms the read failure, and returns the
-   * follower's ID.
+   * Disconnects a follower while commands commit, so that the leader must later read those entries
+   * from disk. Then makes that read throw {@code failure}, reconnects the follower and returns its
+   * ID.
    */
   private String makeFollowerLag(Throwable failure) {
     String behind = members.follower();

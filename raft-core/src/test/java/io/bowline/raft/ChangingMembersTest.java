@@ -130,7 +130,7 @@ class ChangingMembersTest {
     String lost = members.follower();
     NodeId id = NodeId.of(lost);
     String address = "local:" + lost.substring(1);
-    // an empty directory, as after a lost disk
+    // Restart the node on an empty directory to simulate the loss of its disk.
     members.open(lost, "empty", RestartableClusterFixture.BOOTSTRAP);
     assertThat(members.applied(lost)).isEmpty();
 

@@ -25,10 +25,17 @@ import org.junit.jupiter.api.io.TempDir;
 class CitationTest {
   private static final Path ROOT = Path.of("..");
 
-  /** Pages whose headings begin with the number of a rule. */
+  /**
+   * The design documents that define numbered rules, which comments cite. Each rule has a heading
+   * that begins with its number.
+   */
   private static final List<String> PAGES = List.of("durability", "identity", "protocol");
 
-  /** The shared log's rules have no page of their own, so their headings carry this prefix. */
+  /**
+   * The name under which comments cite the design rules for the log that many groups share. These
+   * rules have no document of their own, so their headings in another document start with this
+   * name.
+   */
   private static final String SHARED_LOG = "host-directory";
 
   private static final String RULE = "(?:D-[a-z]|[A-Z]?[0-9]+)\\b";
@@ -138,7 +145,10 @@ class CitationTest {
     assertThat(without).isEmpty();
   }
 
-  /** Rule numbers are ambiguous without their page. */
+  /**
+   * A comment that cites a design rule must name the document as well as the rule number, because
+   * each document numbers its rules separately.
+   */
   @Test
   void everyDesignRuleCitationNamesItsDocumentationPage() throws IOException {
     List<String> bare = new ArrayList<>();

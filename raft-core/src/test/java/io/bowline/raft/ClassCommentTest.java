@@ -40,7 +40,8 @@ class ClassCommentTest {
     List<String> offendingClasses = new ArrayList<>();
     Matcher named = CLASS.matcher(source);
     while (named.find()) {
-      String comments = named.group(1); // may include the comments of earlier members
+      // The match may span several Javadoc comments. Only the last one belongs to the class.
+      String comments = named.group(1);
       String own = comments.substring(comments.lastIndexOf("/**") + 1);
       if (QUESTION_WORD.matcher(own).matches()) {
         offendingClasses.add(named.group(2));

@@ -37,7 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests how a node handles remote client requests, including the bootstrap ID check (identity 20).
+ * Tests how a node handles remote client requests, including that it refuses clients of a different
+ * group with the same name (identity 20).
  */
 class ClientRequestBatchTest {
   private static final GroupId GROUP = GroupId.of("sums");
@@ -108,7 +109,9 @@ class ClientRequestBatchTest {
     Client client = new Client();
     client.send(new ClientRequest.Greet(1, GROUP, TIMEOUT, bootstrapId()), query(2));
     assertThat(client.awaitReply(2)).isInstanceOf(ClientReply.Done.class);
-    client.greetings.tell(GROUP, OTHER); // as if the group had been recreated since the handshake
+    // Change the group identity recorded for this connection, as if the group had been destroyed
+    // and recreated since the handshake.
+    client.greetings.tell(GROUP, OTHER);
 
     client.send(query(3));
 
@@ -149,8 +152,8 @@ class ClientRequestBatchTest {
   }
 
   /**
-   * The error must not propagate, because the calling thread belongs to the transport and also
-   * serves other groups.
+   * An {@code OutOfMemoryError} from the codec must halt the node without propagating to the
+   * calling thread, which belongs to the transport and also serves other groups.
    */
   @Test
   void outOfMemoryInCodecHaltsNodeButSparesTransportThread() throws Exception {
@@ -190,8 +193,9 @@ class ClientRequestBatchTest {
   }
 
   /**
-   * Both requests are refused immediately, so their replies are sent, and fail, on the transport's
-   * own thread.
+   * Sends a request without a handshake, to an existing or an unknown group. Either is refused
+   * immediately, on the transport's thread. Sending that refusal throws, and the exception must not
+   * reach the transport.
    */
   @ParameterizedTest
   @ValueSource(strings = {"sums", "unknown"})

@@ -42,7 +42,11 @@ class ConcatenatingStateMachine implements StateMachine<String, String>, Snapsho
     journal = new String(state.readAllBytes(), UTF_8);
   }
 
-  /** Saves the journal, and then one line of {@code key=value} in hex for each record. */
+  /**
+   * A variant that can save its state to a text file. The first line holds the concatenated
+   * commands. Each further line holds one of the library's bookkeeping records as {@code key=value}
+   * in hex.
+   */
   static final class Durable extends ConcatenatingStateMachine implements DurableState {
     private static final HexFormat HEX = HexFormat.of();
     private final Map<String, String> records = new ConcurrentSkipListMap<>();

@@ -106,7 +106,10 @@ final class DatabaseBackedStateMachine
     };
   }
 
-  /** Restores in two transactions, as a large state would have to. */
+  /**
+   * Restores the snapshot in two database transactions, so that tests can crash between them. A
+   * real state machine with a large state would also need several.
+   */
   @Override
   public void restore(InputStream state) throws IOException {
     DataInputStream data = new DataInputStream(state);

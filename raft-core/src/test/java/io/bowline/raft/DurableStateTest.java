@@ -93,7 +93,8 @@ class DurableStateTest {
   /** Copies the files as they are now, which simulates killing the process. */
   private Path copy(Path directory, String name) {
     Path to = root.resolve(name);
-    // Copy the state first, so that it is never ahead of the copied log.
+    // Copy the database before the Raft log, so that the copied database never contains an entry
+    // that the copied log lacks.
     copyTree(directory.resolve(STATE), to.resolve(STATE));
     copyTree(directory.resolve("n1"), to.resolve("n1"));
     return to;
@@ -176,7 +177,8 @@ class DurableStateTest {
     await().until(() -> first.node().snapshot().join() instanceof SnapshotOutcome.Taken);
     long sum = first.machine().sum();
     first.close();
-    Files.delete(directory.resolve(STATE)); // forces a restore from the newest snapshot
+    // Delete the database, so that the node must restore it from the newest snapshot.
+    Files.delete(directory.resolve(STATE));
 
     List<Path> copies = new ArrayList<>();
     RunningNode second =
@@ -195,7 +197,11 @@ class DurableStateTest {
     }
   }
 
-  /** The log is complete, but a partly restored state matches no index from which to replay it. */
+  /**
+   * Simulates a crash halfway through restoring a snapshot, and then deletes all snapshots. The
+   * node still has its whole log but must apply none of it, because the half-restored state
+   * corresponds to no log index.
+   */
   @Test
   void noEntryIsAppliedToPartlyRestoredState() throws Exception {
     Path directory = root.resolve("a");
@@ -205,7 +211,9 @@ class DurableStateTest {
     Files.delete(directory.resolve(STATE));
     List<Path> copies = new ArrayList<>();
     open(directory, false, () -> copies.add(copy(directory, "copy" + copies.size()))).close();
-    Path torn = copies.get(2); // the count is restored, the sum is not
+    // This copy was taken halfway through the restore: it has the command count but not yet the
+    // checksum.
+    Path torn = copies.get(2);
     try (Stream<Path> snapshots = Files.list(torn.resolve("n1/snapshots"))) {
       for (Path snapshot : snapshots.toList()) {
         Files.delete(snapshot);
@@ -214,7 +222,8 @@ class DurableStateTest {
 
     RunningNode again = openWithoutWaiting(torn, false, () -> {});
 
-    await() // long enough for a healthy node to be elected
+    // Proposals must keep failing for longer than a healthy node would need to become leader.
+    await()
         .during(Duration.ofSeconds(2))
         .untilAsserted(
             () ->

@@ -90,7 +90,10 @@ class EvolvingACodecTest {
                 SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
-  /** Adds the items and returns one reply for each command that was needed. */
+  /**
+   * Adds {@code count} units of an item to the stock and returns the replies. The number of
+   * commands that this takes depends on which command format the group has enabled.
+   */
   private static List<Long> add(RaftNode<Add, Long> node, String item, int count) {
     return Stock.commandsFor(node, item, count).stream()
         .map(add -> SingleNodeFixture.committed(node.propose(add)))

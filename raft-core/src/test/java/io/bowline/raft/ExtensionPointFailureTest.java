@@ -47,9 +47,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Injects each kind of failure into every method of the listener, metrics, executor and disk
- * extension points. A failure must affect only that call, or at worst halt that node with the real
- * cause. Every method must have a row in the table. {@link StateMachineFailureTest} covers state
- * machines and codecs.
+ * interfaces, which applications can implement. A failure must affect only that call, or at worst
+ * halt that node with the real cause. {@code ROWS} must list the expected effect for every method.
+ * {@link StateMachineFailureTest} covers state machines and codecs.
  */
 class ExtensionPointFailureTest {
   /** The expected effect of a failure on the node. */
@@ -207,7 +207,8 @@ class ExtensionPointFailureTest {
   }
 
   /**
-   * Executors are never blocked, because a node whose tasks cannot run has no behavior to check.
+   * Whether the test may make the named method block. Executor methods are excluded, because a node
+   * that cannot run any task has no behavior to check.
    */
   private static boolean isBlockable(String row) {
     return !row.endsWith(".execute");
@@ -222,7 +223,9 @@ class ExtensionPointFailureTest {
       return;
     }
     if (isStage(method) && injections.incrementAndGet() > 3) {
-      return; // an executor that always fails could not even run timeouts
+      // Fail the node's executors only three times. If they always failed, the node could not even
+      // time out its requests.
+      return;
     }
     if (fault == Fault.THROWS) {
       throw new IllegalStateException("injected failure in " + method);
@@ -241,8 +244,8 @@ class ExtensionPointFailureTest {
   }
 
   /**
-   * Injects the fault unless the callback runs on the test thread, as it does for a completed
-   * future.
+   * Injects the configured fault into a future's callback. Does nothing on the test's own thread,
+   * where the callback runs if the future was already complete when it was attached.
    */
   private void injectCallbackFault(Thread owner) {
     if (!Thread.currentThread().equals(owner)) {
@@ -363,7 +366,9 @@ class ExtensionPointFailureTest {
         assertThat(call.handle((o, e) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
       }
     }
-    if (!row.equals("Sink.close")) { // Sink.close can only fail when the node closes
+    // Stop injecting the fault, unless it targets the metrics sink's close(), which is not called
+    // until the node closes below.
+    if (!row.equals("Sink.close")) {
       failingMethod = null;
     }
     release.countDown();

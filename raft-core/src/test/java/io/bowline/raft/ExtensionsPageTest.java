@@ -55,7 +55,8 @@ class ExtensionsPageTest {
     for (Method setting : SnapshotConfig.class.getMethods()) {
       next.addAll(List.of(setting.getParameterTypes()));
     }
-    // A custom transport implements the interfaces that it passes to the handler.
+    // Include the parameter types of TransportHandler, because the author of a custom transport
+    // must implement those interfaces too.
     for (Method handlerMethod : TransportHandler.class.getMethods()) {
       next.addAll(List.of(handlerMethod.getParameterTypes()));
     }
@@ -218,7 +219,10 @@ class ExtensionsPageTest {
     assertThat(table("Interface").values()).containsExactlyInAnyOrderElementsOf(wanted);
   }
 
-  /** Groups the methods of an interface that have the same expected effect into one table row. */
+  /**
+   * Adds a method to the expected contents of the documentation's failure table. Methods of one
+   * interface share a row if their failures have the same effect on the node.
+   */
   private static void addToRow(
       Map<String, Set<String>> methods, Map<String, String> effects, String method, String effect) {
     String point = method.substring(0, method.indexOf('.'));

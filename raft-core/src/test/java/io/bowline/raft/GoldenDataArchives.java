@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Unpacks the data that released builds wrote. */
+/**
+ * Unpacks archives of data directories that earlier releases wrote, so that tests can check that
+ * the current code still reads them.
+ */
 public final class GoldenDataArchives {
   private GoldenDataArchives() {}
 

@@ -41,8 +41,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host that writes or opens golden data. It sends raw client requests, so that a later release
- * can retry a command with the same session key.
+ * A test host that writes or opens golden data: stored files that every later release must be able
+ * to read. It builds client requests by hand with a fixed session key, so that a test of a later
+ * release can retry a command in a stored session.
  */
 final class GoldenDataHost implements AutoCloseable {
   static final ClusterId CLUSTER = ClusterId.of("golden");
@@ -77,7 +78,10 @@ final class GoldenDataHost implements AutoCloseable {
         path, OPTIONS, (unused, id) -> group(id, new ConcatenatingStateMachine()));
   }
 
-  /** Waits until the node serves linearizable reads, and returns its journal. */
+  /**
+   * Waits until the node serves linearizable reads, and returns its state: the concatenation of all
+   * applied commands.
+   */
   static String read(RaftNode<String, String> node) {
     Outcome<String> outcome =
         Polling.await()
@@ -92,7 +96,10 @@ final class GoldenDataHost implements AutoCloseable {
             2, GROUP, TIMEOUT_NANOS, header, Payload.of(command.getBytes(UTF_8))));
   }
 
-  /** Sends a request, whose ID must be above 1, on a new connection and waits for its reply. */
+  /**
+   * Sends a request on a new connection and waits for its reply. The request ID must be above 1,
+   * because the connection's handshake uses ID 1.
+   */
   ClientReply send(ClientRequest request) {
     CompletableFuture<ClientReply> result = new CompletableFuture<>();
     Greetings greetings = new Greetings("client");

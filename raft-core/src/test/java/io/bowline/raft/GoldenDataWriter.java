@@ -116,7 +116,10 @@ final class GoldenDataWriter {
     }
   }
 
-  /** Commits "ab" before the snapshot and backup, and "cde" after them and a restart. */
+  /**
+   * Writes the test data of one group: commits the commands "a" and "b", takes a snapshot and a
+   * backup, restarts the node, and commits "c", "d" and "e".
+   */
   private void writeHistory(
       GoldenDataHost n1, GroupBuilder<String, String> group, OutputStream backup) throws Exception {
     try (RaftNode<String, String> node = group.bootstrap(alone("n1"))) {
@@ -146,7 +149,10 @@ final class GoldenDataWriter {
     }
   }
 
-  /** Makes n1 install a snapshot and take over a group through joint consensus. */
+  /**
+   * Makes node n1 join a single-node group and replace its only member, so that n1's stored data
+   * includes a snapshot received from a leader and a joint consensus change.
+   */
   private void joinFromSnapshot(GoldenDataHost n1, HostDirectory directory) throws Exception {
     Path restored = scratch.resolve("n4");
     try (InputStream backup = Files.newInputStream(output.resolve("backup"))) {
@@ -205,7 +211,10 @@ final class GoldenDataWriter {
     return Membership.of(Member.voter(NodeId.of(id), id + ":1"));
   }
 
-  /** Opening a directory changes it, so listings are taken from a copy. */
+  /**
+   * Copies a generated data directory so that its contents can be listed. Listing requires opening
+   * the storage, which would modify the original files.
+   */
   private Path copy(String name) throws IOException {
     try (Stream<Path> files = Files.walk(output.resolve(name))) {
       for (Path file : files.toList()) {

@@ -151,7 +151,9 @@ class HealthReportingTest {
     try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.FULL;
-      three.commit("x".repeat(45_000)); // triggers allocation of a new segment, which fails
+      // This large command makes the node allocate a new log segment, which fails on the full
+      // disk.
+      three.commit("x".repeat(45_000));
 
       awaitUnhealthy(id, "disk_full", ELECTION_TIMEOUT_MILLIS);
       disk(id).fault = BreakableDisk.Fault.NONE;

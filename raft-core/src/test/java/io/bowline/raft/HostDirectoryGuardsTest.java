@@ -36,7 +36,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host must serve neither from an unmounted disk nor from a restored copy. */
+/**
+ * Tests that a host refuses to serve its groups if its data directory is missing, as with an
+ * unmounted disk, or has been replaced by an older copy.
+ */
 class HostDirectoryGuardsTest {
   private static final GroupFactory FACTORY =
       (host, group) -> host.group(group, new StateMachineWithHooks());
@@ -221,7 +224,8 @@ class HostDirectoryGuardsTest {
         proxy(
             Transport.class,
             (self, method, arguments) -> {
-              // Threads start on demand. Answering this request starts the timer thread.
+              // The host starts its threads on demand. Send it a request that starts its timer
+              // thread, so that there is a thread to stop when the transport then fails to start.
               HostMessage request = new HostMessage.CreateReplica(1, StorageFixture.GROUP, null);
               ((TransportHandler) arguments[1])
                   .onHostMessage(node, HostMessageCodec.encode(request));

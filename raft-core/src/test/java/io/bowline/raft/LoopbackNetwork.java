@@ -126,7 +126,8 @@ final class LoopbackNetwork implements AutoCloseable {
     }
 
     /**
-     * Opens any missing control and entry connections to the peers that have the same group open.
+     * Opens any missing connections to the peers that have the same group open. Each peer gets two
+     * per group: one for log entries and one for all other messages.
      */
     private synchronized void connect() {
       for (GroupId group : open) {

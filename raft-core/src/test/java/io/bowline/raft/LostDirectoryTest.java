@@ -95,8 +95,8 @@ class LostDirectoryTest {
   }
 
   /**
-   * The wiped n2 and the stale n3 must not form a majority: both lack an entry that n1 and n2
-   * committed.
+   * Nodes n1 and n2 commit an entry while n3 is down, and then n2 loses its disk. Although n2 and
+   * n3 are a majority, they must not elect a leader, because neither has the committed entry.
    */
   @Test
   void wipedVoterAndStaleVoterCannotElectALeader() throws Exception {
@@ -133,14 +133,16 @@ class LostDirectoryTest {
     members.open("n3", "n3-emptied", BOOTSTRAP_OR_RESUME);
 
     assertNoLeaderAmong("n1", "n2", "n3");
-    members.open("n2", RESUME); // the original disk is back
+    // Restart n2 on its original directory, as if its lost disk had been reattached.
+    members.open("n2", RESUME);
     assertThat(committed(members.leader().propose("after"))).isEqualTo(2);
   }
 
   /**
-   * Peers detect a restored copy by its boot ID (a restart counter and a random number). After one
-   * start the copy's counter equals the original's, and after more it is higher; both must be
-   * detected.
+   * A node that runs on an old copy of its directory may have forgotten votes and entries, so it
+   * must halt. Peers detect this from the boot ID (a counter and a random number) that a node
+   * generates at each start. The test starts the copy {@code starts} times, so that its counter
+   * equals or exceeds the one that the peers last saw.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 10})
@@ -158,7 +160,9 @@ class LostDirectoryTest {
     await().until(() -> members.node(copied).leader() != null);
     members.close(away);
     committed(members.leader().propose("precious"));
-    members.closeAll(); // peers must detect the copy even after they restart
+    // Stop all nodes, to check that restarted peers still detect a node that runs on an old copy
+    // of its data.
+    members.closeAll();
 
     members.network().isolate(NodeId.of(copied));
     for (int start = 1; start < starts; start++) {

@@ -41,7 +41,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Migrates the counter cluster that {@code golden/releases/README.md} describes. */
+/**
+ * Tests the migration of data in an old storage format, using the saved directories of a cluster
+ * that ran the counter example. {@code golden/releases/README.md} describes that data.
+ */
 class MigrationTest {
   private static final ClusterId CLUSTER = ClusterId.of("counter");
   private static final GroupId GROUP = GroupId.of("counters");

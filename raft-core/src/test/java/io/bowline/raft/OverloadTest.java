@@ -169,7 +169,8 @@ class OverloadTest {
     RaftConfig config =
         config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(40).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
-      // Apply waits until the callbacks are attached; otherwise this thread would run them.
+      // Block the state machine until the blocking callbacks are attached. If a future completed
+      // first, its callback would run on the test thread and block the test.
       CountDownLatch chained = new CountDownLatch(1);
       one.machine.setHook("StateMachine.apply", () -> assertThat(awaitLatch(chained)).isTrue());
       List<CompletableFuture<Void>> calls =
@@ -189,7 +190,8 @@ class OverloadTest {
     try (SingleNodeFixture one = new SingleNodeFixture(config().build())) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
-      reached.await(); // otherwise the read could finish before apply blocks
+      // Wait until the state machine is blocked in apply(), or the read could finish before that.
+      reached.await();
       CompletableFuture<Outcome<Long>> waiting = one.node.propose("x");
       CompletableFuture<Outcome<Long>> read = one.node.read("q");
 

@@ -38,7 +38,8 @@ class RaftSessionTest {
             }
           });
       CompletableFuture<Outcome<Long>> first = session.propose(sequence, "pay");
-      // Retry: openSession counts against the limit of one proposal until its callback returns.
+      // The node allows only one pending proposal, and the earlier openSession() counts as one
+      // until its callback returns. Retry if the command was refused for that reason.
       while (!inside.await(20, MILLISECONDS)) {
         if (first.isDone() && first.join() instanceof Outcome.NotCommitted) {
           first = session.propose(sequence, "pay");

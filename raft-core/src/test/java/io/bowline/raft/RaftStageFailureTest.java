@@ -20,7 +20,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what happens to queued requests when the Raft stage throws. */
+/**
+ * Tests that queued requests still get an outcome when the node's Raft event loop (the Raft stage)
+ * throws.
+ */
 class RaftStageFailureTest {
   @TempDir Path directory;
   private final CountDownLatch release = new CountDownLatch(1);
@@ -28,8 +31,8 @@ class RaftStageFailureTest {
   private volatile boolean breaks;
 
   /**
-   * Pauses the Raft stage so that requests queue up for one loop iteration, then throws during that
-   * iteration.
+   * Pauses the node's Raft event loop so that several requests queue up, and then makes the
+   * iteration that handles them throw.
    */
   private final class FailingEnvironment extends ForwardingEnvironment {
     FailingEnvironment(NodeEnvironment real) {
@@ -83,7 +86,8 @@ class RaftStageFailureTest {
                           .proposalTimeout(Duration.ofSeconds(1))
                           .build())
                   .bootstrap(SINGLE_MEMBER));
-      // Let the current timer expire: the injected fault is in scheduling the next.
+      // The injected exception is thrown when the node schedules a timer. Wait until its current
+      // timer has expired, so that the next request needs a new one.
       Awaitility.await().pollDelay(Duration.ofMillis(1_200)).until(node::isLeader);
       held = true;
       CompletableFuture<Outcome<Long>> appended = node.propose("x");
@@ -91,7 +95,9 @@ class RaftStageFailureTest {
       breaks = true;
       release.countDown();
 
-      assertThat(outcome(appended)) // unknown if it was appended before the failure
+      // The proposal's outcome is Unknown if it reached the log before the node failed, and
+      // NotCommitted otherwise.
+      assertThat(outcome(appended))
           .isInstanceOfAny(Outcome.Unknown.class, Outcome.NotCommitted.class);
       assertThat(outcome(taken)).isInstanceOf(Outcome.NotCommitted.class);
       assertThat(outcome(node.propose("y"))).isInstanceOf(Outcome.NotCommitted.class);

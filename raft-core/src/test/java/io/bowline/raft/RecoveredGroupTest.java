@@ -38,7 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests groups with durable state machines after the {@code recover} and {@code renew} operations.
+ * Tests that state machines that persist their own state stay consistent after two offline repairs:
+ * {@code recover}, which restarts a group that lost its quorum, and {@code renew}, which lets a
+ * node rejoin as a new replica.
  */
 @Timeout(120)
 class RecoveredGroupTest {

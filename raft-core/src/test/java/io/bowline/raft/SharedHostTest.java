@@ -27,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a blocked group does not delay other groups on the same host. */
 class SharedHostTest {
-  /** Enough blocked groups to occupy all but one thread of a stage's pool. */
+  /**
+   * The number of groups that the tests block. It is enough to occupy all but one thread of a
+   * thread pool that the host's groups share.
+   */
   private static final int STUCK = 7;
 
   @TempDir Path directory;
@@ -170,7 +173,9 @@ class SharedHostTest {
     for (int i = 0; i < STUCK; i++) {
       hanging.add(node.propose("x").thenAccept(outcome -> hang()));
     }
-    hooked.countDown(); // not earlier, or the future could complete and run hang() on this thread
+    // Let the commands apply only now that the callbacks are attached. A future that was already
+    // complete would run hang() on the test thread.
+    hooked.countDown();
 
     assertUnaffected(other, List.of(node.propose("in the same group")));
     assertThat(hanging).noneMatch(CompletableFuture::isDone);

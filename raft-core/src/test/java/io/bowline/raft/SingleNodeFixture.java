@@ -73,8 +73,8 @@ final class SingleNodeFixture implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(5))
         .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
-    // Wait for a status call, which completes after the earlier proposal's callback. The test then
-    // starts with no pending proposals.
+    // The proposal above counts as pending until its callback has returned. Callbacks run in
+    // order, so waiting for a status call ensures that the test starts with no pending proposals.
     node.status().orTimeout(20, SECONDS).join();
   }
 

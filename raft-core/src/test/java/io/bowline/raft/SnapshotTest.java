@@ -170,8 +170,8 @@ class SnapshotTest {
   }
 
   /**
-   * Code 0 means "uncompressed", so a custom compression that used it would write snapshots that
-   * are later misread.
+   * A snapshot file identifies its compression by a numeric code, and 0 means "uncompressed". A
+   * custom compression with that code would write snapshots that are later misread.
    */
   @Test
   void customCompressionCannotUseReservedCode() {

@@ -46,7 +46,10 @@ class SnapshotTransferTest {
   private final Map<String, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
   private final Map<String, InMemoryChecksumStateMachine> machines = new LinkedHashMap<>();
 
-  /** For each listed node, how many more snapshot replies it may send before they are dropped. */
+  /**
+   * Lets a test stall a snapshot transfer. Maps a node ID to the number of replies to snapshot
+   * chunks that the node may still send; further replies are dropped.
+   */
   private final Map<String, AtomicInteger> remainingReplies = new ConcurrentHashMap<>();
 
   private void open(String id, boolean first) throws Exception {
@@ -152,7 +155,8 @@ class SnapshotTransferTest {
 
     awaitAgreement();
     assertThat(machine("n3").restored).hasValue(1);
-    close("n1"); // the quorum now depends on n3
+    // With n1 stopped, a command can commit only if n3, which installed the snapshot, accepts it.
+    close("n1");
     await()
         .atMost(Duration.ofSeconds(30))
         .until(

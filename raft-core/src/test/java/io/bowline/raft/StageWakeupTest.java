@@ -15,15 +15,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the Raft stage is not woken needlessly, because each wakeup adds latency. */
+/**
+ * Tests that a node's Raft event loop (the Raft stage) is not woken needlessly, because each thread
+ * wakeup adds latency.
+ */
 class StageWakeupTest {
   private static final int WRITES = 200;
 
   @TempDir Path directory;
 
   /**
-   * Counts tasks submitted to the Raft stage, and prevents the stage from running inline on other
-   * threads.
+   * Counts how often the node's Raft event loop is scheduled on its executor. It also keeps other
+   * threads from running the loop directly, which would bypass the count.
    */
   private static final class CountingEnvironment extends ForwardingEnvironment {
     final AtomicInteger wakeups = new AtomicInteger();

@@ -210,7 +210,8 @@ class StateMachineFailureTest {
       assertThat(resultOf(call, timeout.multipliedBy(3)))
           .isEqualTo(halts ? resultAfterHalt(point) : expected);
       if (expected == Result.CALLER_WAITS && !point.equals("replies.decode")) {
-        one.machine.removeHook(point); // the blocked caller must not block other callers
+        // One caller is now stuck in the codec. Check that other callers can still commit.
+        one.machine.removeHook(point);
         await().until(() -> outcome(one.node.propose("other")) instanceof Outcome.Committed);
       }
       release.countDown();
@@ -222,7 +223,10 @@ class StateMachineFailureTest {
     }
   }
 
-  /** After a halt, a proposal's outcome is unknown, whereas a read is refused. */
+  /**
+   * Returns the result expected for the request during which the node halted: a proposal's outcome
+   * is unknown, whereas a read is refused.
+   */
   private static Result resultAfterHalt(String point) {
     return point.equals("StateMachine.query") ? Result.IN_TIME : Result.UNKNOWN;
   }
@@ -249,9 +253,10 @@ class StateMachineFailureTest {
   }
 
   /**
-   * Makes the node, not the test thread, run the callback. Apply waits until the callback is
-   * attached, because a completed future would run it on the attaching thread. The test waits on a
-   * separate future, because a thread that waits on a future may run its callbacks.
+   * Proposes a command with a callback that is certain to run on one of the node's threads. The
+   * state machine is blocked until the callback is attached, because an already completed future
+   * would run it on the test thread. The test gets a separate future to wait on, because a thread
+   * that waits on a {@code CompletableFuture} may also run its callbacks.
    */
   private static CompletableFuture<Outcome<Long>> proposeWithCallback(
       SingleNodeFixture one, Runnable hook) {
@@ -283,7 +288,10 @@ class StateMachineFailureTest {
             });
   }
 
-  /** Proposes a session command twice, because only a retry decodes the cached reply. */
+  /**
+   * Proposes the same command twice in one session, to make the node call the reply decoder. The
+   * node decodes a reply only when it answers a retry from its cache of encoded replies.
+   */
   private static CompletableFuture<Outcome<Long>> duplicate(
       SingleNodeFixture one, String point, Runnable hook) {
     RaftSession<String, Long> session = committed(one.node.openSession());

@@ -86,7 +86,8 @@ final class ThreeNodeFixture implements AutoCloseable {
                     .heartbeatInterval(Duration.ofMillis(30))
                     .electionTimeout(ELECTION_TIMEOUT)
                     .proposalTimeout(Duration.ofSeconds(3))
-                    .tailCacheBytes(0) // forces apply and replication to read the files
+                    // Disable the entry cache, so that entries are always read from the log files.
+                    .tailCacheBytes(0)
                     .build())
             .listener(new Recorder(id))
             .bootstrapOrResume(MEMBERS));

@@ -40,21 +40,27 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Injects failures into every method of the leader's transport, which is user code. A failed send
- * must lose only that message. Every transport method must have a row in the table of expected
- * effects.
+ * Injects failures into every method of the leader's transport, because applications can supply
+ * their own, faulty transport. A failed send must lose only that message. The test also checks that
+ * it lists an expected effect for every transport method.
  */
 class TransportFailureTest {
   /** The expected effect of a failing transport call. */
   enum ExpectedEffect {
-    /** The call is lost. The node keeps running, and serves again once the fault is cleared. */
+    /**
+     * The failed transport call has no effect, like a dropped message. The node keeps running, and
+     * serves again once the fault is cleared.
+     */
     LOST,
     /**
      * The exception reaches the caller that opens or closes the host or group, and no resources
      * leak.
      */
     TOLD,
-    /** The node needs this property of the connection, so it may halt and report the exception. */
+    /**
+     * The node may halt and report the exception, because the failing method returns information
+     * about a connection that the node cannot work without.
+     */
     MAY_HALT
   }
 
@@ -94,8 +100,8 @@ class TransportFailureTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * Methods that n1 calls while it restarts. If they block, the other two nodes must serve without
-   * it.
+   * The transport methods that node n1 calls while it restarts. If one of them blocks, the other
+   * two nodes must serve without n1.
    */
   private static final Set<String> CALLED_ON_RESTART =
       Set.of("Transport.send", "Transport.peers", "GroupLink.say", "GroupLink.admit");
@@ -117,7 +123,9 @@ class TransportFailureTest {
     members = new RestartableClusterFixture(root);
     members.transportWrapper =
         (id, delegate) -> id.equals("n1") ? faulty(Transport.class, delegate) : delegate;
-    members.hostBuilder = // leader balancing makes n1 send host messages
+    // Enable leader balancing, so that n1 also calls the transport's methods for host-to-host
+    // messages.
+    members.hostBuilder =
         id ->
             id.equals("n1") && failingMethod != null && HOST_MESSAGE_METHODS.contains(failingMethod)
                 ? RaftHost.builder().balanceLeaders()
@@ -206,7 +214,9 @@ class TransportFailureTest {
               }
               injectFault(type.getSimpleName() + "." + method.getName());
               if (method.getName().equals("supportsHostMessages")) {
-                return true; // safe to claim: a transport is allowed to drop every host message
+                // Claim support for host-to-host messages so that the host tries to send them.
+                // This is safe, because a transport is allowed to drop all of them.
+                return true;
               }
               Object[] given = arguments;
               if (given != null) {
@@ -224,7 +234,8 @@ class TransportFailureTest {
   }
 
   /**
-   * Wraps handlers and links in fault-injecting proxies too. Each link always gets the same proxy.
+   * If an argument of a transport call is a handler or a connection, wraps it in a proxy so that
+   * faults can be injected into its methods too. The same connection always gets the same proxy.
    */
   private @Nullable Object wrapArgument(@Nullable Object given) {
     if (given instanceof TransportHandler handler && !Proxy.isProxyClass(given.getClass())) {

@@ -3,8 +3,9 @@ package io.bowline.raft.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An intrusive linked list of calls with O(1) removal. All calls have the same timeout, so arrival
- * order is also deadline order. Owned by the client loop.
+ * Keeps a client's pending calls in deadline order, so that the next one to time out is first. All
+ * calls have the same timeout, so new calls are simply appended. The list pointers are stored in
+ * the calls, which makes removal O(1). Accessed only from the client's event loop.
  */
 final class CallDeadlineQueue {
   private @Nullable PendingCall first;

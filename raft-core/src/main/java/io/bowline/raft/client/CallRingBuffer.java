@@ -3,8 +3,9 @@ package io.bowline.raft.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns increasing numbers to calls and finds a call by its number, at slot {@code number mod
- * length} of a growable ring. Owned by the client loop.
+ * Assigns consecutive numbers, such as request IDs, to a client's pending calls and finds a call by
+ * its number. A call is stored at index {@code number mod length} of an array that grows as needed.
+ * Accessed only from the client's event loop.
  */
 final class CallRingBuffer {
   private @Nullable PendingCall[] ring = new @Nullable PendingCall[64];

@@ -31,9 +31,9 @@ public interface ClientEnvironment extends AutoCloseable {
   /**
    * Runs a task once on the {@linkplain #executor() executor}, not before the deadline.
    *
-   * @param deadlineNanos on the clock of {@link #nanoTime}
-   * @param task must not block
-   * @return cancels it, if it has not begun
+   * @param deadlineNanos the earliest time to run the task, on the clock of {@link #nanoTime}
+   * @param task the task, which must not block
+   * @return an action that cancels the task if it has not started yet
    */
   Runnable schedule(long deadlineNanos, Runnable task);
 
@@ -45,8 +45,9 @@ public interface ClientEnvironment extends AutoCloseable {
   Executor executor();
 
   /**
-   * Returns the source of retry jitter and session keys. It must be unpredictable if other clients
-   * of the group are untrusted.
+   * Returns the random generator for retry jitter and session keys. Anyone who guesses a session's
+   * key can use that session, so the generator must be unpredictable if other clients of the group
+   * are untrusted.
    *
    * @return a generator that each client uses from one thread at a time
    */

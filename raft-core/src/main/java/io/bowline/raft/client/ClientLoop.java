@@ -15,14 +15,21 @@ import org.jspecify.annotations.Nullable;
  * batched into the next one.
  */
 final class ClientLoop {
-  /** An event that the loop applies to the request dispatchers. */
+  /**
+   * A unit of work for the client's event loop, such as a new call, a batch of replies or a closed
+   * connection.
+   */
   interface Event {
     void applyTo(RequestDispatcherSelector dispatchers);
   }
 
   private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
 
-  /** Iterations that a posting thread runs before it moves the remaining work to the executor. */
+  /**
+   * A thread that posts an event runs the event loop itself for at most this many iterations. It
+   * then hands the remaining work to the executor, so that other threads' events cannot keep it
+   * busy forever.
+   */
   private static final int MAX_INLINE_ITERATIONS = 16;
 
   private final ClientEnvironment environment;
@@ -60,8 +67,9 @@ final class ClientLoop {
   }
 
   /**
-   * Throws if this thread is running a callback, because the awaited outcome would be queued after
-   * that callback.
+   * Called before blocking on the outcome of a call. Throws if this thread is running one of the
+   * client's callbacks: outcomes are delivered one at a time, so the callback would hold up the
+   * outcome that it is waiting for.
    */
   void refuseWaitInCallback() {
     if (completions.isDelivering()) {
@@ -72,8 +80,9 @@ final class ClientLoop {
   }
 
   /**
-   * Checks that the caller has enough stack to run the loop. Skipped in callbacks, which only
-   * enqueue events.
+   * Throws {@code StackOverflowError} now if the calling thread has too little stack left to run
+   * the event loop, so that it cannot overflow halfway through an update. Calls from callbacks skip
+   * the check, because they only enqueue events and do not run the loop.
    */
   void requireStack() {
     if (!completions.defersSubmissions()) {
@@ -83,7 +92,9 @@ final class ClientLoop {
 
   void post(Event event) {
     mailbox.add(event);
-    // Events posted from callbacks are batched: that thread signals once, after its last callback.
+    // If this thread is running the application's callbacks, only enqueue the event. The thread
+    // runs the event loop after its last callback, so that all their requests are sent as one
+    // batch.
     if (!completions.defersSubmissions()) {
       signal();
     }
@@ -167,7 +178,9 @@ final class ClientLoop {
     long deadline = now + wait;
     if (cancel != null) {
       if (timerNanos - deadline <= 0) {
-        return; // the existing timer fires earlier and will be rescheduled then
+        // Keep the existing timer. It fires by the new deadline, and the loop then sets the next
+        // one.
+        return;
       }
       cancel.run();
     }

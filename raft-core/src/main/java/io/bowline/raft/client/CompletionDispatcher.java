@@ -25,8 +25,8 @@ final class CompletionDispatcher {
   static final long BLOCKED_CALLBACK_NANOS = 100_000_000;
 
   /**
-   * Limit on threads left to blocked callbacks. At the limit, outcomes wait for a callback to
-   * return.
+   * The largest number of threads stuck in application callbacks that are replaced by other
+   * threads. Beyond it, further outcomes are not delivered until a callback returns.
    */
   private static final int MAX_BLOCKED_THREADS = 8;
 
@@ -37,8 +37,9 @@ final class CompletionDispatcher {
   private final ConcurrentLinkedQueue<PendingCall> queue = new ConcurrentLinkedQueue<>();
 
   /**
-   * Positive while a delivery task is scheduled or running. The task drains the queue until it has
-   * counted this down to 0.
+   * Counts the unhandled notifications that outcomes were added to the queue. Raising it from 0
+   * starts a task that delivers them. That task subtracts the notifications that it has handled,
+   * and ends when the count is 0 again.
    */
   private final AtomicInteger signals = new AtomicInteger();
 
@@ -46,15 +47,18 @@ final class CompletionDispatcher {
   private volatile @Nullable Thread deliverer;
 
   /**
-   * The only task that may poll the queue. If its callback blocks, it is replaced under this
-   * object's lock.
+   * The only task that may take outcomes from the queue and deliver them. If it gets stuck in an
+   * application callback, a new task replaces it under this object's lock.
    */
   private volatile DeliveryTask owner = new DeliveryTask();
 
   /** Number of completed futures. It stops increasing when a callback blocks. */
   private final AtomicLong completed = new AtomicLong();
 
-  /** The value of {@link #completed} at the last progress check. Owned by the client loop. */
+  /**
+   * The value of {@link #completed} at the last check for a blocked callback. If the count stays at
+   * this value, delivery is stuck. Accessed only from the client's event loop.
+   */
   private long seenCompleted;
 
   private long seenAtNanos;
@@ -72,7 +76,10 @@ final class CompletionDispatcher {
         || (!blockedThreads.isEmpty() && blockedThreads.contains(Thread.currentThread()));
   }
 
-  /** Whether the current thread's submissions are deferred until its callbacks have finished. */
+  /**
+   * Whether the current thread is the one that runs the application's callbacks. Requests that it
+   * submits are held back and sent as one batch after its last callback.
+   */
   boolean defersSubmissions() {
     return Thread.currentThread() == deliverer;
   }
@@ -104,7 +111,8 @@ final class CompletionDispatcher {
         LOG.warn(
             refused, "callback executor rejected a task: running callbacks on the current thread");
       }
-      task.run(); // run inline, so that no outcome is lost
+      // Run the callbacks on this thread instead, or the callers' futures would never complete.
+      task.run();
     }
   }
 
@@ -136,7 +144,9 @@ final class CompletionDispatcher {
     synchronized (this) {
       slow = deliverer;
       if (slow == null || queue.isEmpty() || blockedThreads.size() >= MAX_BLOCKED_THREADS) {
-        return; // delivery has not started, no outcome is waiting, or too many threads are blocked
+        // Start no replacement thread if no callback is running, no other outcome is waiting, or
+        // the limit of blocked threads has been reached.
+        return;
       }
       blockedThreads.add(slow);
       deliverer = null;
@@ -169,7 +179,9 @@ final class CompletionDispatcher {
     @Override
     public void run() {
       if (!begun.compareAndSet(false, true)) {
-        return; // already started: an executor may reject a task and still run it
+        // Run only once. An executor may throw and still run the task, in which case the
+        // submitting thread runs it too.
+        return;
       }
       int seen = signals.get();
       while (seen != 0) {
@@ -186,7 +198,10 @@ final class CompletionDispatcher {
       }
     }
 
-    /** Stops acting as the delivering thread. Returns false if another task has taken over. */
+    /**
+     * Records that this thread has finished running a batch of callbacks. Returns false if one of
+     * them blocked for so long that another task now delivers the outcomes.
+     */
     private boolean finishBatch() {
       synchronized (CompletionDispatcher.this) {
         if (owner == this) {
@@ -203,8 +218,9 @@ final class CompletionDispatcher {
     }
 
     /**
-     * Subtracts the handled wake-up signals and returns how many remain. Needs no lock, because
-     * another task can replace this one only while this one is running callbacks.
+     * Subtracts the {@code seen} notifications of new outcomes, which this task has handled, and
+     * returns how many more have arrived. Needs no lock, because this task can be replaced only
+     * while it is running callbacks, and it is running none now.
      */
     private int consumeSignals(int seen) {
       return signals.addAndGet(-seen);

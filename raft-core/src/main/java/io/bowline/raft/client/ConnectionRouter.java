@@ -13,18 +13,21 @@ import org.jspecify.annotations.Nullable;
  * Chooses the node to send requests to and manages the connections for one {@link
  * RequestDispatcher}.
  *
- * <p>The current connection goes to the presumed leader or to the node used for reads. Earlier
- * connections linger while they have unanswered requests. Owned by the client loop.
+ * <p>Requests go over one current connection, to the presumed leader or to the node used for reads.
+ * After a switch, the previous connection "lingers": it stays open for a while in case its
+ * unanswered requests still get replies. Accessed only from the client's event loop.
  */
 final class ConnectionRouter {
   /**
-   * Consecutive redirects allowed per known address before each further redirect incurs a backoff.
+   * Guards against nodes that redirect the client to each other in a cycle. After this many
+   * consecutive redirects per known address, the client waits before it follows each further one.
    */
   private static final int REDIRECTS_BEFORE_BACKOFF = 2;
 
   /**
-   * How long, in multiples of the attempt timeout, a search for the leader skips failed addresses
-   * that belong to no member. Long enough for an election to finish.
+   * While searching for the leader, the client at first skips addresses that have failed and are
+   * not in the current membership. It tries them too after this many times {@code attemptTimeout},
+   * which is long enough for an election to finish.
    */
   private static final int MEMBER_SEARCH_TIMEOUTS = 3;
 
@@ -134,8 +137,9 @@ final class ConnectionRouter {
   }
 
   /**
-   * Returns the probe connection to the preferred read node if it is ready for its handshake. Opens
-   * a probe when a retry of that node is due.
+   * Checks whether the preferred node for reads is back, while reads go to another node. Opens a
+   * trial connection to it when the retry delay has passed. Returns that connection once it is open
+   * and needs its handshake sent, and null otherwise.
    */
   @Nullable NodeConnection probeAwaitingHandshake() {
     if (preferred == null || current == null || current.address.equals(preferred.address)) {
@@ -160,8 +164,9 @@ final class ConnectionRouter {
   }
 
   /**
-   * Marks the connection open. Returns true for a standby connection, which should handshake now so
-   * that its first call need not wait.
+   * Marks the connection open. Returns true if it is a standby connection, which is kept idle in
+   * case its node becomes leader. The caller then sends the handshake immediately, to save that
+   * round trip after a leader change.
    */
   boolean opened(NodeConnection link) {
     if (!link.closed) {
@@ -176,8 +181,9 @@ final class ConnectionRouter {
   }
 
   /**
-   * Records a successful handshake. If it was the probe of the preferred read node, switches to
-   * that node and returns the previous connection; otherwise returns null.
+   * Records a successful handshake. If the connection was opened to test whether the preferred node
+   * for reads is back, switches reads to it and returns the connection that they used before.
+   * Otherwise returns null.
    */
   @Nullable NodeConnection onHandshake(NodeConnection link) {
     leaders.answered(link.address);
@@ -199,11 +205,15 @@ final class ConnectionRouter {
   }
 
   /**
-   * Records successful replies. {@code leads} is true if one of them could only come from a leader.
+   * Records that requests succeeded on a connection, which normally resets the backoff. {@code
+   * leads} is true if only a leader could have served one of them, which proves that the node is
+   * the leader.
    */
   void succeeded(NodeConnection link, boolean leads) {
     if (!leads && link.leaderRequest != 0) {
-      return; // the leader search continues with its current backoff
+      // Any member could have sent these replies. The client also needs the leader and may not
+      // have found it yet, so do not reset the backoff.
+      return;
     }
     redirectsInARow = 0;
     lastLostAddress = null;
@@ -220,7 +230,9 @@ final class ConnectionRouter {
     if (link == current) {
       counters.recordLeader(link.address);
     } else if (current == null) {
-      leaders.follow(link.address, now); // the node had timed out but is still the leader
+      // The client had given up on this node, but its late reply shows that it is the leader.
+      // Return to it.
+      leaders.follow(link.address, now);
     }
   }
 
@@ -234,11 +246,15 @@ final class ConnectionRouter {
   }
 
   /**
-   * Follows a usable leader hint immediately; otherwise backs off and moves to the next address.
+   * Chooses the next node after {@code from} refused a request. Switches immediately to {@code
+   * hint}, the leader address in the refusal. If there is no hint or that address failed recently,
+   * backs off and tries the next known address.
    */
   void redirect(NodeConnection from, @Nullable String hint) {
     if (from.address.equals(hint)) {
-      pauseSearch(); // the node is the leader but is not ready yet
+      // The node refused the request but named itself as leader, so it is not ready yet. Wait and
+      // retry there.
+      pauseSearch();
       return;
     }
     leave(from);
@@ -274,8 +290,8 @@ final class ConnectionRouter {
   }
 
   /**
-   * Returns the current connection if it has waited a full attempt timeout to open or for any
-   * reply; otherwise null.
+   * Returns the current connection if it has failed to open, or has had unanswered requests and
+   * received no reply at all, for the configured {@code attemptTimeout}. Otherwise returns null.
    */
   @Nullable NodeConnection unresponsiveConnection() {
     NodeConnection link = current;
@@ -287,15 +303,18 @@ final class ConnectionRouter {
   }
 
   /**
-   * Abandons an unresponsive connection. Ignores hints to its node for a while, because other nodes
-   * may not have noticed the failure.
+   * Switches away from a node that does not respond. Redirects to that node are ignored for a
+   * while, because other nodes may not have noticed the failure and still name it as leader.
    */
   void abandon(NodeConnection link) {
     leave(link);
     suspectAndRotate(link, limits.attemptTimeoutNanos());
   }
 
-  /** Leaves a node that will not serve this client for now. */
+  /**
+   * Switches away from a node that does not have the client's group, and ignores redirects to that
+   * node for a while.
+   */
   void avoid(NodeConnection link) {
     if (link == current) {
       leave(link);
@@ -364,7 +383,10 @@ final class ConnectionRouter {
     lingering.clear();
   }
 
-  /** Closes all connections except the current one, which may linger for a final reply. */
+  /**
+   * Closes all connections except the current one, which stays open briefly to receive the reply to
+   * the request that closes the session.
+   */
   void closeAllButCurrent() {
     closeStandby();
     lingering.forEach(NodeConnection::close);
@@ -381,7 +403,10 @@ final class ConnectionRouter {
     }
   }
 
-  /** Whether no current or lingering connection remains. */
+  /**
+   * Whether there is neither a current connection nor an earlier one that is still open for late
+   * replies.
+   */
   boolean hasNoConnections() {
     return current == null && lingering.isEmpty();
   }

@@ -19,6 +19,8 @@ final class HandshakeOrSessionCall extends PendingCall {
 
   @Override
   void deliver(Outcome<Payload> ending) {
-    throw new AssertionError("an internal call has no caller to deliver to");
+    throw new AssertionError(
+        "cannot deliver the outcome of a handshake or session request: the client issued it"
+            + " itself, so no caller is waiting");
   }
 }

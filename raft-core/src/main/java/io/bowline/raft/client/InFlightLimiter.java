@@ -28,7 +28,9 @@ final class InFlightLimiter {
       return new Refusal.Overloaded("maxInFlight", maxRequests, count - 1L);
     }
     long sum = bytes.addAndGet(length);
-    if (sum > maxBytes && sum > length) { // a single request may exceed the byte limit
+    // A request larger than the byte limit is accepted if it is the only one in flight. Otherwise
+    // it could never be sent.
+    if (sum > maxBytes && sum > length) {
       bytes.addAndGet(-length);
       requests.decrementAndGet();
       return new Refusal.Overloaded("maxInFlightBytes", maxBytes, sum - length);

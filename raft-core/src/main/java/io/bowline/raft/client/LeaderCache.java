@@ -10,15 +10,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks known node addresses, the presumed leader, and addresses to avoid. Holds the configured
- * addresses, the members' addresses and a bounded number of leader hints.
+ * Decides which address a client tries next when it looks for the leader. It knows the configured
+ * addresses, the current members' addresses, and a bounded number of addresses from redirects
+ * (leader hints).
  *
- * <p>A configured address is never dropped, because it may be a DNS name that outlives all members.
- * However, a failed or removed non-member is tried only as a last resort, because trying it could
- * add a timeout to every election. Owned by the client loop.
+ * <p>A configured address is never dropped, because it may be a DNS name that stays valid after all
+ * members have been replaced. However, an address outside the membership that has failed or was
+ * removed is tried only as a last resort, because waiting for it to time out would slow down every
+ * failover. Accessed only from the client's event loop.
  */
 final class LeaderCache {
-  /** Limit on addresses known only from leader hints. */
+  /**
+   * The largest number of addresses to remember that were learned only from redirects to a leader.
+   */
   private static final int MAX_HINTS = 16;
 
   private final List<String> configured;
@@ -35,14 +39,15 @@ final class LeaderCache {
   private String target;
 
   /**
-   * The time from which the leader search also tries addresses of failed or removed non-members;
-   * null while a leader is responding.
+   * A search for the leader at first skips addresses outside the membership that have failed or
+   * were removed. From this time on it tries them too. Null while no search is in progress.
    */
   private @Nullable Long tryAllAtNanos;
 
   /**
-   * Creates a cache that also tries last-resort addresses after {@code memberSearchNanos} without a
-   * leader.
+   * Creates a cache that starts with the configured address at index {@code first}. Failed
+   * addresses outside the membership are retried once a search for the leader has lasted {@code
+   * memberSearchNanos}.
    */
   LeaderCache(List<String> configured, int first, long memberSearchNanos) {
     this.configured = configured;
@@ -56,7 +61,10 @@ final class LeaderCache {
     return target;
   }
 
-  /** Returns the configured, member and hinted addresses. */
+  /**
+   * Returns all known addresses: the configured ones, those of the members, and those learned from
+   * redirects.
+   */
   List<String> addresses() {
     return addresses;
   }
@@ -88,8 +96,8 @@ final class LeaderCache {
   }
 
   /**
-   * Targets the hinted address and returns true, unless there is no hint or that node failed
-   * recently.
+   * Makes {@code hint}, the leader address that a node reported, the next address to try. Returns
+   * false and does nothing if the hint is null or that address failed recently.
    */
   boolean follow(@Nullable String hint, long nowNanos) {
     if (hint == null || isSuspect(hint, nowNanos)) {
@@ -129,8 +137,8 @@ final class LeaderCache {
   }
 
   /**
-   * Marks an address as failed and ignores hints to it until the given time, because other nodes
-   * may not have noticed the failure yet.
+   * Marks an address as failed and ignores redirects to it until the given time, because other
+   * nodes may not have noticed the failure and still name it as leader.
    */
   void suspect(String address, long untilNanos) {
     suspectUntil.put(address, untilNanos);
@@ -142,7 +150,7 @@ final class LeaderCache {
     failed.remove(address);
   }
 
-  /** Records that this address serves requests, which ends the search. */
+  /** Records that the node at this address serves requests, which ends the search for a leader. */
   void confirmed(String address) {
     tryAllAtNanos = null;
     if (!suspectUntil.isEmpty()) {

@@ -13,16 +13,19 @@ final class NodeConnection implements ClientTransport.Listener {
   final String address;
   final CallRingBuffer inFlight = new CallRingBuffer();
 
-  /** Whether this connection belongs to the dispatcher for {@code readFrom} reads. */
+  /**
+   * Whether this connection carries only reads that any member can serve. A client has separate
+   * connections for those if {@code RaftClientBuilder.readFrom} is set.
+   */
   final boolean isForReads;
 
   /** Whether the connection is open and accepted the last send. */
   boolean writable;
 
   /**
-   * True until the node proves to be the leader; until then it gets one leader-only request at a
-   * time. This also applies after a hint, which may be stale, and keeps all clients from flooding a
-   * new leader at once.
+   * True until the node has served a request that only a leader can serve. Until then the client
+   * sends such requests one at a time, even if another node named this one as leader, because that
+   * may be outdated. This also keeps all clients from flooding a new leader at once.
    */
   boolean probing = true;
 
@@ -51,12 +54,16 @@ final class NodeConnection implements ClientTransport.Listener {
   long silentSinceNanos;
 
   /**
-   * Whether a request was abandoned and no reply has arrived since. If so, the next request does
-   * not restart the reply timer.
+   * Whether the client stopped waiting for a request on this connection and no reply has arrived
+   * since. If so, the next request does not restart the timer that detects an unresponsive node, so
+   * that the node's silence adds up across requests.
    */
   boolean hasOverdueReply;
 
-  /** When an abandoned connection is closed even if it still has unanswered requests. */
+  /**
+   * After the client switches to another node, this connection stays open for late replies until
+   * this time at most.
+   */
   long lingerUntilNanos;
 
   private final ClientLoop loop;
@@ -87,7 +94,10 @@ final class NodeConnection implements ClientTransport.Listener {
     }
   }
 
-  /** Discards what was learned about the node's role. */
+  /**
+   * Forgets whether the node was the leader, because that may have changed while the connection was
+   * idle.
+   */
   void forgetRole() {
     probing = true;
     leaderRequest = 0;
@@ -95,7 +105,10 @@ final class NodeConnection implements ClientTransport.Listener {
     repliedNotLeader = false;
   }
 
-  /** Starts the reply timer before a send, unless it is already running. */
+  /**
+   * Starts measuring how long the node goes without replying, unless that timer is already running.
+   * Called before each send.
+   */
   void startReplyTimer(long nowNanos) {
     if (inFlight.isEmpty() && !hasOverdueReply) {
       silentSinceNanos = nowNanos;

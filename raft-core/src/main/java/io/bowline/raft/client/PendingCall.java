@@ -30,8 +30,8 @@ abstract class PendingCall implements ClientLoop.Event {
   final ReadMode mode;
 
   /**
-   * Whether a caller is blocked on this call. If so, the loop completes it without the callback
-   * executor.
+   * Whether the caller's thread is blocked waiting for this call. Such a call has no callbacks, so
+   * the client's event loop completes it directly instead of on the callback executor.
    */
   final boolean blocking;
 
@@ -40,7 +40,10 @@ abstract class PendingCall implements ClientLoop.Event {
 
   long sequence;
 
-  /** The key of the session that this call opens. Every retry uses the same key. */
+  /**
+   * If this call opens a session, the random key for that session. Every retry sends the same key,
+   * so that the group does not open a second session.
+   */
   @Nullable SessionKey newSessionKey;
 
   /** Attempts sent and not definitely refused. If positive, the command may have been applied. */
@@ -55,7 +58,10 @@ abstract class PendingCall implements ClientLoop.Event {
   /** Number of times that the call was sent. */
   int attempts;
 
-  /** For an {@code AtLeast} query, the last refusal, which reports how far the node had applied. */
+  /**
+   * For a query that needs the node to have applied a minimum index ({@code AtLeast}), the latest
+   * refusal from a node that had not reached it. It becomes the outcome if the query times out.
+   */
   Refusal.@Nullable NotYet notYet;
 
   /** The trace context of a traced command. Set before the call is posted to the loop. */
@@ -89,14 +95,18 @@ abstract class PendingCall implements ClientLoop.Event {
   }
 
   /**
-   * Returns when to resend this call to a node that is answering other requests. The delay doubles
-   * with each attempt, because the request is more likely slow than lost.
+   * Returns when to resend this call if it stays unanswered although the node answers other
+   * requests. The delay doubles with each attempt, because the request is more likely slow than
+   * lost.
    */
   long retryAtNanos(long attemptTimeoutNanos) {
     return sentNanos + (attemptTimeoutNanos << Math.min(attempts, MAX_DOUBLINGS));
   }
 
-  /** Whether the client issued this call itself. Such a call has no deadline and no caller. */
+  /**
+   * Whether this is a handshake or session request that the client library issued itself. Such a
+   * call has no deadline, and no application code waits for it.
+   */
   boolean isInternal() {
     return false;
   }
@@ -109,6 +119,9 @@ abstract class PendingCall implements ClientLoop.Event {
     return kind == Kind.COMMAND && uncertainAttempts > 0;
   }
 
-  /** Passes the outcome to the caller. Called once, never in the middle of dispatching. */
+  /**
+   * Passes the outcome to the caller. Called once, and never while the client is in the middle of
+   * updating its request state, because it may run application callbacks.
+   */
   abstract void deliver(Outcome<Payload> result);
 }

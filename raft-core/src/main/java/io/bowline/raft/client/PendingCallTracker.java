@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one dispatcher's commands and queries until they complete, and decides their outcome on
- * refusal, timeout or close. Owned by the client loop.
+ * Tracks the commands and queries of one {@code RequestDispatcher} until they complete, and decides
+ * which outcome to report when a call is refused or times out, or the client closes. Accessed only
+ * from the client's event loop.
  */
 final class PendingCallTracker {
   private final long timeoutNanos;
@@ -72,9 +73,9 @@ final class PendingCallTracker {
   /**
    * Completes the calls whose deadline has passed.
    *
-   * @param lastFailure the most recent failure
-   * @param wrongGroup a wrong-group refusal, which is more informative than a timeout and replaces
-   *     it
+   * @param lastFailure the client's most recent failure, to include in the timeout message
+   * @param wrongGroup the refusal from a node that does not have the expected group, if any; it is
+   *     reported instead of the timeout because it explains the cause
    */
   void expireOverdue(
       long now, Object lastFailure, @Nullable Refusal wrongGroup, @Nullable NodeId leader) {
@@ -104,8 +105,8 @@ final class PendingCallTracker {
   }
 
   /**
-   * Returns the completed calls. Releases their capacity first, so that their callbacks can submit
-   * again.
+   * Removes and returns the completed calls. They stop counting against the client's in-flight
+   * limits at this point, so that their callbacks can submit new requests without being refused.
    */
   List<PendingCall> takeCompleted() {
     if (completed.isEmpty()) {

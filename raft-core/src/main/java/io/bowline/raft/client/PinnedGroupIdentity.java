@@ -30,8 +30,9 @@ final class PinnedGroupIdentity {
   }
 
   /**
-   * Returns an instance for the client's other dispatcher, which shares the ID but tracks
-   * rejections separately.
+   * Returns an instance for the client's separate read connections. It expects the same group
+   * identity (bootstrap ID) as this one, but keeps its own record of the nodes that reported a
+   * different or missing group.
    */
   PinnedGroupIdentity sibling() {
     return new PinnedGroupIdentity(bootstrapId);
@@ -42,8 +43,8 @@ final class PinnedGroupIdentity {
   }
 
   /**
-   * Pins the ID if it is the first one seen. Returns a refusal if it differs from the pinned ID,
-   * otherwise null.
+   * Checks the group identity (bootstrap ID) that a node reported. The first ID seen is remembered
+   * permanently. Returns a refusal if this ID differs from that one, otherwise null.
    */
   @Nullable Refusal pinOrVerify(FoundingId reported) {
     FoundingId pinned = bootstrapId.get();
@@ -63,13 +64,19 @@ final class PinnedGroupIdentity {
     rejectedBy.remove(address);
   }
 
-  /** Forgets all rejections, after a request succeeded or all pending calls were refused. */
+  /**
+   * Forgets which nodes reported a different or missing group. Called after a request succeeds, or
+   * after all pending calls were refused because of those reports.
+   */
   void clearRejections() {
     refusal = null;
     rejectedBy.clear();
   }
 
-  /** Returns the last rejection, or null if there was none since they were cleared. */
+  /**
+   * Returns the latest refusal from a node that reported a different or missing group, or null if
+   * there has been none since {@code clearRejections}.
+   */
   @Nullable Refusal refusal() {
     return refusal;
   }

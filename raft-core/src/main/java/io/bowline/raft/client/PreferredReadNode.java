@@ -3,14 +3,20 @@ package io.bowline.raft.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to return to the {@code readFrom} node after reads have failed over.
+ * Decides when reads return to the node configured with {@code RaftClientBuilder.readFrom}, after
+ * they have failed over to another node.
  *
- * <p>The node is retried after 2 attempt timeouts, doubling up to 32. Reads move back only after a
- * probe connection completes its handshake, so a node that is still down delays no read. Owned by
- * the client loop.
+ * <p>The client tests the preferred node with a separate "probe" connection. The delay between
+ * probes starts at 2 times {@code attemptTimeout} and doubles up to 32 times. Reads move back only
+ * after a probe completes its handshake, so a node that is still down delays no read. Accessed only
+ * from the client's event loop.
  */
 final class PreferredReadNode {
-  /** The first retry delay, in attempt timeouts. It doubles until the node serves a read again. */
+  /**
+   * How long to wait before first reconnecting to the preferred node after it fails, in multiples
+   * of the client's {@code attemptTimeout}. The delay doubles with each try until the node serves a
+   * read again.
+   */
   private static final int INITIAL_RETRY_TIMEOUTS = 2;
 
   private static final int MAX_DOUBLINGS = 4;
@@ -27,7 +33,10 @@ final class PreferredReadNode {
     this.attemptTimeoutNanos = attemptTimeoutNanos;
   }
 
-  /** Whether a probe connection should be opened now. Called while reads go to another node. */
+  /**
+   * Whether it is time to open a connection that tests if the preferred node has recovered. Called
+   * while reads go to another node.
+   */
   boolean isDue(long now) {
     if (probe != null) {
       return false;
@@ -49,7 +58,8 @@ final class PreferredReadNode {
   }
 
   /**
-   * Ends the probe and returns true if this connection, whose handshake completed, is the probe.
+   * Called when a connection completes its handshake. If that connection was opened to test whether
+   * the preferred node has recovered, ends the test and returns true.
    */
   boolean completeProbe(NodeConnection link) {
     boolean isProbe = link == probe;
@@ -66,7 +76,8 @@ final class PreferredReadNode {
   }
 
   /**
-   * Returns nanoseconds until the probe times out, or {@code Long.MAX_VALUE} if there is no probe.
+   * Returns nanoseconds until the trial connection to the preferred node times out, or {@code
+   * Long.MAX_VALUE} if there is no such connection.
    */
   long untilNextNanos(long now) {
     return probe == null ? Long.MAX_VALUE : probe.silentSinceNanos + attemptTimeoutNanos - now;

@@ -268,7 +268,10 @@ public final class RaftClient<C, R> implements AutoCloseable {
     }
   }
 
-  /** A future that rejects blocking from its client's callbacks, which could deadlock. */
+  /**
+   * A future that throws if one of the same client's callbacks waits for it. Outcomes are delivered
+   * one at a time, so such a wait could deadlock.
+   */
   private static final class GuardedFuture<T> extends CompletableFuture<T> {
     private final ClientLoop loop;
 
@@ -346,13 +349,14 @@ public final class RaftClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Returns the outcome for a reply that cannot be decoded. A command was applied, so it must not
-     * be reported as {@code NotCommitted}; a query had no effect.
+     * Returns the outcome for a reply that cannot be decoded. For a command it is {@code Unknown},
+     * because the command was applied and {@code NotCommitted} would invite a retry. A query has no
+     * effect, so it can be reported as refused.
      */
     private Outcome<R> undecodable(long index, Throwable thrown) {
       String reason =
           describeCodec(codec)
-              + " threw on the reply of index "
+              + " threw while decoding the reply at log index "
               + index
               + ": "
               + describeSafely(thrown);

@@ -64,7 +64,8 @@ public final class RaftClientBuilder<C, R> {
    * @param <D> the application's command and query type
    * @return this builder
    */
-  @SuppressWarnings("unchecked") // safe: only the codec fields depend on C and R
+  // The cast is safe, because only the codec being replaced depends on the command type.
+  @SuppressWarnings("unchecked")
   public <D> RaftClientBuilder<D, R> commands(Codec<D> codec) {
     commands = codec;
     return (RaftClientBuilder<D, R>) this;
@@ -77,7 +78,8 @@ public final class RaftClientBuilder<C, R> {
    * @param <S> the application's reply type
    * @return this builder
    */
-  @SuppressWarnings("unchecked") // safe: only the codec fields depend on C and R
+  // The cast is safe, because only the codec being replaced depends on the reply type.
+  @SuppressWarnings("unchecked")
   public <S> RaftClientBuilder<C, S> replies(Codec<S> codec) {
     replies = codec;
     return (RaftClientBuilder<C, S>) this;
@@ -111,9 +113,10 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Sets whether the client keeps idle connections to all members, so that it can reach a new
-   * leader immediately. Enabled by default. Otherwise all clients reconnect when the leader
-   * changes, which takes longer than a leadership transfer. While in use, the client redials each
-   * unreachable member every one to two {@link #attemptTimeout}s.
+   * leader immediately. Enabled by default. Without them, every client must first connect to the
+   * new leader, which takes longer than a leadership transfer itself. While the client is sending
+   * requests, it tries to reconnect to each unreachable member every one to two {@link
+   * #attemptTimeout}s.
    *
    * @param value true to keep standby connections
    * @return this builder
@@ -196,8 +199,9 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the exponential backoff, with jitter, after a failure without a leader hint. The delay
-   * doubles after each failure, or after every third node during a leader search.
+   * Sets how long the client waits before it retries after a failure that does not tell it where
+   * the leader is. The delay has random jitter and doubles after each failure. While the client
+   * tries one node after another to find the leader, it doubles only after every third node.
    *
    * @param first the initial delay, 1 ms to 24 h; 10 ms by default
    * @param max the maximum delay, from the initial delay to 24 h; 200 ms by default
@@ -250,7 +254,8 @@ public final class RaftClientBuilder<C, R> {
    * @return an open client
    * @throws ConfigException listing every missing or invalid setting
    */
-  @SuppressWarnings("unchecked") // safe: the codec setters determined C and R
+  // The codec casts are safe, because commands() and replies() derived C and R from the codecs.
+  @SuppressWarnings("unchecked")
   public RaftClient<C, R> open() {
     check();
     ClientEnvironment given = environment;

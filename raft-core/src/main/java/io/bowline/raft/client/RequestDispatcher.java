@@ -211,8 +211,9 @@ final class RequestDispatcher {
   }
 
   /**
-   * Whether the refusal came from the leader, in which case no other node is further ahead. The
-   * members may know the leader by a different address than this client does.
+   * Whether a read that needs a higher applied index was refused by the leader, in which case
+   * trying another node would not help. Comparing with the leader address in the refusal is not
+   * enough, because this client may reach the leader at a different address than the members do.
    */
   private static boolean isFromLeader(NodeConnection link, ClientReply.Refused refused) {
     String hint = refused.leaderAddress();
@@ -220,9 +221,10 @@ final class RequestDispatcher {
   }
 
   /**
-   * Whether another node might serve the refused request. A bootstrap ID mismatch ({@code
-   * OtherFounding}) is final if the node belongs to this client's group, because then the index in
-   * the query came from a different group.
+   * Whether another node might serve the refused request. An {@code OtherFounding} refusal means
+   * that the request and the node refer to different groups with the same name. Another node can
+   * help only if this node is in the wrong group. Otherwise the query asked for a log index of the
+   * wrong group, and every node would refuse it.
    */
   private boolean shouldTryAnotherNode(Refusal refusal) {
     return refusal instanceof Refusal.NotLeader
@@ -261,7 +263,10 @@ final class RequestDispatcher {
     return refusal;
   }
 
-  /** Refuses all pending calls once every known node has reported a different or missing group. */
+  /**
+   * Fails all pending calls once every known node has answered that it does not have the client's
+   * group, or has a different group with the same name.
+   */
   private void failIfRejectedByAll() {
     Refusal refusal = pinned.refusal();
     if (refusal == null || !pinned.isRejectedByAll(router.addresses())) {
@@ -270,12 +275,14 @@ final class RequestDispatcher {
     pending.refuseAll(refusal);
     queue.clear();
     opening = null;
-    pinned.clearRejections(); // later calls try every node again
+    // Forget which nodes lacked the group, so that later calls try every node again.
+    pinned.clearRejections();
   }
 
   /**
-   * Handles a membership update, or a late reply. A late {@code SessionExpired} still invalidates
-   * the session.
+   * Handles a message that matches no outstanding request: a membership update that the node
+   * pushed, or a reply that the client stopped waiting for. If such a reply says that the current
+   * session has expired, the session is discarded.
    */
   private void onUnmatchedReply(ClientReply reply) {
     if (reply instanceof ClientReply.Members update
@@ -308,8 +315,9 @@ final class RequestDispatcher {
   }
 
   /**
-   * Whether the refusal's leader hint is usable. A closed node's hint is stale, unless the node was
-   * the leader and names its successor.
+   * Whether the client should follow the leader address in a refusal. A node that is shutting down
+   * may name an outdated leader, so it is believed only if it was the leader itself and names its
+   * successor.
    */
   private static boolean hasUsableHint(NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
@@ -362,8 +370,9 @@ final class RequestDispatcher {
   }
 
   /**
-   * Whether the command can move to a new session: its own expired and no attempt can have been
-   * applied.
+   * Whether a refused command can be resent in a new session, with a new sequence number. This
+   * requires that its session expired and that no earlier attempt may have been applied, because
+   * the new session could not detect the duplicate.
    */
   private static boolean canBeRenumbered(PendingCall call, Refusal refusal) {
     return refusal instanceof Refusal.SessionExpired

@@ -5,9 +5,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes each call or connection event to its dispatcher. One dispatcher follows the leader. If
- * {@code readFrom} is set, a second handles reads that any member can serve. Both share the
- * in-flight limits and the pinned bootstrap ID. Owned by the client loop.
+ * Routes each call or connection event to one of the client's {@code RequestDispatcher}s. The first
+ * sends requests to the leader. If a preferred node for reads is configured ({@code readFrom}), a
+ * second sends the reads that any member can serve. Both share the limits on in-flight requests and
+ * expect the same group identity. Accessed only from the client's event loop.
  */
 final class RequestDispatcherSelector {
   private final RequestDispatcher leaderDispatcher;
@@ -86,7 +87,11 @@ final class RequestDispatcherSelector {
     }
   }
 
-  /** Aborts both dispatchers, even if the first throws, so that no caller is left waiting. */
+  /**
+   * Fails all pending calls after an internal error, both those for the leader and those for the
+   * preferred read node. The second set is failed even if failing the first throws, so that no
+   * caller is left waiting.
+   */
   void abort(String reason) {
     try {
       leaderDispatcher.abort(reason);

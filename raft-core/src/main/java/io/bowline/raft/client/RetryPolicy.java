@@ -4,7 +4,10 @@ import java.util.random.RandomGenerator;
 
 /** Exponential backoff with jitter. Owned by the client loop. */
 final class RetryPolicy {
-  /** Keeps the largest allowed delay, 24 h in nanoseconds, from overflowing a long. */
+  /**
+   * How many times the initial delay may double. The limit keeps the largest allowed initial delay,
+   * 24 h in nanoseconds, from overflowing a long.
+   */
   private static final int MAX_DOUBLINGS = 16;
 
   /** Number of nodes tried in a leader search before the delay doubles. */
@@ -14,7 +17,10 @@ final class RetryPolicy {
   private final long firstNanos;
   private final long maxNanos;
 
-  /** Progress of the backoff. The delay doubles every {@link #STEPS_PER_DOUBLING} steps. */
+  /**
+   * Determines the current delay, which doubles every {@link #STEPS_PER_DOUBLING} steps. Trying
+   * another node adds one step, and any other backoff adds enough for a full doubling.
+   */
   private int steps;
 
   RetryPolicy(RandomGenerator random, long firstNanos, long maxNanos) {
@@ -31,8 +37,8 @@ final class RetryPolicy {
   }
 
   /**
-   * Returns the delay before trying another node. It grows slowly, because any delay that remains
-   * when the election ends prolongs the outage.
+   * Returns the delay before trying the next node in a search for the leader. It grows more slowly
+   * than the normal backoff, so that the client is not in a long wait when a new leader is elected.
    */
   long searchNanos() {
     return next(1);

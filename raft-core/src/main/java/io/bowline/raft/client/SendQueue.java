@@ -30,8 +30,8 @@ final class SendQueue {
   private final ArrayDeque<PendingCall> anyMemberQueries = new ArrayDeque<>();
 
   /**
-   * Commands without a sequence number. They wait for a session to open, or for its oldest
-   * unanswered command to complete.
+   * Commands that have no session sequence number yet. Either no session is open, or the next
+   * number would be too far ahead of the session's oldest unanswered command.
    */
   private final ArrayDeque<PendingCall> unsequenced = new ArrayDeque<>();
 
@@ -90,8 +90,8 @@ final class SendQueue {
   }
 
   /**
-   * Sends as much as the connection accepts, but only one leader-only request until the node proves
-   * to be the leader.
+   * Sends as many queued requests as the connection accepts. Requests that need the leader are sent
+   * one at a time until a successful reply proves that the node is the leader.
    */
   void sendOver(NodeConnection link, @Nullable ClientSession session) {
     while (link.writable && fillBatch(link, session)) {
@@ -106,7 +106,8 @@ final class SendQueue {
   }
 
   /**
-   * Sends the handshake, which asks for the node's bootstrap ID. It is never batched or retried on
+   * Sends the first request of a connection, which asks for the unique identity (bootstrap ID) of
+   * the node's group so that the client can verify it. It is sent alone, and is never retried on
    * another connection.
    */
   void sendHandshake(NodeConnection link, PendingCall handshake, @Nullable FoundingId pinned) {
@@ -143,8 +144,8 @@ final class SendQueue {
       if (call == null) {
         break;
       }
-      // Skip a command that is moving to a new session, because it is also in the unsequenced
-      // queue and will be sent from there.
+      // Skip a command whose session expired while it was queued here. It has also been added to
+      // the queue of commands that need a new sequence number, and will be sent from there.
       boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
       if (!call.isCompleted() && !renumbered) {
         sending.add(call);
@@ -175,7 +176,8 @@ final class SendQueue {
         link.leaderRequest = call.requestId;
       }
       batch.add(request(call));
-      // Count before sending, because a transport that throws may already have transmitted.
+      // Count the attempt as possibly applied before sending it, because the transport may
+      // transmit the request and then throw.
       call.uncertainAttempts++;
       repeated += call.attempts > 0 ? 1 : 0;
     }
@@ -216,9 +218,10 @@ final class SendQueue {
   }
 
   /**
-   * Returns how long the node may hold a query. An {@code AtLeast} query gets a shorter time, so
-   * that the node replies {@code NotYet} before it seems unresponsive and while another node can
-   * still be tried.
+   * Returns how long the node may wait before it answers a query. A query that waits for a minimum
+   * applied index ({@code AtLeast}) gets at most half of the attempt timeout. A lagging node then
+   * refuses it before the client considers that node dead, and while there is still time to try
+   * another.
    */
   private long waitNanos(PendingCall query, long leftNanos) {
     if (!(query.mode instanceof ReadMode.AtLeast)) {
@@ -256,8 +259,9 @@ final class SendQueue {
   }
 
   /**
-   * Marks a call for retry if this was its latest attempt. Otherwise a retry is already queued or
-   * in flight.
+   * Marks a call for retry after its request {@code id} on {@code link} failed. Does nothing if
+   * that request was not the call's latest attempt, because a retry is then already queued or in
+   * flight.
    */
   void markForRetry(PendingCall call, NodeConnection link, long id) {
     if (call.kind == PendingCall.Kind.HANDSHAKE) {
@@ -269,8 +273,9 @@ final class SendQueue {
   }
 
   /**
-   * Moves a command to a new session. Requires that it can never be applied under its old sequence
-   * number.
+   * Detaches a command from its expired session, so that it is resent in a new session with a new
+   * sequence number. The caller must know that no earlier attempt was or will be applied, or the
+   * command could be applied twice.
    */
   void renumber(PendingCall call) {
     call.session = null;
@@ -280,9 +285,10 @@ final class SendQueue {
   }
 
   /**
-   * Queues the marked retries, in order, ahead of new requests. A session open goes last: a full
-   * session table may refuse it for a long time, and it would block queries while only one request
-   * at a time is allowed.
+   * Puts the calls that were marked for retry at the front of their queues, in order. A request to
+   * open a session goes to the back instead, because a group at its session limit may keep refusing
+   * it. At the front it would starve queries, since a new connection carries only one request for
+   * the leader at a time until one succeeds.
    */
   void enqueueRetries() {
     for (int i = toRetry.size() - 1; i >= 0; i--) {

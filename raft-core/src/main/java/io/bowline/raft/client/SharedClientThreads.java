@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reference-counted default environment. Its threads stop when the last client that uses it
- * closes. Thread-safe.
+ * Holds the threads that are shared by all clients that have no {@code ClientEnvironment} of their
+ * own. The threads are reference-counted and stop when the last such client closes. Thread-safe.
  */
 final class SharedClientThreads {
   private static @Nullable ClientEnvironment environment;

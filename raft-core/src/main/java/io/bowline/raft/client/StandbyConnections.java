@@ -19,7 +19,10 @@ final class StandbyConnections {
   private long dueNanos;
   private boolean closed;
 
-  /** Creates a pool that opens missing connections every one to two intervals. */
+  /**
+   * Creates an empty pool. Members without a connection are retried after a random delay of one to
+   * two times {@code intervalNanos}.
+   */
   StandbyConnections(RandomGenerator random, long intervalNanos, long nowNanos) {
     this.random = random;
     this.intervalNanos = intervalNanos;
@@ -28,8 +31,9 @@ final class StandbyConnections {
 
   /** Removes and returns the open connection to the address, or null if there is none. */
   @Nullable NodeConnection take(String address, long nowNanos) {
-    postponeRefresh(
-        nowNanos); // open no standby connections while all clients are searching for the leader
+    // The leader is probably changing. Delay new idle connections, which would add load while
+    // every client is looking for the new leader.
+    postponeRefresh(nowNanos);
     NodeConnection link = links.remove(address);
     if (link == null || link.open) {
       return link;
@@ -43,7 +47,8 @@ final class StandbyConnections {
   }
 
   /**
-   * Keeps a connection without unanswered requests as a standby, or closes it if it is not needed.
+   * Keeps an idle connection for use if its node becomes leader. Closes it instead if the pool is
+   * closed or already has a connection to that node.
    */
   void keep(NodeConnection link) {
     if (closed || link.closed || links.putIfAbsent(link.address, link) != null) {
@@ -56,10 +61,10 @@ final class StandbyConnections {
   }
 
   /**
-   * If a refresh is due, closes connections to non-members and those whose handshake is still
-   * incomplete.
+   * Runs the pool's periodic maintenance if it is due: closes connections to nodes that are no
+   * longer members, and connections that still have not completed their handshake.
    *
-   * @return the members to connect to now
+   * @return the addresses of the members that the caller should connect to now
    */
   List<String> refreshIfDue(List<String> members, String leader, long nowNanos) {
     if (closed || dueNanos - nowNanos > 0) {
@@ -76,7 +81,10 @@ final class StandbyConnections {
     closeIf(link -> true);
   }
 
-  /** Schedules the next refresh with jitter, so that clients do not all redial a node at once. */
+  /**
+   * Schedules the next attempt to open missing connections. The delay is random, so that clients do
+   * not all reconnect to a node at once.
+   */
   private void postponeRefresh(long nowNanos) {
     dueNanos = nowNanos + intervalNanos + random.nextLong(intervalNanos);
   }

@@ -10,10 +10,10 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * An slf4j wrapper that swallows failures of the logging backend, so that logging cannot stop a
- * stage or lose an outcome.
+ * node's event loop or leave a request unanswered.
  *
- * <p>The node context and the key-value fields are repeated in the message text, because most log
- * patterns do not print key-values.
+ * <p>The node, group, term and key-value fields are repeated in the message text, because most log
+ * patterns do not print key-value pairs.
  *
  * <p>Control characters in the message, the values and the exception are escaped here, so callers
  * may pass untrusted text.
@@ -142,7 +142,10 @@ public final class GuardedLogger {
     return more;
   }
 
-  /** Keeps the type of a harmless value, so that structured logs still show numbers as numbers. */
+  /**
+   * Escapes control characters in the value of a log field. A value without any is returned
+   * unchanged rather than as a string, so that structured logs still show numbers as numbers.
+   */
   private static @Nullable Object escapeValue(@Nullable Object value) {
     String text = String.valueOf(value);
     return ControlCharacters.occurIn(text) ? ControlCharacters.escape(text) : value;
@@ -171,8 +174,8 @@ public final class GuardedLogger {
   }
 
   /**
-   * Clears an interrupt set by the backend, which would close the next file channel that this
-   * thread uses.
+   * Clears this thread's interrupt flag if the logging backend set it. Otherwise Java would close
+   * the next file channel that the thread uses, which could be that of the Raft log.
    */
   private static void clearNewInterrupt(boolean interruptedBefore) {
     if (!interruptedBefore) {

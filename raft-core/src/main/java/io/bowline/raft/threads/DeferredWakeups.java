@@ -6,9 +6,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defers thread wake-ups while one thread processes a batch that spans many groups, such as the
- * messages of one network read or the writes of one fsync. Each worker is woken once, at the end.
- * Otherwise it would be scheduled, handle one group and sleep again, for every group.
+ * Defers waking worker threads while the current thread processes a batch that concerns many Raft
+ * groups, such as the messages of one network read or the writes of one fsync. Each worker is woken
+ * once, at the end of the batch. Otherwise a worker would wake up and go back to sleep once for
+ * every group.
  *
  * <p>Code in a batch must not block. Batches may nest; wake-ups run when the outermost ends. All
  * state is thread-local.
@@ -39,8 +40,10 @@ public final class DeferredWakeups {
   }
 
   /**
-   * Defers {@code wake} and returns true if this thread is in a batch; otherwise returns false.
-   * Each distinct wake-up runs once, in order of first registration.
+   * If this thread is inside {@code run}, postpones {@code wake}, an action that wakes another
+   * thread, until {@code run} ends and returns true. Otherwise returns false. An action that is
+   * postponed several times runs once, and actions run in the order in which they were first
+   * postponed.
    */
   public static boolean tryDefer(Runnable wake) {
     DeferredWakeups current = CURRENT.get();

@@ -189,7 +189,7 @@ final class FaultyGroup implements ClientTransport {
         case 0 -> answer(refused(request, new Refusal.Overloaded("bytes", 1, 2), null));
         case 1 -> answer(refused(request, new Refusal.Overwritten(), null));
         case 2 -> answer(refused(request, new Refusal.Closed("stopping"), null));
-        // possibly after the client gave up
+        // Apply and answer the request after a delay, possibly after the client has timed out.
         case 3 -> time.after(delay(), () -> answer(apply(request)));
         case 4 -> {
           answer(new ClientReply.Unknown(request.id(), "stepped down"));

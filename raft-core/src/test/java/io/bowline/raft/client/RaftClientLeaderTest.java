@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests leader discovery: following hints, rotating addresses, and avoiding nodes that are
- * unresponsive, closed or have a different bootstrap ID.
+ * Tests how a client finds the leader: it follows redirects, tries each address in turn, and avoids
+ * nodes that are unresponsive, are closed, or belong to a different group with the same name.
  */
 class RaftClientLeaderTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
@@ -97,7 +97,10 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.last()).isSameAs(connection);
   }
 
-  /** The leader is healthy, so the other nodes still redirect to it. */
+  /**
+   * Only the connection breaks, and the leader stays healthy. When the next node redirects the
+   * client back to that leader, the client must follow immediately.
+   */
   @Test
   void returnsToLeaderAfterOneBackoffWhenConnectionBreaks() {
     ScriptedConnection leader = connected();
@@ -112,7 +115,10 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.last().address).isEqualTo(leader.address);
   }
 
-  /** The nodes that redirect to the failed leader have not noticed its failure yet. */
+  /**
+   * After two lost connections in a row the leader is probably down. The client must ignore
+   * redirects to it from nodes that have not noticed the failure yet.
+   */
   @Test
   void ignoresRedirectToNodeThatDisconnectedTwice() {
     ScriptedConnection leader = connected();
@@ -177,8 +183,8 @@ class RaftClientLeaderTest extends RaftClientTestBase {
   }
 
   /**
-   * Until the election ends, the other nodes redirect to the dead leader, which refuses
-   * connections.
+   * Until the election ends, the other nodes redirect the client to the dead leader. These failed
+   * attempts must not increase the backoff so much that the client is slow to find the new leader.
    */
   @Test
   void findsNewLeaderSoonAfterShortElection() {
@@ -230,8 +236,9 @@ class RaftClientLeaderTest extends RaftClientTestBase {
   }
 
   /**
-   * Each call times out before the attempt timeout, so the node's silence must be measured across
-   * calls.
+   * The timeout of each call is shorter than the time after which the client gives up on a silent
+   * node. The client must therefore add up the node's silence across calls, or it would never try
+   * another node.
    */
   @Test
   void abandonsUnresponsiveNodeEvenIfCallsTimeOutFirst() {

@@ -97,8 +97,9 @@ class RaftClientMembersTest extends RaftClientTestBase {
   }
 
   /**
-   * A member that responds but knows no leader may have been replaced and be partitioned from the
-   * new members, so the client must look elsewhere.
+   * The client's member list may be outdated: a listed node that responds but knows no leader may
+   * have been removed from the group without learning of it. The client must therefore try its
+   * configured addresses too.
    */
   @Test
   void fallsBackToConfiguredAddressesWhenNoMemberKnowsALeader() {

@@ -123,7 +123,9 @@ class RaftClientProperties {
           time.advance(Duration.ofMillis(random.nextInt(200)));
         }
       }
-      if (faulty && random.nextBoolean()) { // the final calls are refused until they time out
+      // In some runs, submit more commands and then leave the group without a leader, so that
+      // calls time out.
+      if (faulty && random.nextBoolean()) {
         for (int i = 60; i < 80; i++) {
           String text = "c" + i;
           commands.put(text, client.submit(text));

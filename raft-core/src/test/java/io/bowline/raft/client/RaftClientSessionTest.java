@@ -105,8 +105,8 @@ class RaftClientSessionTest extends RaftClientTestBase {
   }
 
   /**
-   * The refusal arrives after a retry has completed the call, but still shows that the session
-   * expired.
+   * A {@code SessionExpired} refusal for a command's first attempt arrives after a retry has
+   * already completed the command. The client must still stop using that session.
    */
   @Test
   void lateSessionExpiredReplyInvalidatesSession() {

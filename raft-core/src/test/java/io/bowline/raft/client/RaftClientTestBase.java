@@ -32,7 +32,9 @@ abstract class RaftClientTestBase {
         .group(GroupId.of("g"))
         .addresses(List.of("a", "b", "c"))
         .transport(nodes)
-        .standby(false) // the tests expect only one connection at a time
+        // Disable idle connections to followers, because the tests expect one connection at a
+        // time.
+        .standby(false)
         .environment(time)
         .timeout(TIMEOUT)
         .attemptTimeout(ATTEMPT)

@@ -25,7 +25,8 @@ final class ScriptedNodes implements ClientTransport {
   private final Map<Long, SessionKey> keys = new HashMap<>();
 
   /**
-   * The bootstrap ID in automatic handshake replies, or null if the test answers handshakes itself.
+   * The group identity that the fake nodes report when they answer a client's handshake
+   * automatically, or null if the test answers handshakes itself.
    */
   @Nullable FoundingId bootstrapId = new FoundingId(1, 2);
 

@@ -12,7 +12,8 @@ final class VirtualTime implements ClientEnvironment {
   private final PriorityQueue<Task> tasks =
       new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::number));
   private final RandomGenerator random;
-  // Starts just before overflow, because System.nanoTime() may start anywhere.
+  // Start the clock just before it overflows, to check that the client handles wraparound.
+  // System.nanoTime() may start at any value.
   private long nowNanos = Long.MAX_VALUE - 5_000_000_000L;
   private final long startNanos = nowNanos;
   private long numbers;
@@ -51,7 +52,7 @@ final class VirtualTime implements ClientEnvironment {
     return random;
   }
 
-  /** Runs what is due now. */
+  /** Runs all tasks that are due, without advancing the clock. */
   void settle() {
     advance(Duration.ZERO);
   }

@@ -9,13 +9,16 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow") // The fast tier runs without the C2 compiler.
+// Tagged slow because it needs the C2 JIT compiler, which is disabled when only the fast tests
+// run.
+@Tag("slow")
 class StackSpaceProbeTest {
   private boolean probePassed;
 
   @Test
   void callerUnwindingFromAnOverflowIsAdmittedOnlyWithEnoughStackToLoadAClass() throws Exception {
-    // The probe uses the least stack once C2 has compiled it.
+    // Warm up until the C2 JIT compiler has compiled the stack check. That is the worst case,
+    // because its frames are then smallest and it guarantees the least free stack.
     for (int i = 0; i < 2_000_000; i++) {
       StackSpaceProbe.require();
     }
@@ -29,7 +32,10 @@ class StackSpaceProbeTest {
     }
   }
 
-  /** Overflows the stack, then unwinds until the probe passes and runs the action once. */
+  /**
+   * Runs the action with the least free stack that {@code StackSpaceProbe} accepts. Recurses until
+   * the stack overflows, and then unwinds one frame at a time until the check passes.
+   */
   @SuppressWarnings("InfiniteRecursion")
   private <T> T callAtDeepestAdmittedFrame(Callable<T> action) throws Exception {
     try {
