@@ -31,8 +31,8 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {}
 
   /**
-   * A corrupted message may overstate the sender's applied index, so any index is accepted for that
-   * sender from now on.
+   * Records that an injected fault corrupted a message. That message may overstate the sender's
+   * applied index, so from now on the sender is assumed to have applied any index.
    */
   @Override
   public void altered(int from, int to) {
@@ -40,8 +40,9 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Fails unless the voters in {@code reach} have applied the index, under a membership that the
-   * node may have used since {@code askedAt}.
+   * Fails the run unless enough voters have applied the index: a majority or all of them, as {@code
+   * reach} specifies. The voters may be those of any membership that the node could have used since
+   * the time {@code askedAt}.
    */
   void requireApplied(int slot, long index, Reach reach, long askedAt) {
     Predicate<Member> hasApplied = member -> highest[Names.slot(member.id())] >= index;

@@ -82,12 +82,17 @@ public final class AppliedIndexWatchChecks {
     this.pauses = pauses;
   }
 
-  /** Enables the applied-index check. Used for the group whose nodes are observed. */
+  /**
+   * Enables the check that the voters have really applied an index when a wait for it succeeds.
+   * Called only for the group whose applied indexes the simulator tracks.
+   */
   public void setAppliedIndexTracker(AppliedIndexTracker seen) {
     applied = seen;
   }
 
-  /** Records a new watch on the node, with its timeout. */
+  /**
+   * Records that a caller has started to wait, with a timeout, for voters to apply {@code index}.
+   */
   public Watch started(int slot, long index, Reach reach, long withinNanos) {
     Watch watch = new Watch(slot, index, reach, withinNanos);
     open.add(watch);

@@ -5,8 +5,9 @@ import io.bowline.raft.storage.Identity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that every completed start of a replica increments its boot counter (identity 11). An
- * interrupted start may also have incremented it.
+ * Checks that a replica's boot counter, the number of starts recorded in its data directory, grows
+ * with every completed start (identity 11). A start that was interrupted may also have incremented
+ * the counter.
  */
 public final class BootCounterChecks {
   private @Nullable Incarnation directory;

@@ -28,9 +28,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a group is bootstrapped only once (identity 4). A replica may complete bootstrap only
- * after every replica in the bootstrap record has written that record durably. No two existing
- * replicas may have completed different records.
+ * Checks that a group is bootstrapped only once (identity 4). To bootstrap, the initial replicas
+ * agree on a record that lists them all. A replica may complete bootstrap only after every listed
+ * replica has written that record durably, and no two existing replicas may have completed
+ * bootstrap with different records.
  */
 public final class BootstrapChecks {
   private final Simulation simulation;
@@ -51,7 +52,10 @@ public final class BootstrapChecks {
    */
   private int lostWriters;
 
-  /** The replicas that have written each bootstrap record, including lost replicas. */
+  /**
+   * For each bootstrap record (a list of initial replicas), the replicas that have written it to
+   * disk, including those whose disk was erased later.
+   */
   private final Map<FoundingId, Set<Incarnation>> writers = new HashMap<>();
 
   BootstrapChecks(Simulation simulation, ReferenceMembershipHistory members, int nodes) {
@@ -80,8 +84,8 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether the member's data directory, identified by its incarnation, still exists on its
-   * machine. Always true for a member whose incarnation is unknown.
+   * Whether the data directory with which the member joined still exists on its machine. Always
+   * true if the membership does not record that directory's ID.
    */
   public boolean replicaExists(Member member) {
     Incarnation named = member.incarnation();
@@ -103,7 +107,10 @@ public final class BootstrapChecks {
     written[slot] = Founding.FRESH;
   }
 
-  /** Checks and records a bootstrap state that has become durable. */
+  /**
+   * Called when a node has durably saved its progress in bootstrapping the group. Checks that the
+   * new state is legal, and records it.
+   */
   void onBootstrapSaved(int slot, Founding next) {
     Founding before = written[slot];
     Marks marks = simulation.marks();
@@ -157,9 +164,9 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether the joining replica has been added to the group. An operator's request to add it is
-   * enough, because the node may learn of its membership entry before that entry is sent or written
-   * (identity 16).
+   * Whether the joining replica may regard itself as added to the group. An operator's request to
+   * add it is enough, because the replica can learn that it was added before the checks see the
+   * membership entry in a message or on a disk (identity 16).
    */
   private boolean isAdded(Peer joiner) {
     return members.wasEverMember(joiner) || invited.contains(joiner.id());
@@ -197,9 +204,10 @@ public final class BootstrapChecks {
   }
 
   /**
-   * Whether a fault may erase this replica during bootstrap. If it has written a record, the others
-   * can complete that record without it and its replacement is not a member (identity 7). Only a
-   * minority of such replicas may therefore be lost.
+   * Whether the simulator may erase this replica's disk during bootstrap without costing the group
+   * its quorum. Once a replica has written the list of initial replicas, the others can complete
+   * bootstrap with that list. The erased node then comes back as a new replica that is not listed
+   * (identity 7), so only a minority may be erased at that point.
    */
   public boolean mayLose(int slot) {
     boolean hasWritten = written[slot].state() == Founding.State.WRITTEN;

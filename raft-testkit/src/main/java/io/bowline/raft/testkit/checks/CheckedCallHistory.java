@@ -30,7 +30,10 @@ public final class CheckedCallHistory<C, R> {
     ABANDONED
   }
 
-  /** Combined size of the entry frame header and the session header. */
+  /**
+   * Bytes that a log entry needs in addition to its command: the entry header and the client
+   * session header.
+   */
   private static final long HEADER_BYTES = 92;
 
   private final Simulation simulation;
@@ -105,7 +108,10 @@ public final class CheckedCallHistory<C, R> {
     return ended || calls.size() >= maxCalls;
   }
 
-  /** Records coverage points for commands that committed without their client learning of it. */
+  /**
+   * Counts, for the simulator's coverage report, the commands that committed without their client
+   * learning of it.
+   */
   public void recordCoverage(Marks marks) {
     for (RecordedCall<C> call : calls) {
       if (!call.isQuery() && referenceLog.indexOf(call.serial) != 0) {
@@ -234,8 +240,9 @@ public final class CheckedCallHistory<C, R> {
   }
 
   /**
-   * Starts checking the latency and outcome of a call that this history does not record. Returns
-   * {@code null} unless the run is in a fault-free phase.
+   * Starts checking the latency and outcome of a call without adding it to this history. Those
+   * checks apply only while no faults are injected; at other times this method returns {@code
+   * null}.
    */
   public FaultFreeCallListener.@Nullable TrackedCall trackIfFaultFree(
       FaultFreeCallListener.Kind kind, int slot) {
@@ -249,7 +256,10 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** Marks the pending calls and watches of a crashed client as abandoned. */
+  /**
+   * Marks everything that a crashed client was waiting for as abandoned, so that no outcome is
+   * expected.
+   */
   public void abandoned(int slot) {
     watches.abandoned(slot);
     for (RecordedCall<C> call : calls) {
@@ -277,7 +287,10 @@ public final class CheckedCallHistory<C, R> {
     }
   }
 
-  /** Checks that a closed node has completed all of its calls and watches. */
+  /**
+   * Checks that a closed node has completed every call made to it, including waits for an index to
+   * be applied.
+   */
   public void requireAllCompleted(int slot) {
     watches.requireAllCompleted(slot);
     checkDeadlines();

@@ -29,10 +29,13 @@ final class CommitQuorumChecks {
   }
 
   /**
-   * Requires the entry on a majority of the incoming voters of the membership in effect at its
-   * index. Each joint configuration committed along with it needs both of its majorities. Later
-   * memberships are ignored because the leader may have appended them between counting replicas and
-   * reporting the commit.
+   * Fails the run unless the newly committed entry is durable on a majority of the voters in effect
+   * at its index (the new voters, if that configuration is joint). If the same advance of the
+   * commit index also commits a joint configuration, that configuration needs a majority of both
+   * its old and its new voters.
+   *
+   * <p>Memberships later in the log are ignored, because the leader may have appended them after it
+   * counted the replicas and before it reported the commit.
    *
    * @return a durable log that contains the entry
    */
@@ -72,7 +75,10 @@ final class CommitQuorumChecks {
     return inForce != null && budget.isOnQuorum(ReferenceQuorum.incoming(inForce), sample, index);
   }
 
-  /** Records coverage points after the node advanced the commit index from {@code before}. */
+  /**
+   * Records, for the simulator's coverage report, the circumstances in which the node advanced the
+   * commit index from {@code before}.
+   */
   void recordCoverage(int slot, long term, long before) {
     Marks marks = protocol.marks();
     LogTermModel committed = protocol.committed();

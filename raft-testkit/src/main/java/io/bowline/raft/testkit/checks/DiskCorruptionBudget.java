@@ -71,7 +71,10 @@ public final class DiskCorruptionBudget {
     return corrupted[Names.slot(member.id())] || !protocol.bootstrap().replicaExists(member);
   }
 
-  /** Returns the committed membership and all that may follow without a new operator request. */
+  /**
+   * Returns the committed membership and every membership that the changes already in progress may
+   * produce.
+   */
   public List<Membership> possibleMemberships() {
     List<Membership> all = protocol.members().since(simulation.now() + 1);
     all.addAll(planned.get());
@@ -79,8 +82,9 @@ public final class DiskCorruptionBudget {
   }
 
   /**
-   * Whether the group can tolerate corruption of this still intact disk. All voters must have
-   * completed bootstrap, so that they can recognize a replaced replica.
+   * Whether the group can tolerate corruption of this node's disk, which must still be intact.
+   * Returns false until all voters have completed bootstrap, because only then can they tell a
+   * replaced data directory from the original.
    */
   public boolean mayCorrupt(int slot) {
     if (corrupted[slot]
@@ -141,8 +145,8 @@ public final class DiskCorruptionBudget {
   }
 
   /**
-   * Whether the entry is durable on a majority of the voters. Lost replicas are assumed to have had
-   * it, provided that one intact disk does.
+   * Whether the entry is durable on a majority of the voters. A voter whose disk was corrupted or
+   * erased counts as having the entry, provided that at least one intact disk has it.
    */
   boolean isOnQuorum(List<Member> voters, LogTermModel log, long index) {
     int holders =

@@ -3,7 +3,10 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** Observes the start and outcome of each client call made during a fault-free phase. */
+/**
+ * Observes the start and outcome of each client call made during a fault-free phase, an interval of
+ * a simulation in which no faults are injected.
+ */
 public interface FaultFreeCallListener {
   /** The kinds of calls. */
   enum Kind {

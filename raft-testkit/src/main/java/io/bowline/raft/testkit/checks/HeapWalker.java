@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the memory retained by library objects. It walks the object graph by reflection and sums
- * the sizes of collections, arrays and buffers per owning field, so new fields are covered
- * automatically.
+ * Measures the memory that Bowline's objects retain, in order to detect leaks. It walks the object
+ * graph by reflection and adds the size of each collection, array and buffer to a total for the
+ * field that refers to it. Newly added fields are therefore measured automatically.
  */
 public final class HeapWalker {
   private static final String LIBRARY = "io.bowline.raft.";
@@ -74,14 +74,18 @@ public final class HeapWalker {
   }
 
   /**
-   * Returns element counts by {@code Class.field}. Also returns instance counts by {@code Class},
-   * to cover linked structures.
+   * Returns the number of elements in collections, keyed by {@code Class.field}. The map also holds
+   * the number of instances of each class, keyed by class name, which reveals the growth of linked
+   * structures.
    */
   SortedMap<String, Long> elements() {
     return elements;
   }
 
-  /** How many bytes arrays and buffers have, by {@code Class.field}. */
+  /**
+   * Returns the total size in bytes of the arrays and buffers that each field refers to, keyed by
+   * {@code Class.field}.
+   */
   SortedMap<String, Long> bytes() {
     return bytes;
   }
@@ -93,7 +97,10 @@ public final class HeapWalker {
     return counters;
   }
 
-  /** Returns the maximum of each int or long field, by {@code Class.field}. */
+  /**
+   * Returns the largest value that each int or long field has in any visited object, keyed by
+   * {@code Class.field}.
+   */
   public SortedMap<String, Long> numbers() {
     return numbers;
   }
@@ -185,7 +192,10 @@ public final class HeapWalker {
     }
   }
 
-  /** Ignores collections inside value objects, because they are immutable and cannot grow. */
+  /**
+   * Adds a collection's size to the total of its owning field. Collections inside immutable value
+   * objects are skipped, because they cannot grow.
+   */
   private void countElements(String owner, boolean inValue, int size) {
     if (!inValue) {
       elements.merge(owner, (long) size, Long::sum);

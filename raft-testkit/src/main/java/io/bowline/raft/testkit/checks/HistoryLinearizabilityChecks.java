@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a run's client calls are linearizable, using only requests, replies and their timing.
- * This finds bugs that the index-based checks miss when nodes report wrong indexes.
+ * Other checks trust the log index in each reply, so this one finds bugs that they miss when a node
+ * reports a wrong index.
  */
 public final class HistoryLinearizabilityChecks {
   private HistoryLinearizabilityChecks() {}
@@ -77,7 +78,9 @@ public final class HistoryLinearizabilityChecks {
     long hint =
         call.isQuery() ? 2 * call.index() + 1 : 2 * service.referenceLog().indexOf(call.serial());
     if (call.isQuery() && reply == null) {
-      hint = 0; // An unanswered query has no position in the log.
+      // The hint tells the linearizability search where in the log a call probably took effect.
+      // That is unknown for a query without a reply.
+      hint = 0;
     }
     return new Operation<>(
         call.slot(), call.request(), reply, call.invokePosition(), returned, Math.max(0, hint));

@@ -24,10 +24,16 @@ public record IdleCostLimits(
     int groups,
     long heartbeatNanos,
     long electionTimeoutNanos) {
-  /** Covers a heartbeat (57 bytes) or its reply (41 bytes), plus the group name. */
+  /**
+   * Upper bound on the size of a heartbeat (57 bytes) or its reply (41 bytes) together with the
+   * group name.
+   */
   private static final int MAX_HEARTBEAT_BYTES = 128;
 
-  /** Heartbeats without progress before the leader resends the first batch of a window. */
+  /**
+   * Number of heartbeat intervals for which a leader waits for a follower's progress before it
+   * first resends the oldest unacknowledged batch.
+   */
   private static final int INITIAL_BACKOFF_HEARTBEATS = 3;
 
   /** Replacing a file atomically takes one fsync for the file and one for its directory. */
@@ -51,7 +57,10 @@ public record IdleCostLimits(
         nanos, peers, peersBroken, largestMessage, groups, heartbeatNanos, electionTimeoutNanos);
   }
 
-  /** Heartbeat rounds during the observation, including a partial interval at each end. */
+  /**
+   * Returns how many rounds of heartbeats a leader may send while it is measured, counting a
+   * partial interval at each end.
+   */
   private long heartbeats() {
     return groups * (nanos / heartbeatNanos + 2);
   }
@@ -68,16 +77,17 @@ public record IdleCostLimits(
   }
 
   /**
-   * Wake-ups for the election timer, and for the snapshot check that runs every ten seconds after a
-   * snapshot was in progress.
+   * Returns how often timers may wake an idle node. This allows for the election timer, and for a
+   * ten-second snapshot timer that runs after a snapshot was in progress.
    */
   private long maxTimerWakeUps() {
     return groups * (2 * nanos / electionTimeoutNanos + 4);
   }
 
   /**
-   * Allows each connection to be re-established once. Each side opens two, and each costs a connect
-   * event and four handshake messages.
+   * Returns how many handshake messages are allowed, assuming that every connection is
+   * re-established once. Each of two peers opens two connections, and each connection counts as one
+   * connect event plus four handshake messages.
    */
   private long maxHandshakeMessages() {
     return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + broken) * groups;
@@ -89,8 +99,9 @@ public record IdleCostLimits(
   }
 
   /**
-   * Like {@link #excess(Spent)}. Set {@code leads} for a known leader, which may have sent nothing
-   * because no peer is reachable.
+   * Describes the first exceeded limit, or returns {@code null} if none is exceeded. Pass true for
+   * {@code leads} if the node is known to be the leader. Otherwise leadership is inferred from the
+   * requests sent, which fails for a leader that can reach no peer.
    */
   public @Nullable String excess(Spent spent, boolean leads) {
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
@@ -103,8 +114,8 @@ public record IdleCostLimits(
     found =
         found != null ? found : above("handshake messages", spent.words(), maxHandshakeMessages());
     found = found != null ? found : above("wake-ups", spent.wakeUps(), wakeUps);
-    // Allow two loop iterations per event: one in the stage that handles it, and one in a stage
-    // that it passes work to.
+    // Allow two event loop iterations per event: one on the executor that handles the event, and
+    // one on an executor to which it passes work.
     long received = spent.received() + spent.words();
     long causes = 2 * (received + spent.wakeUps() + spent.readBacks()) + groups * 4L;
     found = found != null ? found : above("loop iterations", spent.turns(), causes);
@@ -112,7 +123,10 @@ public record IdleCostLimits(
     return found != null ? found : above("read-backs", spent.readBacks(), maxRetransmits());
   }
 
-  /** One handshake timer for each of the two re-established connections per peer. */
+  /**
+   * Returns how often handshake timers may wake the node: once for each of the two connections to a
+   * peer that may be re-established.
+   */
   private long maxHandshakeWakeUps(Spent spent) {
     return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
   }

@@ -15,8 +15,8 @@ public final class InFlightCallCounter {
   private long bytes;
 
   /**
-   * Start of the current time window. Completed calls are counted for this window and the previous
-   * one.
+   * Start of the current time window. A node may briefly retain a completed call, so calls that
+   * completed in this window or the previous one still count as held.
    */
   private long windowStart;
 

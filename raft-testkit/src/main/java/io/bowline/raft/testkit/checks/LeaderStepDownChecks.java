@@ -104,7 +104,10 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     return hasQuorum(slot, lastHeartbeatReplyAt[slot], since);
   }
 
-  /** Disables the step-down check for runs without check-quorum. Reads are still checked. */
+  /**
+   * Stops requiring a leader to step down when it loses contact with a quorum, for runs that turn
+   * that feature (check-quorum) off. Reads are still checked.
+   */
   public void disableStepDownCheck() {
     checksQuorum = false;
   }

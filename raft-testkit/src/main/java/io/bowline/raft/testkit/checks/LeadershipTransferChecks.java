@@ -17,12 +17,13 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * Checks that a leader transfers leadership only for a valid reason, only to a node that has its
- * entire log, and only after a quorum has released its lease grants (Raft thesis, section 3.10).
+ * Checks that a leader transfers leadership only for a valid reason and only to a node that has its
+ * entire log (Raft thesis, section 3.10). With leader leases, a quorum must first be released from
+ * its promise not to vote for another node.
  *
- * <p>Valid reasons are a request, shutdown, a stall, a slow or full disk, and a target with higher
- * priority. Transfers by priority must be ten election timeouts apart, and their target must not
- * have restarted in that time.
+ * <p>Valid reasons are a request, shutdown, a stalled leader, a slow or full disk, and a target
+ * with a higher configured priority. Transfers because of priority must be ten election timeouts
+ * apart, and their target must not have restarted in that time.
  */
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
   /**
@@ -34,14 +35,17 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   private static final long SLACK_NANOS = 100_000_000L;
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** One node's newest term as a leader. */
+  /** The facts recorded about a node during the latest term in which it was leader. */
   private static final class LeaderState {
     final long term;
     final long[] matched;
     final boolean[] released;
     final boolean[] timeoutNowSent;
 
-    /** Time of the election, or of the last attempted transfer by priority. */
+    /**
+     * When this leader was elected, or when it last tried to transfer leadership to a voter with
+     * higher priority.
+     */
     long steadySince;
 
     long yieldedAt = NEVER;
@@ -163,8 +167,9 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   }
 
   /**
-   * Whether the leader is being removed or demoted, in which case it transfers without waiting
-   * (Raft paper, section 6). The change may not be on its own disk yet.
+   * Whether a membership change removes the leader from the voters. Such a leader may transfer
+   * leadership without waiting (Raft paper, section 6). The change counts even if the leader has
+   * not yet written it to its own disk.
    */
   private boolean isLosingVote(int slot) {
     List<Membership> all = new ArrayList<>(protocol.members().since(simulation.now()));

@@ -24,7 +24,10 @@ public record LeakChecks(
   private static final int ELEMENTS_PER_PEER = 8;
   private static final long BASE_BYTES = 64 << 10;
 
-  /** The term index keeps two longs per term, in arrays that double in size. */
+  /**
+   * Memory allowed for each term in the log. A node looks up entry terms in arrays that hold two
+   * longs per term and double in size when full.
+   */
   private static final long BYTES_PER_TERM = 32;
 
   /**
@@ -39,8 +42,8 @@ public record LeakChecks(
       Set.of("SnapshotReceiver$Transfer.chunk", "SnapshotReader.chunk");
 
   /**
-   * The field that caches recent entry batches. Each batch also retains the message in which it
-   * arrived.
+   * Name of the field in which a node caches recent batches of log entries. It gets an extra
+   * allowance, because each batch keeps alive the whole message in which it arrived.
    */
   private static final String FRAMES = "TailCache.ring";
 
@@ -49,7 +52,10 @@ public record LeakChecks(
   private static final String BY_ID = "SessionTable.sessions";
   private static final String BY_KEY = "SessionTable.byKey";
 
-  /** Session state is exempt because it is compared with its own reference model. */
+  /**
+   * Classes and fields that hold client sessions. They are exempt from the size limits, because a
+   * separate check compares the sessions with a reference implementation.
+   */
   private static final Set<String> SESSIONS =
       Set.of("SessionState", "SessionState.ring", "ReplySizeTracker.sessions", BY_ID, BY_KEY);
 
@@ -66,7 +72,10 @@ public record LeakChecks(
   private static final List<String> PER_CONNECTION_PREFIXES =
       List.of("MembershipPublisher", "Greetings", "ReplyBuffer");
 
-  /** Counters of cumulative totals or armed timers, which need not return to zero. */
+  /**
+   * Counters that may be nonzero on an idle node, because they hold running totals or the number of
+   * scheduled timers.
+   */
   private static final Set<String> TOTALS =
       Set.of(
           "AdmissionControl.dropped",

@@ -13,12 +13,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a voter neither campaigns nor grants a vote or pre-vote until its lease grant expires
- * or is released, even across terms and restarts. A membership on the voter's disk must allow the
- * grant's duration.
+ * Checks leader leases. A voter grants a lease in a heartbeat reply, by promising not to start an
+ * election or grant a vote or pre-vote for some time. It must keep that promise until it expires or
+ * the leader releases it, even across terms and restarts. The group settings on the voter's disk
+ * must allow a lease of that duration.
  *
- * <p>Also tracks how long each leader may rely on its grants. Like the leader, it measures a grant
- * from the time at which the heartbeat round was sent.
+ * <p>Also tracks how long each leader may rely on these promises. Like the leader, this class
+ * measures each one from the time at which the heartbeat was sent.
  */
 final class LeaseChecks implements SimulatedNetwork.Observer {
   /**
@@ -31,13 +32,19 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds;
   private final @Nullable Grant[] grants;
 
-  /** Per node, the latest term in which the leader released it from its lease grant. */
+  /**
+   * For each node, the latest term in which a leader released it from its lease promise not to vote
+   * for another node.
+   */
   private final long[] released;
 
   /** The latest time until which a lease grant may be relied on, by leader and voter. */
   private final long[][] validUntil;
 
-  /** Per leader, when its lease was last invalidated. Earlier heartbeat rounds no longer count. */
+  /**
+   * For each leader, when its lease was last invalidated. Replies to heartbeats sent before that
+   * time do not renew the lease.
+   */
   private final long[] endedAt;
 
   /** Per node, the latest term in which it was leader. */
@@ -108,7 +115,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
       if (reply.term() == leaderTerm[to]
           && releaseSentTerm[to] < leaderTerm[to]
           && sentAt >= endedAt[to]) {
-        // The leader uses 90% of the grant, and its clock may run 5% slow.
+        // The leader may rely on the lease for 95% of the promised time: it uses 90% by its own
+        // clock, which may run 5% slow.
         validUntil[to][from] =
             Math.max(validUntil[to][from], sentAt + reply.promisedNanos() * 19 / 20);
       }
@@ -144,7 +152,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
           "sent " + reply + ", but no membership on its disk allows such a long lease");
     }
     long until =
-        // Count only 95% of the grant, because the voter's clock may run 5% fast.
+        // Hold the voter to only 95% of the lease time that it promised, because its clock may run
+        // 5% fast.
         rounds.sentAt(reply) + reply.promisedNanos() * 19 / 20;
     Grant before = activeGrant(slot);
     if (before == null || before.until() < until) {

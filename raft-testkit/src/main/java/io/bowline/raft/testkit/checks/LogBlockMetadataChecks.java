@@ -69,7 +69,10 @@ public final class LogBlockMetadataChecks {
     if (commitIndex < Math.min(applied, durable)) {
       throw fail(
           "HINTS_KEEP_UP",
-          "wrote commit hint " + commitIndex + ", below its applied index " + applied);
+          "stored commit index "
+              + commitIndex
+              + " with its log entries, which is below its applied index "
+              + applied);
     }
     commitHint = commitIndex;
     written = true;
@@ -86,8 +89,8 @@ public final class LogBlockMetadataChecks {
     try {
       LastLogBlock newest = LastLogBlock.of(disk, directory);
       boolean proven =
-          // An empty segment needs no sync block, because the previous segment's footer serves the
-          // same purpose.
+          // A log segment without entries needs no block that marks entries as fsynced, because
+          // the previous segment's footer already records that.
           newest == null
               || (newest.isSyncBlock() && newest.last() == last && newest.commit() >= commitHint);
       if (!proven) {
@@ -95,9 +98,9 @@ public final class LogBlockMetadataChecks {
             "IDLE_IS_PROVEN",
             "is idle, but its last block "
                 + newest
-                + " does not prove last index "
+                + " does not record that the log is fsynced up to index "
                 + last
-                + " and commit hint "
+                + " with commit index "
                 + commitHint);
       }
     } catch (IOException e) {

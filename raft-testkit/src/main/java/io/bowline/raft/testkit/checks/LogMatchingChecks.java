@@ -22,7 +22,10 @@ final class LogMatchingChecks {
   private final Simulation simulation;
   private final LongTable entries = new LongTable();
 
-  /** Frame size by index; the largest if several terms used the index. */
+  /**
+   * Encoded size of the entry at each index, in bytes. If entries of several terms had the same
+   * index, this is the largest.
+   */
   private int[] frameBytes = new int[0];
 
   private @Nullable SessionModel sessions;
@@ -42,7 +45,10 @@ final class LogMatchingChecks {
     members = named;
   }
 
-  /** Sums the frame sizes from the first index (exclusive) to the second (inclusive). */
+  /**
+   * Returns the total encoded size of the entries after {@code afterIndex}, up to and including
+   * {@code last}.
+   */
   long bytesBetween(long afterIndex, long last) {
     long bytes = 0;
     for (long index = afterIndex + 1; index <= last && index < frameBytes.length; index++) {

@@ -20,9 +20,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Checks that each membership entry is a legal successor of the previous one and results from a
- * pending operator request whose expected index is still current. Also checks that reported
- * outcomes and removals agree with the log.
+ * Checks that each membership entry is a legal successor of the previous one, and that an operator
+ * has a pending request for it. A request names the log index of the membership that it is based
+ * on, and must not take effect after a different change has replaced that membership. Also checks
+ * that the outcomes and removals that nodes report agree with the log.
  */
 public final class MembershipChangeChecks {
   private final Simulation simulation;
@@ -127,7 +128,7 @@ public final class MembershipChangeChecks {
           entry
               + " was appended for "
               + matching
-              + ", whose expected index is older than "
+              + ", although the request was based on a membership older than "
               + before);
     }
     requestsByEntry.put(entry.id(), current);
@@ -143,7 +144,8 @@ public final class MembershipChangeChecks {
   }
 
   /**
-   * Whether no different request has changed the membership since this request's expected index.
+   * Whether the request is still up to date: every membership entry after the one that the operator
+   * read results from a request for the same changes.
    */
   private boolean isCurrent(RequestedMembershipChange request, List<MembershipAt> chain) {
     return request.readIndex() < 0
@@ -180,7 +182,9 @@ public final class MembershipChangeChecks {
     if (members.history().stream()
         .noneMatch(
             one -> one.index() == done.index() && one.membership().equals(done.membership()))) {
-      throw simulation.failure("DONE_IS_TRUE", done + " is not committed");
+      throw simulation.failure(
+          "DONE_IS_TRUE",
+          "a membership change was reported as successful, but " + done + " is not committed");
     }
   }
 
@@ -188,7 +192,11 @@ public final class MembershipChangeChecks {
     requireCommitted(done);
     if (!request.isSatisfiedBy(done.membership())) {
       throw simulation.failure(
-          "DONE_IS_TRUE", request + " is not satisfied by its outcome " + done);
+          "DONE_IS_TRUE",
+          request
+              + " was reported as successful, but the resulting membership lacks a "
+              + "requested change: "
+              + done);
     }
   }
 
@@ -207,7 +215,9 @@ public final class MembershipChangeChecks {
     if (!isWritten || (allRequestsKnown && areItsOwn)) {
       throw simulation.failure(
           "CONFLICT_IS_TRUE",
-          request + " returned a conflict that the log does not show: " + conflict);
+          request
+              + " was rejected for a conflicting membership change that is not in the log: "
+              + conflict);
     }
   }
 

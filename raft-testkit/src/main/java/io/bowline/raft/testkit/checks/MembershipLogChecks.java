@@ -62,7 +62,10 @@ final class MembershipLogChecks {
     held.tailMap(first, true).clear();
   }
 
-  /** Replaces all memberships with that of an installed snapshot. */
+  /**
+   * Forgets the membership entries of the old log and keeps only the membership of the snapshot
+   * that the node has installed.
+   */
   void installed(MembershipAt at) {
     held.clear();
     if (at.id().index() > 0) {

@@ -29,7 +29,10 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   private final long[] heardLeaderAt;
   private long position;
 
-  /** The state needed to detect coverage points in the messages from one node to another. */
+  /**
+   * Remembers earlier messages from one node to another, so that rare message sequences can be
+   * recognized.
+   */
   private static final class LinkState {
     private long term;
     private int replication;
@@ -37,7 +40,10 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     private long askedAt;
     private int snapshotStream;
 
-    /** Whether a new connection begins in the middle of a snapshot. */
+    /**
+     * Whether this chunk continues, on a new connection, a snapshot transfer that had already
+     * begun.
+     */
     boolean isResumedTransfer(Message.SnapshotChunk chunk) {
       boolean isFirst = chunk.replication() != snapshotStream;
       snapshotStream = chunk.replication();
@@ -45,8 +51,8 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     }
 
     /**
-     * Records the replication stream's number and returns whether a newer stream has started in the
-     * same term.
+     * Records the number that identifies a leader's attempt to replicate to this follower. Returns
+     * whether the leader has already started a newer attempt in the same term.
      */
     boolean isSuperseded(long ofTerm, int number) {
       if (ofTerm > term) {

@@ -7,7 +7,10 @@ import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 
-/** Checks that every reply has a request, and that timers or replies pace a leader's heartbeats. */
+/**
+ * Checks that nodes do not flood the network: every reply must answer a request, and a leader must
+ * wait for its timer or for a reply before it sends more heartbeats.
+ */
 public final class MessageRateChecks implements SimulatedNetwork.Observer {
   /** No simulated clock runs faster than this multiple of virtual time. */
   static final double MAX_CLOCK_RATE = 1.06;
@@ -71,7 +74,10 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** A read may trigger one early round. The next early round must wait for a reply. */
+  /**
+   * Checks that the leader does not send heartbeats too often. It may send one ahead of schedule to
+   * confirm a read, but must receive a reply before it does so again.
+   */
   private void checkHeartbeat(int from, int to, long term) {
     if (term != heartbeatTerm[from]) {
       heartbeatTerm[from] = term;
@@ -83,7 +89,10 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
         && ++earlyHeartbeats[from][to] > 1) {
       throw simulation.failure(
           "HEARTBEAT_DUE",
-          Names.id(from) + " sent " + Names.id(to) + " two early heartbeats without any reply");
+          Names.id(from)
+              + " sent "
+              + Names.id(to)
+              + " two heartbeats ahead of schedule without receiving a reply in between");
     }
     lastHeartbeatAt[from][to] = simulation.now();
   }

@@ -38,7 +38,10 @@ public final class ObservedStorage implements RaftStorage {
   /** Wraps a provider so that every storage that it opens is observed. */
   public static StorageProvider provider(StorageProvider delegate, StorageChecks checks) {
     return new StorageProvider() {
-      /** Must be deterministic because it is logged and so becomes part of the trace. */
+      /**
+       * Returns a fixed description. The node logs this text, and the log must be identical
+       * whenever a simulation is repeated with the same seed.
+       */
       @Override
       public String toString() {
         return "its simulated disk";

@@ -23,12 +23,15 @@ final class PeerBootIdChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
 
-  /** The last accepted boot ID, by receiver and sender. */
+  /**
+   * The boot ID (a unique ID for each start of a replica) under which a message was last accepted,
+   * indexed by receiver and sender.
+   */
   private final @Nullable StartPair[][] newest;
 
   private final @Nullable Incarnation[][] directory;
 
-  /** Per receiver, the peer boot IDs on its disk. */
+  /** For each node, the latest start of each peer that the node has recorded on its disk. */
   private final List<Map<Incarnation, StartPair>> remembered = new ArrayList<>();
 
   PeerBootIdChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -41,23 +44,26 @@ final class PeerBootIdChecks {
     }
   }
 
-  /** Records the peer boot IDs that a starting node read from disk. */
+  /** Records what a starting node read from its disk about the latest start of each peer. */
   void opened(int slot, Map<Incarnation, StartPair> read) {
     remembered.set(slot, new HashMap<>(read));
   }
 
-  /** Records that the node has saved a peer's boot ID durably. */
+  /** Records that the node has durably saved the ID of a peer's latest start. */
   void onBootIdSaved(int slot, Incarnation of, StartPair bootId) {
     remembered.get(slot).put(of, bootId);
   }
 
-  /** Clears the node's accepted boot IDs after its disk was replaced. */
+  /** Forgets which starts of its peers the node has seen, because its disk was replaced. */
   void onDiskReplaced(int slot) {
     Arrays.fill(newest[slot], null);
     Arrays.fill(directory[slot], null);
   }
 
-  /** Checks the delivery of a message whose sender is still running. */
+  /**
+   * Checks that the receiver of a message has saved the ID of the sender's current start, and that
+   * the sender is not an outdated disk copy. Called only if the sender is still running.
+   */
   void onDelivered(int from, int to) {
     StorageChecks sender = protocol.node(from);
     Incarnation incarnation = sender.incarnation();
@@ -79,7 +85,8 @@ final class PeerBootIdChecks {
               + " of "
               + Names.id(from)
               + ", whose boot history lacks the previously accepted "
-              + before);
+              + before
+              + ", so that peer runs from an outdated disk copy");
     }
     newest[to][from] = bootId;
     StartPair durable = remembered.get(to).get(incarnation);

@@ -136,8 +136,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Forgets the node's bootstrap state, votes and peer boot IDs after its data directory was
-   * replaced or erased.
+   * Forgets the node's bootstrap progress, its votes and its record of peer restarts, because its
+   * data directory was replaced or erased.
    */
   public void replaced(int slot) {
     bootstrap.wiped(slot);
@@ -170,10 +170,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Checks a truncation. A leader never truncates, and no node removes an entry in or after the
-   * term in which it was committed. A node in an earlier term may do so, because a delayed message
-   * from an old leader can reach it before any from the committing leader (Raft paper, section
-   * 5.4.3).
+   * Checks that the node may truncate its log. A leader never may. A follower must not remove a
+   * committed entry once it has reached the term in which that entry was committed. A follower
+   * still in an earlier term may remove it, because a delayed message from an old leader can arrive
+   * before any from the leader that committed the entry (Raft paper, section 5.4.3).
    */
   void checkTruncation(int slot, long first, LogTermModel log, EntryBatch batch) {
     recordTruncationCoverage(slot, first, log, batch);
@@ -214,8 +214,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private void elected(int slot, long term) {
     if (elections.elected(slot, term)) {
       resourceLimits.resetUncommitted(
-          // Entries of earlier terms do not count against a new leader's limit on uncommitted
-          // bytes.
+          // Restart the count of uncommitted bytes, because a new leader's limit does not cover
+          // entries of earlier terms.
           slot);
       roles.updateRole(slot, "LEADER", term);
     }
@@ -280,8 +280,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Returns the latest term that the node led. A sole voter may be elected without sending any
-   * message.
+   * Returns the latest term in which the node was leader, and fails the run if it never was. If the
+   * node is the only voter, its election is inferred from its stored vote, because it can win
+   * without sending a message.
    */
   private long termLedBy(int slot, long index) {
     Ballot own = nodes[slot].durable().ballot();
@@ -327,8 +328,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Whether the condition holds for every voter set of some membership that the node may have used
-   * since the given time.
+   * Whether the condition holds for the voters of at least one membership that the node may have
+   * used since the given time. In a joint configuration, it must hold for both the old and the new
+   * voters.
    */
   boolean holdsForRecentMembership(int slot, long since, Predicate<List<Member>> condition) {
     Membership own = nodes[slot].effectiveMembership();
@@ -337,8 +339,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     }
     List<MembershipAt> pending = members.pending();
     for (Membership other : members.since(since)) {
-      // Once a joint configuration commits, its successor can take effect before it is sent or
-      // written.
+      // For a committed joint configuration, test only the new voters. The leader may already use
+      // the final configuration, which the checks do not see until it is sent or written.
       boolean isCommitted = pending.stream().noneMatch(at -> at.membership().equals(other));
       if (isCommitted
           ? condition.test(ReferenceQuorum.incoming(other))
@@ -364,7 +366,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return bootstrap;
   }
 
-  /** Checks and records a bootstrap state that has become durable. */
+  /**
+   * Called when a node has durably saved its progress in bootstrapping the group. Checks that the
+   * new state is legal, and records it.
+   */
   void onBootstrapSaved(int slot, Founding next) {
     bootstrap.onBootstrapSaved(slot, next);
     Membership record = next.record();
@@ -415,7 +420,10 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     wire.entries().register(model);
   }
 
-  /** Records the size of the node's tail cache at the given applied index. */
+  /**
+   * Records how many bytes of recent log entries the node cached in memory when it had applied
+   * {@code index}.
+   */
   public void cached(int slot, long index, long bytes) {
     nodes[slot].recordCacheSize(index, bytes);
   }

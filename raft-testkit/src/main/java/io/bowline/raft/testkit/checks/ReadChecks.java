@@ -13,12 +13,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks that every up-to-date read is justified by a heartbeat round after the request, a valid
- * lease, or a ReadIndex reply.
+ * Checks that a node serves a linearizable read only after leadership was confirmed: by heartbeats
+ * sent after the read was requested, by a valid lease, or by the leader's reply to a ReadIndex
+ * request.
  *
- * <p>A ReadIndex reply needs its own heartbeat round (Raft thesis, section 6.4), unless the leader
- * and the requester form a quorum in the same term. A node must never reuse a ReadIndex request
- * number.
+ * <p>Before the leader answers a ReadIndex request, a quorum must acknowledge a later heartbeat
+ * (Raft thesis, section 6.4). This is unnecessary if the leader and the requester are in the same
+ * term and form a quorum by themselves. A node must never reuse a ReadIndex request number.
  */
 public final class ReadChecks implements SimulatedNetwork.Observer {
   /** Identifies a ReadIndex request at the leader that received it. */
@@ -47,7 +48,10 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   /** When each node last received a ReadIndex reply. */
   private final long[] answeredAt;
 
-  /** Until when each node may be acting on a value from a corrupted message. */
+  /**
+   * For each node, the time until which it may act on a wrong number from a message that the
+   * simulator corrupted.
+   */
   private final long[] misledUntil;
 
   public ReadChecks(

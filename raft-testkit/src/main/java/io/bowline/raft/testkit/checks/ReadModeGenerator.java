@@ -15,8 +15,9 @@ public final class ReadModeGenerator {
   private final boolean areMixed;
 
   /**
-   * Whether read modes that can return stale data may be chosen. False for a user's service, whose
-   * own checks assume up-to-date reads even under clock faults.
+   * Whether read modes that can return stale data may be chosen. False when simulating a user's
+   * state machine, because the user's checks expect every read to be up to date, even when clocks
+   * fail.
    */
   private final boolean mayBeStale;
 
@@ -73,8 +74,9 @@ public final class ReadModeGenerator {
   }
 
   /**
-   * Usually returns {@code newest} unchanged. Occasionally asks for an index that does not exist
-   * yet, or for one from a different bootstrap of the group, to test waiting and rejection.
+   * Chooses the minimum index for a read, usually {@code newest} itself. Occasionally returns an
+   * index that does not exist yet, which makes the node wait, or an index labelled as belonging to
+   * a separately bootstrapped group, which the node must reject.
    */
   private ReadMode perturb(ReadMode.AtLeast newest) {
     FoundingId here = newest.founding();

@@ -64,12 +64,18 @@ public final class RecordedCall<C> {
     return slot;
   }
 
-  /** Returns the position of the invocation among all invocations and returns. */
+  /**
+   * Returns the sequence number of this call's start. The starts and completions of all calls are
+   * numbered in the order in which they happen.
+   */
   public long invokePosition() {
     return invokePosition;
   }
 
-  /** Returns the position of the return among all invocations and returns, or 0 while pending. */
+  /**
+   * Returns the sequence number of this call's completion among the starts and completions of all
+   * calls, or 0 while it is pending.
+   */
   public long returnPosition() {
     return returnPosition;
   }
@@ -87,7 +93,10 @@ public final class RecordedCall<C> {
     timeoutNanos = nanos;
   }
 
-  /** Sets the category under which the call is measured in a fault-free phase. */
+  /**
+   * Sets the kind of call and caller by which latencies are grouped. Has an effect only on a call
+   * that started while no faults were injected.
+   */
   public void classify(FaultFreeCallListener.Kind kind, FaultFreeCallListener.Caller caller) {
     if (faultFreeCall != null) {
       faultFreeCall.classify(kind, caller);

@@ -36,7 +36,8 @@ final class ReplyOrderChecks<C, R> {
   }
 
   /**
-   * Returns the highest acknowledged index with its bootstrap ID, or null before the first reply.
+   * Returns a read mode that requires at least the highest index acknowledged to any client so far,
+   * or null before the first reply.
    */
   ReadMode.@Nullable AtLeast newest() {
     return newest;

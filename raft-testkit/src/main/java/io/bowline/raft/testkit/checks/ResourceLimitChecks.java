@@ -11,10 +11,14 @@ import java.util.ArrayDeque;
 
 /**
  * Checks that a node stays within its limits on uncommitted bytes, cached entries and timers, and
- * that no stage's queue stays long. A single batch may exceed a byte limit.
+ * that none of its executors has a lasting backlog. A single batch of entries may be larger than a
+ * byte limit.
  */
 public final class ResourceLimitChecks {
-  /** A node's stages, disk and transport need only a few timers each, regardless of load. */
+  /**
+   * Maximum number of timers that a node may have scheduled. Its executors, disk and transport need
+   * only a few each, regardless of load.
+   */
   static final int MAX_TIMERS = 24;
 
   /** A queue may exceed this length for at most {@link #MAX_BACKLOG_NANOS}. */
@@ -91,7 +95,8 @@ public final class ResourceLimitChecks {
   }
 
   /**
-   * Checks the tail cache size of a node whose entries are all applied, and therefore durable.
+   * Checks the size of a node's in-memory cache of recent entries. The node must have applied all
+   * its entries, so that they are durable and can be evicted.
    *
    * @param largest bytes of the largest batch that the node has written
    */
@@ -111,7 +116,10 @@ public final class ResourceLimitChecks {
   /** Checks the timer count and queue length of a running process. Called periodically. */
   public void checkTimersAndQueue(int slot, int timers, int waiting, boolean isPaused) {
     if (timers > MAX_TIMERS) {
-      throw fail("TIMERS_BOUND", slot, "has " + timers + " timers");
+      throw fail(
+          "TIMERS_BOUND",
+          slot,
+          "has " + timers + " timers scheduled, more than a node should ever need");
     }
     if (isPaused || waiting <= SHORT_QUEUE) {
       drainedAt[slot] = simulation.now();

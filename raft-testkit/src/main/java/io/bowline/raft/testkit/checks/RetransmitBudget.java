@@ -9,14 +9,16 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 
 /**
- * Limits how often a leader repeats itself to a follower, without modelling the leader's state.
+ * Checks that a leader does not retransmit to a follower too often, judging by its messages alone.
  *
- * <p>Each replication stream has a token bucket. New entries are free. Going back to entries that
- * were already sent costs a token, and so does repeating an empty probe that has had no reply.
- * Evidence of loss fills the bucket; otherwise it refills at the rate of a leader that has fully
- * backed off. {@link SendWindowChecks} bounds the bytes in flight for each token.
+ * <p>The traffic from a leader to each follower has a token bucket. Sending new entries is free.
+ * Going back to entries that were already sent costs a token, and so does repeating an unanswered
+ * empty AppendEntries. The bucket is filled whenever the leader has evidence that a message was
+ * lost; otherwise it gains one token per maximum backoff interval. {@link SendWindowChecks} limits
+ * how many bytes each retransmission may send.
  *
- * <p>The budget is per stream because healthy traffic would hide one wasteful stream in a total.
+ * <p>Each follower has its own bucket, because healthy traffic to the others would hide the waste
+ * in a total.
  */
 public final class RetransmitBudget implements SimulatedNetwork.Observer {
   /**
@@ -45,7 +47,10 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final ConfiguredNodeLimits[] settings;
 
-  /** The token bucket of the newest replication stream, by leader and follower. */
+  /**
+   * The remaining allowance of retransmissions, indexed by leader and follower. It is replaced when
+   * the leader restarts replication to that follower.
+   */
   private final Bucket[][] buckets;
 
   public RetransmitBudget(Simulation simulation, ConfiguredNodeLimits[] settings) {
@@ -67,7 +72,9 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
       bucket = new Bucket(append.term(), append.replication());
       buckets[from][to] = bucket;
     } else if (append.replication() < bucket.replication) {
-      return; // Ignore a message of a superseded replication stream; a slow disk read delayed it.
+      // Ignore this message: the leader has restarted replication to the follower since preparing
+      // it, and a slow disk read delayed it.
+      return;
     }
     double heartbeats =
         (simulation.now() - bucket.lastSentAt)

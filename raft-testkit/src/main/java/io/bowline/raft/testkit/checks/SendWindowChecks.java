@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * and message limits (I16).
  */
 public final class SendWindowChecks implements SimulatedNetwork.Observer {
-  /** The in-flight messages of one replication stream. */
+  /**
+   * The AppendEntries messages that a leader has sent to one follower and that are not yet
+   * acknowledged.
+   */
   private static final class Window {
     /** Last index and bytes of each message. */
     private final ArrayDeque<long[]> sent = new ArrayDeque<>();
@@ -76,7 +79,8 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
       return;
     }
     boolean retransmit = newest != null && append.prev().index() < newest[0];
-    // An empty AppendEntries (a probe) is sent alone, so the message after it starts a new window.
+    // A leader sends an empty AppendEntries (a probe) with nothing else in flight, so the count of
+    // in-flight messages restarts after one.
     boolean probed = newest != null && newest[1] == 0;
     if (newStream
         || retransmit
@@ -97,7 +101,7 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
       throw simulation.failure(
           "WINDOW_BOUND",
           Names.id(from)
-              + " sends more to "
+              + " exceeded its limit on unacknowledged data by sending to "
               + Names.id(to)
               + " with "
               + window.bytes

@@ -23,8 +23,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that all nodes and clients of one service share during a run: the command codec, the
- * reference log, the call history and the state machines.
+ * The objects that all simulated nodes and clients of one replicated application share during a
+ * run: the command codec, the record of applied commands, the history of client calls and the state
+ * machines.
  */
 public final class ServiceRunContext<C, R> {
   private final Simulation simulation;
@@ -74,7 +75,8 @@ public final class ServiceRunContext<C, R> {
   }
 
   /**
-   * Returns the replica for a starting node: its durable state if any survives, else an empty one.
+   * Returns the state machine for a starting node. This is the previous one if its state is
+   * persistent and has survived, and otherwise a new, empty one.
    */
   public Replica<C, R> replica(int slot) {
     Replica<C, R> previous = replicas.get(slot);
@@ -82,7 +84,9 @@ public final class ServiceRunContext<C, R> {
     Replica<C, R> next = null;
     if (previous instanceof DurableState) {
       next = previous.recoverAfterCrash();
-      // Only the service can roll back part of a batch. Otherwise the node must rebuild the state.
+      // If the state machine has no crash recovery of its own, reuse it only if the crash came
+      // between batches. The simulator cannot undo a half-applied batch, so the node must then
+      // rebuild the state.
       if (next == null && !interrupted) {
         next = previous;
       }
@@ -94,7 +98,9 @@ public final class ServiceRunContext<C, R> {
     return next;
   }
 
-  /** Records that the durable state in that slot has started to apply a batch. */
+  /**
+   * Records that the persistent state machine on the given machine has started to apply a batch.
+   */
   public void batchStarted(int slot) {
     inBatch.add(slot);
   }
@@ -113,7 +119,11 @@ public final class ServiceRunContext<C, R> {
     return replicas.values().stream().anyMatch(Snapshottable.class::isInstance);
   }
 
-  /** Counts a call to a user's service; the built-in ledger may run in the same simulation. */
+  /**
+   * Counts a snapshot or persistence call for the coverage report, but only for a user's state
+   * machine. Calls to the testkit's own ledger application, which may run in the same simulation,
+   * are ignored.
+   */
   public void count(StatePersistenceCoverage call) {
     simulation.marks().hitIf(!(application instanceof Ledger), call);
   }
@@ -138,8 +148,9 @@ public final class ServiceRunContext<C, R> {
   }
 
   /**
-   * Checks that the client history is linearizable, if the service has a model. Log indexes serve
-   * only as search hints.
+   * Checks that the client calls are linearizable, if the application supplies a sequential model
+   * of its behaviour. The log indexes in replies are not trusted; they only suggest which order to
+   * try first.
    */
   public void checkHistory() {
     Model<?, Request<C>, R> model = application.model();
@@ -148,7 +159,10 @@ public final class ServiceRunContext<C, R> {
     }
   }
 
-  /** Enables read checks. Used for the group whose messages are observed. */
+  /**
+   * Enables the check that leadership was confirmed before each read. Called only for the group
+   * whose network messages the simulator inspects.
+   */
   public void setReadChecks(ReadChecks seen) {
     reads = seen;
   }

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * {@link SessionModel}.
  */
 final class SessionTableChecks {
-  /** The gauge reports only the top 52 bits of the hash, so that a double holds it exactly. */
+  /**
+   * Number of low bits to ignore when comparing session table hashes. Nodes publish the hash as a
+   * metric, and keep only its top 52 bits so that a double holds it exactly.
+   */
   private static final int DROPPED_BITS = 12;
 
   private final ProtocolChecks protocol;

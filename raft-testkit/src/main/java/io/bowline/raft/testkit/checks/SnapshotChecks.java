@@ -32,7 +32,10 @@ final class SnapshotChecks {
     this.marks = protocol.marks();
   }
 
-  /** Returns the log with its compacted prefix filled in. */
+  /**
+   * Returns a model of the node's log from index 1. Entries that the node has compacted away are
+   * taken from the group's committed log.
+   */
   LogTermModel withCompactedPrefix(LogShape found) {
     LogTermModel fullLog = committedPrefix(found.before());
     fullLog.append(found.runs());
@@ -120,7 +123,8 @@ final class SnapshotChecks {
   }
 
   /**
-   * Checks that every snapshot file with its final name would survive a power cut (durability F7).
+   * Checks that every finished snapshot file (one that no longer has a temporary name) would
+   * survive a power cut (durability F7).
    */
   private void requireDurable() {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);

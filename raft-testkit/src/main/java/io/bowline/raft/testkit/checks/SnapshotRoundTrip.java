@@ -29,7 +29,10 @@ public final class SnapshotRoundTrip<C, R> {
   private static final int MAX_COMMANDS = 200;
   private static final int MAX_QUERIES = 50;
 
-  /** One visible result; only {@code value} is compared. */
+  /**
+   * A reply, query result or state hash of a state machine. Only {@code value} is compared; the
+   * description is for failure messages.
+   */
   private record Observation(String description, long value) {}
 
   private final Simulation simulation;
@@ -37,7 +40,7 @@ public final class SnapshotRoundTrip<C, R> {
   private final List<ClientCall<C, R>> commands;
   private final List<ClientCall<C, R>> queries;
 
-  /** The replicated time of each command; never decreases. */
+  /** The timestamp that the state machine sees with each command. The timestamps never decrease. */
   private final long[] times;
 
   private SnapshotRoundTrip(ServiceRunContext<C, R> service) {
@@ -132,7 +135,10 @@ public final class SnapshotRoundTrip<C, R> {
     return observed;
   }
 
-  /** Each machine gets its own copy, as on a node, because it may keep and modify the object. */
+  /**
+   * Returns a fresh copy of the call's request. Each state machine needs its own, as on a real
+   * node, because it may keep and modify the object.
+   */
   private C copyOfRequest(ClientCall<C, R> call) {
     Codec<C> codec = application.commands();
     return codec.decode(ByteBuffer.wrap(codec.encode(call.request().value())));
@@ -148,7 +154,10 @@ public final class SnapshotRoundTrip<C, R> {
         "SNAPSHOT_IS_STATE", "a snapshot taken after " + split + " commands " + problem);
   }
 
-  /** A range of the commands; records the replies. */
+  /**
+   * Presents a range of the run's commands to a state machine as one committed batch, and records
+   * the replies.
+   */
   private final class Batch implements CommittedBatch<C, R> {
     private final int end;
     private final List<Observation> replies;

@@ -10,7 +10,10 @@ import java.util.Arrays;
 public final class StarvationChecks {
   private static final int MIN_REJECTIONS = 3;
 
-  /** If no other caller is served for this long, the group is unavailable rather than unfair. */
+  /**
+   * If no other caller is served for this long, the whole group is considered unavailable, so
+   * rejections do not count as starvation of one caller.
+   */
   private static final long PAUSE_NANOS = 1_000_000_000L;
 
   /** Time allowed for finding the leader and backing off after a rejection. */
@@ -50,7 +53,10 @@ public final class StarvationChecks {
     return streaks[2 * caller + (query ? 1 : 0)];
   }
 
-  /** Resets the caller's streaks because a current fault may prevent it from being served. */
+  /**
+   * Resets the caller's counts of consecutive rejections, because an active fault may be the reason
+   * for them.
+   */
   public void excuseByFault(int caller) {
     streak(caller, false).reset(simulation.now());
     streak(caller, true).reset(simulation.now());

@@ -31,16 +31,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks one node's storage calls, across restarts.
  *
- * <p>Nothing is written before bootstrap completes. The term never decreases, a vote never changes,
- * and the term is durable before its entries are written (durability O2). Entries are written once
- * and without gaps, and commit hints cover only durable entries (durability O5). Each restart must
- * recover a state that the {@link DurableStateModel} allows.
+ * <p>The node must write no term, vote or entry before bootstrap completes. The term never
+ * decreases, a vote never changes within a term, and a term is durable before its entries are
+ * written (durability O2). Entries are written once and without gaps, and the commit index stored
+ * with them covers only durable entries (durability O5). Each restart must recover a state that the
+ * {@link DurableStateModel} allows.
  */
 public final class StorageChecks {
   /** Upper bound on the time to pass work from one of a node's executors to another. */
   private static final long HAND_OFF_NANOS = 500_000_000L;
 
-  /** No run reaches this term, because nodes ignore terms more than 2^32 above their own. */
+  /**
+   * A term above this value indicates that the node accepted a corrupted term from a message.
+   * Elections never get this far, and a node must ignore any term more than 2^32 above its own.
+   */
   private static final long MAX_TERM = 1L << 33;
 
   private final Simulation simulation;
@@ -89,7 +93,7 @@ public final class StorageChecks {
     return log;
   }
 
-  /** Whether no process has read this disk since the last one ended. */
+  /** Whether the node's process has ended and no new process has recovered from its disk yet. */
   boolean isDown() {
     return durable.isDown();
   }
@@ -126,7 +130,10 @@ public final class StorageChecks {
     return identity == null ? null : identity.current();
   }
 
-  /** Whether the boot ID is the replica's current one or in its boot history. */
+  /**
+   * Whether the ID identifies the replica's current start or one of the earlier starts recorded on
+   * its disk.
+   */
   boolean hasBootId(StartPair bootId) {
     return identity != null && identity.holds(bootId);
   }
@@ -207,7 +214,10 @@ public final class StorageChecks {
     return simulation.failure(check, "n" + (slot + 1) + ": " + what);
   }
 
-  /** Records the tail cache size at the given applied index. */
+  /**
+   * Records how many bytes of recent log entries the node cached in memory when it had applied
+   * {@code index}.
+   */
   void recordCacheSize(long index, long bytes) {
     hints.applied(index);
     cachedAt = simulation.now();
@@ -220,14 +230,14 @@ public final class StorageChecks {
     return largestBatch;
   }
 
-  /** Returns the most recently reported tail cache size. */
+  /** Returns the last reported size of the node's in-memory cache of recent log entries. */
   long cachedBytes() {
     return cachedBytes;
   }
 
   /**
-   * Checks the last reported tail cache size, provided that all entries were durable and no write
-   * was queued at that time.
+   * Checks the last reported size of the node's entry cache against its limit. The check is skipped
+   * if any entry was still waiting to become durable, because such entries cannot be evicted.
    */
   public void checkTailCache() {
     long quiet = simulation.now() - HAND_OFF_NANOS;
@@ -251,12 +261,12 @@ public final class StorageChecks {
     }
   }
 
-  /** Records a bootstrap state that has become durable. */
+  /** Records that the node has durably saved its progress in bootstrapping the group. */
   void onBootstrapSaved(Founding next) {
     protocol.onBootstrapSaved(slot, next);
   }
 
-  /** Records that a peer's boot ID has become durable. */
+  /** Records that the node has durably saved the ID of a peer's latest start. */
   void onPeerBootIdSaved(Incarnation directory, StartPair bootId) {
     protocol.peerBootIds().onBootIdSaved(slot, directory, bootId);
   }
@@ -268,7 +278,9 @@ public final class StorageChecks {
   void fenced() {
     marks.hit(LogCoverage.COPY_FENCED);
     if (!protocol.isCorrupted(slot)) {
-      throw fail("COPY_FENCED", "was fenced as a restored copy, but its disk was never replaced");
+      throw fail(
+          "COPY_FENCED",
+          "was barred from the group as a restored copy, but its disk was never replaced");
     }
   }
 
@@ -318,8 +330,8 @@ public final class StorageChecks {
   }
 
   void compactAndCheck(RaftStorage storage, long upTo) {
-    // Called for its side effect: the model must be brought up to date before compaction deletes
-    // files.
+    // This call makes the model of the durable log catch up with the disk, which must happen
+    // before compaction deletes files.
     durable.log();
     snapshots.compactAndCheck(storage, upTo);
   }
@@ -337,7 +349,8 @@ public final class StorageChecks {
     syncing = true;
     return failure -> {
       syncing = false;
-      // Treat this as the time of an append, because appends that waited for the sync start now.
+      // Update the time of the last append, because any appends that were queued behind this sync
+      // start now.
       appendedAt = simulation.now();
       marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
       recordingResult(done).completed(failure);
@@ -349,8 +362,9 @@ public final class StorageChecks {
   }
 
   /**
-   * Returns the node's durable term. Written entries do not reveal it: they may be older, and a
-   * former leader may get its own entries back from a later leader (Raft paper, section 5.4.2).
+   * Returns the node's current term as stored on its disk. It cannot be inferred from the entries
+   * being written, because a later leader may send the node entries of older terms, even ones that
+   * the node itself created (Raft paper, section 5.4.2).
    */
   long term() {
     return durable.ballot().term();
@@ -372,7 +386,13 @@ public final class StorageChecks {
     if (first <= log.last()) {
       protocol.checkTruncation(slot, first, log, batch);
       if (log.termAt(first) == batch.termAt(first)) {
-        throw fail("WRITTEN_ONCE", first + "@" + batch.termAt(first) + " is written again");
+        throw fail(
+            "WRITTEN_ONCE",
+            "entry "
+                + first
+                + "@"
+                + batch.termAt(first)
+                + " is written again although the log already contains it");
       }
       memberships.truncated(first);
     }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that each replica's vote counts for at most one candidate per term, and that every leader
- * was elected by a quorum. A vote counts when it reaches a candidate that is campaigning in that
- * term and whose membership contains the voter's incarnation (identity 13).
+ * was elected by a quorum. A vote counts when it reaches a node that is a candidate in that term,
+ * and only if the candidate's membership lists the voter with the ID of its current data directory
+ * (identity 13).
  */
 final class VoteTally {
   /** The votes of one term. */
@@ -58,8 +59,8 @@ final class VoteTally {
   }
 
   /**
-   * Records a campaign and counts the candidate's own vote, which is durable before it requests
-   * others.
+   * Records that a node has started an election in term {@code number}, and counts its vote for
+   * itself. That vote is durable before the node requests any others.
    */
   void onCampaign(int candidate, long number) {
     campaignTerm[candidate] = number;
@@ -112,12 +113,14 @@ final class VoteTally {
   }
 
   /**
-   * Whether the candidate's membership contains this incarnation of the voter. Avoids the core's
-   * own lookup, which is under test.
+   * Whether the candidate's membership lists the voter with this data directory ID. Deliberately
+   * avoids the production code's membership lookup, so that a bug there cannot hide itself.
    */
   private boolean isMember(int voter, int candidate, @Nullable Incarnation incarnation) {
     Membership effective = protocol.node(candidate).effectiveMembership();
-    if (effective == null) { // Another check detects votes before bootstrap.
+    // The candidate has no membership before bootstrap. Voting that early is a violation, but a
+    // different check reports it.
+    if (effective == null) {
       return true;
     }
     return effective.members().stream()

@@ -14,12 +14,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Checks that an unforced voter change keeps the group available (Raft thesis, section 4.2.1):
- * promoted learners have caught up, and a majority of the new voters has replied recently. The
- * leader's decision is not observable, so the request time serves as a lower bound for it.
+ * Checks that a change of voters keeps the group available, unless the operator forced it (Raft
+ * thesis, section 4.2.1). Promoted learners must have caught up, and a majority of the new voters
+ * must have replied to the leader recently. The simulator cannot see when the leader tested these
+ * conditions, so "recently" is measured from the time of the operator's request.
  */
 final class VoterReadinessChecks {
-  /** Allowance for scheduling delay and the replies that it holds up. */
+  /**
+   * Extra time by which a reply may be older and still count as recent, because the leader may
+   * process it late.
+   */
   private static final long SLACK_NANOS = 300_000_000L;
 
   private final Simulation simulation;
@@ -27,7 +31,7 @@ final class VoterReadinessChecks {
   private final LeaderStepDownChecks contact;
   private final ConfiguredNodeLimits[] settings;
 
-  /** The commit index by time. */
+  /** Samples of the group's commit index, keyed by simulated time. */
   private final TreeMap<Long, Long> committed = new TreeMap<>();
 
   VoterReadinessChecks(

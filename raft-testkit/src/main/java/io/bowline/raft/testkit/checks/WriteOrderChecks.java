@@ -18,7 +18,10 @@ import java.util.List;
  * once, use no extra fsyncs, and leave its buffers unmodified until it completes.
  */
 final class WriteOrderChecks {
-  /** Hashing every write is slow, so only one machine in this many does it. */
+  /**
+   * Only one machine in this many checks that buffers stay unmodified during a write, because the
+   * check hashes every write and is slow.
+   */
   private static final int HASH_ONE_IN = 16;
 
   private final Simulation simulation;
@@ -104,13 +107,13 @@ final class WriteOrderChecks {
     boolean[] completed = new boolean[1];
     return failure -> {
       if (completed[0]) {
-        throw fail("WRITES_IN_ORDER", "a write completes twice");
+        throw fail("WRITES_IN_ORDER", "the storage reported the completion of one write twice");
       }
       completed[0] = true;
       busy = false;
       durable.detachCurrentWrite();
       if (disk.counts().logFsyncs - disk.counts().logFiles > maxFsyncs) {
-        throw fail("FORCED_ONCE", "a group commit used more than one fsync");
+        throw fail("FORCED_ONCE", "a single storage write used more fsyncs than it needs");
       }
       if (failure == null && hash != 0 && hash != hash(batches)) {
         throw fail("BUFFERS_STAY", "entries were changed while they were written");

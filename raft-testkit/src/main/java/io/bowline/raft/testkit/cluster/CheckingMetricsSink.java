@@ -31,7 +31,10 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
     return group.equals(Names.GROUP) ? this : new UncheckedSink();
   }
 
-  /** The second group's sink, which injects faults but ignores the values. */
+  /**
+   * The metrics sink of the additional Raft group that some runs put on each host. It simulates
+   * failures of a user's metrics code, but does not check the reported values.
+   */
   private final class UncheckedSink implements Sink {
     @Override
     public void set(String name, long value) {
@@ -60,7 +63,8 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
       return;
     }
     forwardToChecks(name, value);
-    // Inject the metrics fault last, so that the checks get the value even if this throws.
+    // This call may throw to simulate a faulty metrics sink. It comes last, so that the checks
+    // always receive the value.
     userCode.called(Seam.METRICS);
   }
 
@@ -74,7 +78,8 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
       openSessions = value;
     } else if (name.equals("bowline.log.cache.bytes")) {
       cachedBytes = value;
-      // The node reports this gauge last for each batch, so the other values are current.
+      // After applying a batch, the node reports the applied index last, so the metrics already
+      // received belong to this index.
     } else if (name.equals("bowline.apply.index")) {
       protocol.applied(slot, value);
       protocol.sessions(slot, value, sessionsHash);

@@ -223,8 +223,8 @@ public final class Cluster {
         simulation.now() + CHECK_INTERVAL_NANOS, -1, "census", this::runPeriodicChecks);
   }
 
-  // Fault injection. Faults are ignored during a fault-free phase and after the cluster has
-  // healed.
+  // The following methods inject faults. They do nothing during a fault-free phase, or once fault
+  // injection has ended for the rest of the run.
 
   public void crash(int slot) {
     if (faultsSuppressed()) {
@@ -268,7 +268,8 @@ public final class Cluster {
 
   public void disarmCrash(int slot) {
     nodes.get(slot).diskCrash().disarm();
-    // After the final healing, a node that is down was left broken on purpose and must stay down.
+    // Once fault injection has ended for the run, a node that is still down was left broken on
+    // purpose and must not restart.
     if (!healed) {
       restart(slot);
     }
@@ -309,7 +310,10 @@ public final class Cluster {
     histories.forEach(calls -> calls.abandoned(slot));
   }
 
-  /** Injects a fault into the user code on a machine. */
+  /**
+   * Injects a fault into the application-supplied code on a machine, such as its state machine or
+   * callbacks.
+   */
   public void injectUserCodeFault(int slot, Consumer<ForeignCode> fault) {
     if (!faultsSuppressed()) {
       fault.accept(nodes.get(slot).userCode());
@@ -328,7 +332,10 @@ public final class Cluster {
     }
   }
 
-  /** Sets the listener for first-applied commands; null removes it. */
+  /**
+   * Sets the listener to notify when a node is the first in the group to apply a command. Null
+   * removes the listener.
+   */
   public void onApplied(@Nullable Listener newListener) {
     listener = newListener;
   }
@@ -347,7 +354,9 @@ public final class Cluster {
    */
   public boolean isBootstrapping(int slot) {
     return !faultsSuppressed()
-        && neighbour == null // Never with a second group, because its bootstrap is not tracked.
+        // The disk must be kept if it also holds a second Raft group, because the simulator does
+        // not track that group's bootstrap.
+        && neighbour == null
         && nodes.get(slot).startCount() > 0
         && protocol.bootstrap().mayLose(slot);
   }
@@ -359,7 +368,10 @@ public final class Cluster {
     return !faultsSuppressed() && neighbour == null && protocol.corruptionBudget().mayCorrupt(slot);
   }
 
-  /** Records the coverage points derived from the call, network and disk counters. */
+  /**
+   * Adds the events counted by the call history, the network and the disks to the run's coverage
+   * report.
+   */
   public void recordCoverage() {
     Marks marks = simulation.marks();
     history().recordCoverage(marks);
@@ -369,7 +381,7 @@ public final class Cluster {
     }
   }
 
-  /** Returns the recorder of crash-related coverage points. */
+  /** Returns the object that counts rare combinations of crashes for the coverage report. */
   public CrashCoverageRecorder crashCoverage() {
     return crashCoverage;
   }

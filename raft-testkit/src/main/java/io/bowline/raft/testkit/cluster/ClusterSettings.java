@@ -69,7 +69,10 @@ public record ClusterSettings(
         network, all, clients, group, onlyCommands, neighbour, spares + more.size());
   }
 
-  /** Returns a copy that has, with probability 1/3, one to three additional spare machines. */
+  /**
+   * Returns these settings with, in one case out of three, one to three extra machines that an
+   * operator can add to the group later.
+   */
   public ClusterSettings withDrawnSpares(Prng random, int commandBytes) {
     List<NodeSettings> more = new ArrayList<>();
     for (int left = random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0; left > 0; left--) {
@@ -127,13 +130,14 @@ public record ClusterSettings(
   }
 
   /**
-   * Enables leases with a random bound, which may be shorter or longer than the election timeouts.
+   * Enables leader leases with a random maximum duration, which may be shorter or longer than the
+   * election timeouts.
    */
   static GroupSettings withLeases(GroupSettings group, Prng random) {
     return withLeases(group, random.logUniform(200_000_000L, 2_000_000_000L));
   }
 
-  /** Returns a copy of {@code group} with the given lease bound. */
+  /** Returns a copy of {@code group} with the given maximum duration of a leader lease. */
   public static GroupSettings withLeases(GroupSettings group, long boundNanos) {
     return new GroupSettings(
         group.sessionLifetimeNanos(),

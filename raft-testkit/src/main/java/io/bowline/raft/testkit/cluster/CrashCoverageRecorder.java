@@ -2,7 +2,10 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.simulation.Marks;
 
-/** Records coverage points for overlapping crashes, such as the loss of a quorum. */
+/**
+ * Counts rare combinations of crashes, such as the loss of a quorum, for the simulator's coverage
+ * report.
+ */
 public final class CrashCoverageRecorder {
   private final Cluster cluster;
   private long diskOperationCrashes;

@@ -36,8 +36,9 @@ public final class DiskOperationCrash {
   }
 
   /**
-   * Runs {@code then} just before the given disk modification of a snapshot step, in this process
-   * or a later one.
+   * Runs {@code then} in the middle of the given step of snapshot handling, just before the step's
+   * disk modification number {@code changesLeft}. The action stays pending across restarts of the
+   * node.
    */
   public void atSnapshotStep(SnapshotStep awaited, int changesLeft, Runnable then) {
     step = awaited;
@@ -46,7 +47,10 @@ public final class DiskOperationCrash {
     installTriggers();
   }
 
-  /** Returns whether the pending action needs the node to receive a snapshot from a leader. */
+  /**
+   * Returns whether the scheduled fault can occur only after a leader starts to send this node a
+   * snapshot.
+   */
   public boolean awaitsTransfer() {
     return step != null && step.requiresTransfer();
   }
@@ -58,7 +62,7 @@ public final class DiskOperationCrash {
     }
   }
 
-  /** Attaches any pending trigger to a newly started process. */
+  /** Applies any scheduled fault that has not yet occurred to the node's newly started process. */
   void started(NodeProcess fresh) {
     process = fresh;
     installTriggers();

@@ -21,7 +21,10 @@ final class DuplicateMemberIdChecks implements FaultFreePhaseListener {
   private final Cluster cluster;
   private final Simulation simulation;
 
-  /** Incremented when a phase begins or ends, to invalidate actions scheduled earlier. */
+  /**
+   * Incremented whenever a fault-free phase begins or ends, so that an action scheduled in an
+   * earlier phase can tell that it is obsolete.
+   */
   private int phase;
 
   DuplicateMemberIdChecks(Cluster cluster) {
@@ -65,7 +68,7 @@ final class DuplicateMemberIdChecks implements FaultFreePhaseListener {
     if (scheduledPhase == phase && outcome instanceof MembershipOutcome.Done done) {
       throw simulation.failure(
           "STRANGER_REFUSED",
-          "a different incarnation of "
+          "a replica with a different data directory but the node ID "
               + cluster.id(slot)
               + " was reported as a member of "
               + done.membership());

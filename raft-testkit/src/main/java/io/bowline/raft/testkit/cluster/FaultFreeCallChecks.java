@@ -31,7 +31,10 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
    */
   private static final int HELD_BYTES_FACTOR = 4;
 
-  /** Minimum number of calls of one kind and caller for the median to be checked. */
+  /**
+   * The median latency of a combination of call kind and caller kind is checked only if it has at
+   * least this many calls.
+   */
   private static final int MIN_MEDIAN_SAMPLES = 7;
 
   /** Allowance for the backoff of a client that was affected by earlier faults. */
@@ -153,8 +156,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
   }
 
   /**
-   * Returns when faults stopped affecting a client. Its own pause counts, because on resuming it
-   * considers every node unresponsive.
+   * Returns the time at which faults stopped affecting a client. A pause of the client's own
+   * process counts as a fault, because on resuming the client considers every node unresponsive.
    */
   private long disruptedUntil(int slot) {
     Life life = cluster.clients().get(slot - cluster.size()).life();
@@ -163,14 +166,18 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
   }
 
   /**
-   * Returns when a client must have recovered from earlier faults. It may need one attempt timeout
-   * to abandon an unresponsive node, and ignores redirects to that node for another.
+   * Returns the time by which a client must have recovered from earlier faults. This allows twice
+   * the client's timeout for a single attempt: once to give up on an unresponsive node, and once
+   * more while it ignores redirects to that node.
    */
   private long recoveryDeadline(int slot) {
     return disruptedUntil(slot) + CLIENT_RECOVERY_NANOS + 2 * client(slot).attemptNanos();
   }
 
-  /** Upper bound on the number of sessions opened directly on nodes. */
+  /**
+   * Upper bound on the number of client sessions opened through a node's local API, as opposed to
+   * by remote clients.
+   */
   private long openings;
 
   @Override
@@ -200,7 +207,10 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     }
   }
 
-  /** Checks an overload refusal against the simulator's own count of outstanding calls. */
+  /**
+   * Checks that a call refused as overloaded really met a limit, according to the simulator's own
+   * count of outstanding calls.
+   */
   void overloaded(int client, Refusal.Overloaded over) {
     if (client >= cluster.size() + settings.clients().size()) {
       return;
@@ -266,8 +276,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     }
     boolean node = call.caller != Caller.CLIENT;
     if (node && !cluster.faultFreePhases().participates(call.slot)) {
-      // A node excluded from the phase may fail any call, because it may have halted or lost
-      // leadership.
+      // Any call may fail on a node that was not a healthy member when the fault-free phase began,
+      // because that node may have halted or lost leadership.
       return true;
     }
     if (!(outcome instanceof Outcome.NotCommitted<?> not)) {
@@ -295,9 +305,10 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
   }
 
   /**
-   * Allows two failures in a session: eviction when the session limit is low, and an unknown
-   * outcome for a retry refused as overloaded (its first attempt was applied). Other calls verify
-   * that the overload is real.
+   * Returns whether a call in a client session may fail in this way without any fault. There are
+   * two such cases. The session may be evicted if the group allows few sessions. And a retry of an
+   * applied command may be refused as overloaded, which is reported as an unknown outcome. Whether
+   * the node was really overloaded is checked on other calls.
    */
   private boolean isAllowedSessionFailure(Outcome<?> outcome) {
     if (outcome instanceof Outcome.Unknown<?> unknown) {
@@ -325,8 +336,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     if (over.limit().equals("maxSessions")) {
       return sessionLimitReachable();
     }
-    // Compare with the client's in-flight limit, not the current count, because later calls can
-    // overtake a refused one.
+    // Judge this refusal by how many calls the client may have in flight, not by how many it has
+    // now, because later calls can complete before the refused one.
     if (over.limit().equals("maxRepliesPerSession")) {
       return callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > over.allowed();
     }
@@ -341,15 +352,16 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     long held = HELD_BYTES_FACTOR * (bytes + (long) calls * Frame.HEADER_BYTES);
     long taken = over.limit().endsWith("Bytes") ? held : calls;
     if (over.limit().startsWith("fair share of ")) {
-      // A node enforces per-caller quotas only above 80% of the limit, and only if calls compete.
+      // A node limits a caller to its fair share only if several calls are outstanding and more
+      // than 80% of the node's capacity is in use.
       return calls > 1 && 5 * taken > 4 * over.allowed();
     }
     return taken > over.allowed();
   }
 
   /**
-   * Returns whether the client may be waiting for a new session after eviction. Its backoff then
-   * delays queries too.
+   * Returns whether the group may have evicted the client's session. While the client backs off
+   * between attempts to open a new one, its queries are delayed as well as its commands.
    */
   private boolean hasNoSession(TimedCall call) {
     return call.caller == Caller.CLIENT && sessionLimitReachable();

@@ -30,8 +30,8 @@ record FaultFreeLatencyBound(long fsyncNanos, long stageNanos, long applyNanos, 
   }
 
   /**
-   * Estimates the time to drain queued bytes: each window needs a round trip and an fsync at each
-   * end.
+   * Estimates the time to replicate the given number of queued bytes. Each batch needs a network
+   * round trip, an fsync on the leader and an fsync on the follower.
    */
   private long queueingNanos(long bytes) {
     return bytes / batchBytes * (2 * MILLI + 3 * fsyncNanos + 4 * stageNanos + applyNanos);
@@ -46,8 +46,9 @@ record FaultFreeLatencyBound(long fsyncNanos, long stageNanos, long applyNanos, 
   }
 
   /**
-   * Returns the limit for the median. It allows three fsyncs (one already running, one local and
-   * one remote), tripled because several calls can share a slow fsync.
+   * Returns the limit for the median call latency. A call may wait for three fsyncs: one already
+   * running, the leader's and a follower's. That allowance is tripled, because one slow fsync can
+   * delay several calls and so shift the median.
    */
   long medianNanos(long bytes) {
     return 5 * MILLI + 9 * (fsyncNanos + stageNanos + applyNanos) + queueingNanos(bytes);

@@ -9,8 +9,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Checks that a membership change in a fault-free phase succeeds promptly at the first attempt. The
- * change never affects the leader, and is made only in runs that have already requested one.
+ * Requests a membership change while no faults are injected, and checks that it succeeds promptly
+ * at the first attempt. The change never affects the leader. Runs in which no operator has yet
+ * requested a membership change are skipped.
  */
 final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
   private static final List<MembershipChangeKind> KINDS =
@@ -27,7 +28,8 @@ final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
   private static final long HANDSHAKE_NANOS = 1_500_000_000L;
 
   /**
-   * A change may take as long as three calls: two consecutive entries and a check of the result.
+   * The time allowed for a membership change, as a multiple of the latency limit of one call. The
+   * change commits two entries in sequence, and its result is then checked.
    */
   private static final int CALLS = 3;
 

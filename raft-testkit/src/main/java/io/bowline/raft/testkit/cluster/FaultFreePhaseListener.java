@@ -1,6 +1,9 @@
 package io.bowline.raft.testkit.cluster;
 
-/** Notified when a fault-free phase begins and ends. */
+/**
+ * Notified at the start and end of a fault-free phase: an interval of a simulation in which no
+ * faults are injected and stricter checks apply.
+ */
 public interface FaultFreePhaseListener {
   /**
    * Called once all healthy members follow one leader and have caught up. No fault is injected
@@ -9,7 +12,8 @@ public interface FaultFreePhaseListener {
   void onPhaseStart(long now);
 
   /**
-   * Called when faults resume, the nodes must settle again, or the cluster is healed permanently.
+   * Called when the fault-free phase ends: because faults resume, because the nodes must agree on a
+   * leader again, or because the run enters its final recovery.
    */
   void onPhaseEnd(long now);
 }

@@ -21,8 +21,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exercises one node's API during fault-free phases: direct calls, calls from callbacks, large
- * commands, session commands and their retries. Followers are called too and must name the leader.
+ * Calls one node's API while no faults are injected. It makes direct calls and calls from
+ * callbacks, proposes large commands, and proposes and retries commands in a session. It also runs
+ * on followers, whose refusals must name the leader.
  */
 final class FaultFreePhaseWorkload<C, R> {
   private static final int ROUNDS_PER_TIMEOUT = 4;
@@ -100,8 +101,8 @@ final class FaultFreePhaseWorkload<C, R> {
     if (largeBytes > 0 && random.nextInt(4) == 0) {
       service.commands().pad(largeBytes);
       submit(Kind.LARGE_WRITE, Caller.NODE, node::propose, FaultFreePhaseWorkload::nothing);
-      // Reset the padding, or a command that was refused before encoding would pass it on to the
-      // next one.
+      // Cancel the request to pad the next encoded command. If the large command was refused
+      // before being encoded, the padding would otherwise enlarge an unrelated one.
       service.commands().pad(0);
     }
     if (session == null) {
@@ -203,7 +204,8 @@ final class FaultFreePhaseWorkload<C, R> {
   }
 
   /**
-   * Releases the sequence number if the command does not succeed, because it will not be retried.
+   * If the command does not succeed, tells the session to forget its sequence number, because this
+   * workload will not retry it.
    */
   private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {

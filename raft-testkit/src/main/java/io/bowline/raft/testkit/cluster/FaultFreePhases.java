@@ -68,7 +68,7 @@ public final class FaultFreePhases {
     cluster.history().observe(calls);
   }
 
-  /** Checks an overload refusal sent to a client. */
+  /** Checks that a limit was really reached when a client's call was refused as overloaded. */
   void overloaded(int client, Refusal.Overloaded over) {
     calls.overloaded(client, over);
   }
@@ -84,8 +84,8 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Checks a leader's step-down. A node with a corrupt disk may halt at any time, after which the
-   * others must settle again.
+   * Checks that a leader had a valid reason to step down. A leader with a corrupt disk may halt at
+   * any time; the fault-free checks then pause until the other nodes follow a new leader.
    */
   void leadershipLost(int slot, long term) {
     stabilityChecks.leadershipLost(slot, term);
@@ -99,7 +99,10 @@ public final class FaultFreePhases {
     listeners.add(listener);
   }
 
-  /** Returns whether faults are suppressed, even if the nodes have not settled yet. */
+  /**
+   * Returns whether fault injection is suspended, even if the nodes have not yet agreed on a leader
+   * and caught up.
+   */
   public boolean faultsSuppressed() {
     return suppressed;
   }
@@ -119,7 +122,10 @@ public final class FaultFreePhases {
     return settledSince;
   }
 
-  /** Returns whether faults are suppressed and the nodes have settled. */
+  /**
+   * Returns whether the stricter checks apply: fault injection is suspended, and the nodes have
+   * agreed on a leader and caught up.
+   */
   boolean isActive() {
     return active;
   }
@@ -170,8 +176,8 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Suspends the phase until the nodes settle after a leadership transfer. The reason for the
-   * transfer is checked separately.
+   * Suspends the fault-free checks after a leadership transfer, until the nodes again follow one
+   * leader and have caught up. A separate check verifies that the transfer had a valid reason.
    */
   void onLeadershipTransfer() {
     simulation.marks().hitIf(active, LeadershipTransferCoverage.YIELDED_IN_CALM);
@@ -211,9 +217,9 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Returns whether the fault-free checks cover a node: its disk is intact and its replica is a
-   * committed member, or may still become one through bootstrap. Nodes added during the phase are
-   * excluded because they have not settled.
+   * Returns whether the fault-free checks apply to a node. Its disk must be intact, and it must be
+   * in the committed membership or still able to become an initial member. A node added during the
+   * fault-free phase is excluded, because it may still be catching up.
    */
   boolean participates(int slot) {
     return !cluster.protocol().isCorrupted(slot)
@@ -234,9 +240,10 @@ public final class FaultFreePhases {
   }
 
   /**
-   * Returns whether the leader (even with a corrupt disk) and all participating nodes are running,
-   * agree on the leader and have applied the committed entries. No other process may be paused
-   * either, because a client could be waiting for it.
+   * Returns whether the cluster has recovered from earlier faults. The leader (even if its disk is
+   * corrupt) and all healthy members must be running, agree on the leader and have applied the
+   * committed entries. No other process may be paused either, because a client could be waiting for
+   * it.
    */
   private boolean isSettled() {
     int leader = cluster.leaderSlot();
@@ -257,12 +264,13 @@ public final class FaultFreePhases {
   }
 
   /**
-   * A leader serves no calls until it has committed an entry of its own term (Raft paper, section
-   * 8).
+   * Returns whether the leader has committed an entry of its own term. It serves no calls until
+   * then (Raft paper, section 8).
    */
   private boolean hasCommitted(int leader) {
     LogTermModel log = cluster.protocol().node(leader).durable().log();
-    // Cap the index, because the leader's own disk may lag the commit index.
+    // Look no further than the end of the leader's stored log, because followers can commit an
+    // entry before the leader has written it.
     long committed = Math.min(cluster.protocol().commitIndex(), log.last());
     return log.contains(committed, log.lastTerm());
   }

@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 
 /**
- * Checks that the group is stable during a fault-free phase. No node campaigns, the term does not
- * change, and committed entries are durable and applied everywhere within a heartbeat interval plus
- * one call's latency bound, even under continuous writes.
+ * Checks that the group is stable while no faults are injected. No node may start an election, and
+ * the term must not change. Every node must persist and apply a committed entry within one
+ * heartbeat interval plus the latency allowed for a client call, even under continuous writes.
  */
 final class FaultFreeStabilityChecks implements FaultFreePhaseListener, SimulatedNetwork.Observer {
   private final Cluster cluster;
@@ -66,8 +66,9 @@ final class FaultFreeStabilityChecks implements FaultFreePhaseListener, Simulate
   }
 
   /**
-   * Checks a step-down. It is allowed only before the nodes settle, and only because of a higher
-   * term, a fault in the last two election timeouts, or the leader's removal from the voters.
+   * Checks a leader that steps down while fault injection is suspended. This is allowed only while
+   * the cluster is still recovering, and only because of a higher term, a fault in the last two
+   * election timeouts, or the leader's removal from the voters.
    */
   void leadershipLost(int slot, long lostTerm) {
     FaultFreePhases phases = cluster.faultFreePhases();
@@ -116,7 +117,7 @@ final class FaultFreeStabilityChecks implements FaultFreePhaseListener, Simulate
 
   /**
    * Returns the index that a node must have applied by the deadline. A slow state machine may lag,
-   * but must apply at least one entry per three apply iterations.
+   * but must apply at least one entry in the time that three batches normally take.
    */
   private static long minApplied(SimulatedNode node, long applied, long timeoutNanos) {
     long iterationNanos = node.settings().applyNanos() + node.settings().stageNanos() + 1;

@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.checks.ProtocolChecks;
 
 /**
- * Determines whether the state of a caller's preferred read node justifies a slow read in a
- * fault-free phase.
+ * Decides whether a read may be slow even though no faults are injected. A client can prefer a
+ * particular node for its reads, and must then wait if that node is lagging or unhealthy.
  */
 final class FollowerReadLatencyAllowance {
   private final Cluster cluster;
@@ -14,8 +14,9 @@ final class FollowerReadLatencyAllowance {
   }
 
   /**
-   * Returns whether the preferred node is excluded from the phase. It may still be catching up, or
-   * the client may have to switch nodes.
+   * Returns whether the client prefers to read from a node that is exempt from the fault-free
+   * checks. Its reads may then be slow, because that node may still be catching up or the client
+   * may have to switch nodes.
    */
   boolean readsFromNonParticipant(int slot) {
     int node = preferredSlot(slot);
@@ -23,8 +24,9 @@ final class FollowerReadLatencyAllowance {
   }
 
   /**
-   * Returns the size of the committed entries that the preferred node has not applied. A read waits
-   * for them even though their calls have completed.
+   * Returns the size of the committed entries that the node from which this client reads has not
+   * yet applied. A read must wait for these entries, even though the calls that proposed them have
+   * completed.
    */
   long lagBytes(int slot) {
     int node = preferredSlot(slot);
@@ -37,7 +39,10 @@ final class FollowerReadLatencyAllowance {
         .bytesBetween(protocol.node(node).hints().applied(), protocol.commitIndex());
   }
 
-  /** Returns the preferred node's slot, or a negative value if the caller reads from the leader. */
+  /**
+   * Returns the machine number of the node from which this caller prefers to read, or a negative
+   * value if it reads from the leader.
+   */
   private int preferredSlot(int slot) {
     return slot < cluster.size()
         ? slot

@@ -40,7 +40,10 @@ public final class IdleResourceChecks {
     this.groups = cluster.neighbour() == null ? 1 : 2;
   }
 
-  /** Runs the idle cluster for a while and checks the healed nodes, whose slots are given. */
+  /**
+   * Runs the cluster without client calls for a while, and checks the work and memory of the given
+   * nodes, whose faults have all been repaired.
+   */
   public void check(List<Integer> healedSlots) {
     for (int slot : healedSlots) {
       if (cluster.node(slot).pauses().isActive()) {
@@ -100,7 +103,9 @@ public final class IdleResourceChecks {
         return true;
       } else if (simulation.marks().newestTerm > term && !hasElected) {
         hasElected =
-            true; // Allow one election: the leader may have lost its quorum before healing.
+            // Allow one election, because the leader may have lost its quorum just before the
+            // faults were repaired.
+            true;
       } else if (cluster.network().counts().late() == late && snapshots() == snapshots) {
         throw simulation.failure("COST_AT_REST", excess);
       }
@@ -114,7 +119,10 @@ public final class IdleResourceChecks {
     return now == null ? cluster.protocol().bootstrap().initialMemberCount() : now.members().size();
   }
 
-  /** Returns the number of peers in the larger group. */
+  /**
+   * Returns the number of peers of a node. If the hosts run two Raft groups, the larger group
+   * counts.
+   */
   private int peers() {
     return Math.max(members(), groups > 1 ? cluster.protocol().bootstrap().initialMemberCount() : 0)
         - 1;
@@ -136,7 +144,10 @@ public final class IdleResourceChecks {
     return null;
   }
 
-  /** Captures the state of the unhealed nodes, so that a restart or resume can be detected. */
+  /**
+   * Captures the state of the nodes that were left broken, so that a later comparison shows whether
+   * any has restarted or resumed.
+   */
   private List<Object> brokenNodeStates(List<Integer> healedSlots) {
     List<Object> all = new ArrayList<>();
     for (SimulatedNode node : cluster.nodes()) {
@@ -166,7 +177,9 @@ public final class IdleResourceChecks {
         IdleCostLimits.of(MEASUREMENT_NANOS, peers(), groups, node.settings().bounds())
             .withBrokenPeers(broken, simulation.counts().largest())
             .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
-    return excess == null ? null : cluster.id(node.slot()) + " exceeds its idle budget: " + excess;
+    return excess == null
+        ? null
+        : cluster.id(node.slot()) + " does too much work while idle: " + excess;
   }
 
   private boolean leadsNeighbourAlone(SimulatedNode node) {
@@ -177,11 +190,13 @@ public final class IdleResourceChecks {
 
   private void requireNoLeak(SimulatedNode node, boolean allAnswer) {
     StorageChecks log = node.checks();
-    // Assume the maximum batch size for the second group, because its writes are not observed.
+    // If the host runs a second Raft group, assume that it wrote batches of the maximum size,
+    // because the simulator does not record its writes.
     long neighbourBatchBytes = groups > 1 ? node.settings().maxBatchBytes() : 0;
     long largest =
         Math.max(neighbourBatchBytes, Math.max(simulation.counts().largest(), log.largestBatch()));
-    // Allow one more log range per term, because a new leader's overwrite starts a new range.
+    // The log's in-memory index has one element per range of entries. Allow an extra one per term,
+    // because a new leader that overwrites entries starts a new range.
     long terms = log.log().count();
     long files = node.disk().counts().seals + node.disk().bytes() / (64 << 10) + terms;
     LeakChecks allowed =

@@ -3,7 +3,10 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Prng;
 
-/** A permanent fault given to a node when the rest of the cluster is healed. */
+/**
+ * A fault that a node keeps until the end of a run, after all faults on the other nodes have been
+ * repaired.
+ */
 enum LastingFault {
   CRASHED,
   INBOUND_BLOCKED,

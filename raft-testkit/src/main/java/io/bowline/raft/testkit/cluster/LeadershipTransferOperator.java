@@ -144,8 +144,9 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   }
 
   /**
-   * Whether the voter runs on one of the given machines. Compares data directory IDs too, because a
-   * machine may run a learner with the node ID of a lost voter.
+   * Whether the voter runs on one of the given machines. The data directory ID must match as well
+   * as the node ID, because a voter that lost its disk may have been succeeded on the same machine
+   * by a learner with the same node ID.
    */
   private boolean isOneOf(List<Integer> slots, Member voter) {
     return slots.contains(cluster.slot(voter.id()))

@@ -28,7 +28,10 @@ public record LivenessBound(
     long roundTripNanos,
     long applyNanos,
     long sessionNanos) {
-  /** A session can be evicted after one idle minute; this adds 5% for clock drift. */
+  /**
+   * Time after which an abandoned client session can be evicted: one idle minute, plus 5% for clock
+   * drift.
+   */
   private static final long SESSION_EVICTION_NANOS = 63_000_000_000L;
 
   /** A client process opens one session, and a second if it loses the first. */

@@ -108,14 +108,18 @@ final class LocalNodeWorkload<C, R> {
                     commands.pad(paddingBytes);
                     submit(false);
                   }
-                  // Reset the padding, or a command that was refused before encoding would pass it
-                  // on to the next one.
+                  // Cancel the request to pad the next encoded command. If the large command was
+                  // refused before being encoded, the padding would otherwise enlarge an unrelated
+                  // one.
                   commands.pad(0);
                   CompletableFuture<SnapshotOutcome> unused = node.snapshot();
                 }));
   }
 
-  /** Watches the replication of the latest command or of an upcoming entry. */
+  /**
+   * Asks the node to report when voters have applied the latest command, or an entry that does not
+   * exist yet.
+   */
   private void watch() {
     if (life.isDead() || !node.isLeader()) {
       return;
@@ -134,7 +138,10 @@ final class LocalNodeWorkload<C, R> {
                 });
   }
 
-  /** Schedules an immediate lease read, to probe a lease that may no longer be valid. */
+  /**
+   * Schedules an immediate read that relies on the leader lease, to test that the node does not use
+   * a lease that is no longer valid.
+   */
   void readByLease() {
     after(1, () -> simulation.run(() -> submit(history.invoked(slot, ReadMode.lease(), random))));
   }
@@ -166,8 +173,9 @@ final class LocalNodeWorkload<C, R> {
                 if (call.isQuery() && outcome instanceof Outcome.Committed) {
                   service.onReadServed(slot, startedAt, call.mode());
                 }
-                // Inject no callback fault into an immediate refusal, because it runs on the
-                // caller's thread, not the node's.
+                // Simulate a faulty callback only if the call completes asynchronously. After an
+                // immediate refusal the callback runs on the caller's thread, so a fault would not
+                // test the node.
                 if (!submitting) {
                   userCode.called(Seam.CALLBACK);
                 }

@@ -100,7 +100,10 @@ final class MachinePauses {
     }
   }
 
-  /** Called when faults are cleared. A stall that has already begun still runs to its end. */
+  /**
+   * Called when the machine's faults are cleared. A disk stall that has already begun still lasts
+   * its full duration.
+   */
   void end() {
     timing.stallUntil(0);
   }

@@ -37,7 +37,10 @@ public final class MembershipChangeGenerator {
   private final Prng random;
   private final List<MemberChange> changes = new ArrayList<>();
 
-  /** Slots that are excluded or already affected by a change. */
+  /**
+   * The machines that further changes must not pick, because they were excluded or an earlier
+   * change already affects them.
+   */
   private final List<Integer> taken = new ArrayList<>();
 
   private final List<Integer> newcomers = new ArrayList<>();
@@ -114,8 +117,8 @@ public final class MembershipChangeGenerator {
   }
 
   /**
-   * Rarely shrinks a group of two voters, because most runs would otherwise end with a single
-   * voter.
+   * Decides whether this member may be removed or demoted. With only two voters left this is rarely
+   * allowed, because most runs would otherwise end with a single voter.
    */
   private boolean mayStopVoting(Member member) {
     long leaving =
@@ -128,7 +131,10 @@ public final class MembershipChangeGenerator {
     return hasRole(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
   }
 
-  /** Picks a matching member, with a bias towards the leader and lost replicas. */
+  /**
+   * Picks a random member that matches the predicate, favouring the leader and members whose disk
+   * was erased or corrupted.
+   */
   private @Nullable Member pick(Predicate<Member> fits) {
     List<Member> some =
         base.members().stream()
@@ -156,7 +162,8 @@ public final class MembershipChangeGenerator {
   }
 
   /**
-   * Adds a new node, preferring an unused spare so that removed nodes keep running as long as
+   * Generates a change that adds a node. It prefers a machine that was never used, because reusing
+   * a machine stops the removed node on it, and removed nodes should keep running as long as
    * possible.
    */
   private void addNewNode(Function<NodeId, MemberChange> change) {

@@ -101,8 +101,8 @@ public final class MembershipOperators {
   }
 
   /**
-   * Stops all retries and new requests until the cluster is healed, so the group must finish
-   * pending changes unaided.
+   * Stops all retries and new requests until the run's faults are repaired, so that the group must
+   * finish pending membership changes without an operator's help.
    */
   public void suspend() {
     suspended = true;
@@ -140,8 +140,8 @@ public final class MembershipOperators {
   }
 
   /**
-   * Returns whether a machine can be wiped and reused because no possible membership contains its
-   * node ID.
+   * Returns whether a machine can be wiped and reused, because its node ID is neither in the
+   * current membership nor in any that a pending change may produce.
    */
   public boolean isFree(int slot) {
     NodeId id = cluster.id(slot);
@@ -151,8 +151,9 @@ public final class MembershipOperators {
   }
 
   /**
-   * Returns whether the group does not need a machine's current data directory, even if an earlier
-   * directory of that machine is still a member.
+   * Returns whether a machine's data directory can be erased because the group does not need it.
+   * This can be true while the machine's node ID is still a member, if that member refers to an
+   * earlier data directory.
    */
   boolean mayBeWiped(int slot) {
     Peer directory = protocol.bootstrap().replica(slot);
@@ -169,8 +170,9 @@ public final class MembershipOperators {
   }
 
   /**
-   * Returns whether a majority of voters would be intact after the change. The result of a request
-   * without an expected membership index is predictable only if no other request runs concurrently.
+   * Returns whether the change is safe to request, meaning that a majority of the resulting voters
+   * would have intact disks. If the request does not say which membership it is based on, its
+   * result can be predicted only while no other request is running.
    */
   public boolean maySubmit(RequestedMembershipChange change) {
     boolean isUnknown =
@@ -184,15 +186,18 @@ public final class MembershipOperators {
   }
 
   /**
-   * A voter with corrupt snapshots does not count as intact, because it may need a leader to
-   * restore its state.
+   * Returns whether the voter's data is undamaged. Corrupt snapshots count as damage, because the
+   * voter may then need a leader to restore its state.
    */
   private boolean isIntact(Member voter) {
     return !protocol.corruptionBudget().isLost(voter)
         && cluster.node(Names.slot(voter.id())).disk().counts().snapshotsCorrupted == 0;
   }
 
-  /** Starts a request in a separate event at the current time. */
+  /**
+   * Schedules the membership request as a new simulator event, without advancing the simulated
+   * time.
+   */
   public OperatorRequest submit(RequestedMembershipChange change, Duration within) {
     OperatorRequest request = new OperatorRequest(cluster, change, within);
     hasRequestedChange = true;

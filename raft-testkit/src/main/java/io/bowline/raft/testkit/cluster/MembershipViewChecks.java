@@ -31,7 +31,10 @@ final class MembershipViewChecks {
     this.simulation = cluster.simulation();
   }
 
-  /** Checks an idle group, given the slots of the healed nodes. */
+  /**
+   * Checks that each given node reports the membership that its log implies. The group must be
+   * idle, and the faults on these nodes must have been repaired.
+   */
   void check(List<Integer> healedSlots) {
     Map<Integer, CompletableFuture<NodeStatus>> statuses = new TreeMap<>();
     for (int slot : Stream.concat(healedSlots.stream(), removed(healedSlots).stream()).toList()) {
@@ -55,7 +58,10 @@ final class MembershipViewChecks {
         });
   }
 
-  /** Returns the removed nodes that are healthy and know the address of a healed member. */
+  /**
+   * Returns the removed nodes that are able to learn of their removal, because they are healthy and
+   * know the address of a healthy member.
+   */
   private List<Integer> removed(List<Integer> healedSlots) {
     Predicate<Member> isHealed = member -> healedSlots.contains(Names.slot(member.id()));
     return cluster.nodes().stream()

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for node processes and their machines. */
+/**
+ * Process and machine events that simulations must produce. The simulator counts each one to show
+ * that it was tested.
+ */
 public enum NodeCoverage implements Mark {
   /** The leader's process was killed. */
   LEADER_CRASHED(FaultArea.NODE),
@@ -36,7 +39,7 @@ public enum NodeCoverage implements Mark {
   DIED_IN_RECOVERY(FaultArea.NODE),
   /** A node crashed during two consecutive recoveries. */
   DIED_IN_SECOND_RECOVERY(FaultArea.NODE),
-  /** A node halted. */
+  /** A node stopped itself because of a fatal error. */
   NODE_HALTED(FaultArea.DISK),
   /** A node failed to start because of a disk error. */
   START_FAILED(FaultArea.DISK),
@@ -48,9 +51,11 @@ public enum NodeCoverage implements Mark {
   FOLLOWER_STALLED(FaultArea.DISK),
   /** A client and the leader crashed within one second of each other. */
   CLIENT_AND_LEADER_CRASHED(FaultArea.CLIENT, FaultArea.NODE),
-  /** A run ended with everything healed. */
+  /** A run ended with the faults on all nodes repaired. */
   HEALED_FULLY(),
-  /** A run ended with a quorum healed and the other nodes permanently broken. */
+  /**
+   * A run ended with the faults repaired on only a quorum of nodes, while the others stayed broken.
+   */
   HEALED_A_CORE(FaultArea.NODE, FaultArea.NETWORK),
   /** A run ended with a reachable node whose disk stayed full. */
   LEFT_WITH_FULL_DISK(FaultArea.NODE, FaultArea.NETWORK),
@@ -66,7 +71,10 @@ public enum NodeCoverage implements Mark {
   CALM(FaultArea.CALM),
   /** A closed or halted node was verified to have no tasks, timers or open files. */
   CLOSED_AND_STILL(),
-  /** A node dropped incoming entries because its mailbox was full. */
+  /**
+   * A node dropped incoming entries because its queue of unprocessed messages had reached its byte
+   * limit.
+   */
   LIMIT_MAILBOX_BYTES(FaultArea.NODE, FaultArea.DISK);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.

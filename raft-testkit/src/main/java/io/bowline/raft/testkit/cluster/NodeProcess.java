@@ -50,7 +50,10 @@ final class NodeProcess {
     return disk;
   }
 
-  /** Returns the main group's node, or null before it has started. */
+  /**
+   * Returns this process's node in the main Raft group under test, or null before that node has
+   * started.
+   */
   @Nullable RaftNode<?, ?> node() {
     return groups.isEmpty() ? null : groups.get(0).node();
   }
@@ -60,7 +63,10 @@ final class NodeProcess {
     return groups.isEmpty() ? 0 : groups.get(0).lastApplied();
   }
 
-  /** Returns the index of the last command applied in the second group. */
+  /**
+   * Returns the index of the last command applied in the additional Raft group that some runs put
+   * on each host.
+   */
   long neighbourApplied() {
     return groups.size() < 2 ? 0 : groups.get(1).lastApplied();
   }
@@ -75,21 +81,24 @@ final class NodeProcess {
     return environment;
   }
 
-  /** Starts the main group's workload for a fault-free phase. */
+  /** Starts the extra calls that exercise the node's API while no faults are injected. */
   void startFaultFreeCalls() {
     if (!groups.isEmpty()) {
       groups.get(0).startFaultFreeCalls();
     }
   }
 
-  /** Writes and snapshots the main group so that a leader compacts its log. */
+  /**
+   * Proposes some commands and requests a snapshot, so that this node compacts its log if it is the
+   * leader.
+   */
   void triggerCompaction() {
     if (!groups.isEmpty()) {
       groups.get(0).triggerCompaction();
     }
   }
 
-  /** Schedules an immediate lease read in the main group. */
+  /** Schedules an immediate read that relies on the leader lease of the main Raft group. */
   void readByLease() {
     if (!groups.isEmpty()) {
       groups.get(0).readByLease();

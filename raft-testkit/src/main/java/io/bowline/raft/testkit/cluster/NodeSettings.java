@@ -163,12 +163,18 @@ public record NodeSettings(
         random.split("snapshots " + batch).logUniform(MIN_LOG_BYTES, MAX_LOG_BYTES));
   }
 
-  /** Draws a count limit that, on one node in four, is low enough to cause refusals. */
+  /**
+   * Chooses a random limit on a number of requests. On one node in four, it is low enough that some
+   * requests are refused as overloaded.
+   */
   private static int drawCountLimit(Prng random) {
     return random.nextInt(4) == 0 ? (int) random.logUniform(1, 32) : LARGE_COUNT_LIMIT;
   }
 
-  /** Draws a byte limit that, on one node in four, is low enough to cause refusals. */
+  /**
+   * Chooses a random limit on the size of pending requests. On one node in four, it is low enough
+   * that some requests are refused as overloaded.
+   */
   private static long drawByteLimit(Prng random, int commandBytes) {
     return random.nextInt(4) == 0
         ? Math.max(commandBytes, random.logUniform(1 << 10, 32 << 10))

@@ -76,7 +76,8 @@ final class NodeShutdown {
     long lately = simulation.now() - DRAIN_NANOS;
     return machine.pauses().isStalled()
         || process.life().pausedUntil() > lately
-        || machine.clock().standsUntil() > lately // Timers do not fire while the clock is stopped.
+        // A stopped clock also delays the shutdown, because no timer fires while it is stopped.
+        || machine.clock().standsUntil() > lately
         || (world != null && world.hasBlockedTask());
   }
 

@@ -15,12 +15,18 @@ import java.util.stream.IntStream;
  */
 public final class NodeStartupPolicy {
   private enum StartMode {
-    /** A spare machine that has not been set up. */
+    /** Start no node, because the machine is a spare that no operator has set up yet. */
     NONE,
     BOOTSTRAP_OR_RESUME,
-    /** A node added later: joins if its storage is empty and resumes otherwise. */
+    /**
+     * Join the existing group if the storage is empty, and otherwise resume from the storage. Used
+     * for a node that is added after bootstrap.
+     */
     JOIN,
-    /** An initial member that must not bootstrap the group again from an empty disk. */
+    /**
+     * Join the existing group or resume from the storage, but never bootstrap. Used for an initial
+     * member that could otherwise create the group a second time from an empty disk.
+     */
     JOIN_OR_RESUME
   }
 
@@ -29,7 +35,8 @@ public final class NodeStartupPolicy {
   private StartMode mode;
   private int installations;
 
-  // The state of the current disk, reset when a new one is installed.
+  // The following fields describe the machine's current disk, and are reset when it gets a new
+  // one.
   boolean isRetired;
   boolean isOldCopy;
   boolean hasOtherNodesDisk;
@@ -49,8 +56,8 @@ public final class NodeStartupPolicy {
   }
 
   /**
-   * Returns how often the machine was set up. Disk copies from an earlier installation are never
-   * restored.
+   * Returns how many times the machine has been set up as a new node. The simulator never restores
+   * a disk copy that was taken before the latest setup.
    */
   public int installations() {
     return installations;
@@ -90,8 +97,10 @@ public final class NodeStartupPolicy {
   }
 
   /**
-   * Switches from bootstrap to join unless another initial member has completed bootstrap. Only
-   * such a member prevents empty nodes from bootstrapping a second time (identity 7).
+   * Decides how an initial member starts after its disk was replaced. It may try to bootstrap again
+   * only if another initial member has completed bootstrap and will therefore reject the attempt.
+   * Otherwise it must join, because nodes with empty disks could create the group a second time
+   * (identity 7).
    */
   void onDiskReplaced() {
     BootstrapChecks bootstrap = cluster.protocol().bootstrap();

@@ -21,11 +21,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a replica whose state survives restarts.
+ * Wraps a state machine that persists its own state, and checks what it recovers after a restart.
  *
- * <p>Each set of records gains a checkpoint record, hidden from the node, with the index of the
- * last command and a checksum of all other records. Whichever transaction a restart recovers, its
- * checkpoint determines which records and which state the replica must have.
+ * <p>Such a state machine must store the node's bookkeeping records in the same transaction as the
+ * commands. This wrapper adds a checkpoint record, hidden from the node, to each transaction. It
+ * holds the index of the last command and a checksum of all other records, so after a restart it
+ * shows which records and which state must be present.
  */
 final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     implements DurableState {
@@ -33,7 +34,10 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
       "testkit.checkpoint".getBytes(StandardCharsets.US_ASCII);
   private static final int CHECKPOINT_BYTES = 3 * Long.BYTES;
 
-  /** The checkpoint index during a restore, when the state is undefined. */
+  /**
+   * Stored in place of the last applied index while a snapshot is being restored, because the state
+   * is undefined during that time.
+   */
   private static final long RESTORING = -1;
 
   private final ServiceRunContext<C, R> service;
@@ -41,7 +45,10 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
   private final Replica<C, R> replica;
   private final DurableState state;
 
-  /** The checksum of each live record, by key. Invariant: they add up to {@link #checksum}. */
+  /**
+   * The checksum of each record that the state machine should currently have stored, by key.
+   * Invariant: they add up to {@link #checksum}.
+   */
   private final Map<byte[], Long> records = new TreeMap<>(Arrays::compare);
 
   private long checksum;
@@ -93,8 +100,8 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
       }
     }
     if (opened) {
-      // A restore is about to begin, because that is the only time a running node reads the
-      // records again.
+      // A snapshot restore is about to begin. After startup, that is the only reason for a node to
+      // read the state machine's stored records.
       restoring = true;
     } else if (checkpoint != null || !found.isEmpty()) {
       verifyRecovery(found, checkpoint);

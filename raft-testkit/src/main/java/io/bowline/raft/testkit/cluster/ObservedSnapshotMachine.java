@@ -17,8 +17,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * An observed state machine that supports snapshots. It prefixes each snapshot with its index and
- * state hash, so that a restore can be verified.
+ * Wraps a state machine that supports snapshots, so that the simulator can check it. Each snapshot
+ * is prefixed with its index and a hash of the state, which the restored state must match.
  */
 class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implements Snapshottable {
   private final ServiceRunContext<C, R> service;
@@ -65,8 +65,9 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       marks.hit(SnapshotCoverage.STATE_RESTORED);
       marks.hitIf(lastIndex() > 0, SnapshotCoverage.STATE_REPLACED);
       restored(index);
-      // Compare with the reference log only for the built-in service. The reference hash is taken
-      // in reply(), and a user's state machine may change its state after that.
+      // Compare with the state hash recorded for this index only for the testkit's own ledger
+      // application. That hash was taken when the state machine called reply(), and a user's state
+      // machine may still change its state after that call.
       if (service.application() instanceof Ledger) {
         service.referenceLog().restored(slot, index, replica.stateHash());
       }

@@ -15,8 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the application's state machine in one process. It reports each command and reply to the
- * reference log, checks invariants and injects user-code faults.
+ * Wraps the application's state machine in one simulated process. It reports each command and reply
+ * for comparison with the other nodes, checks invariants, and simulates faults in the application's
+ * code.
  */
 class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   private final ServiceRunContext<C, R> service;
@@ -39,11 +40,15 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
     this.replica = replica;
   }
 
-  /** Wraps the replica of a starting node, keeping its optional interfaces. */
+  /**
+   * Wraps the state machine of a starting node. The wrapper supports snapshots or persistent state
+   * if the state machine does.
+   */
   static <C, R> ObservedStateMachine<C, R> of(
       Cluster cluster, ServiceRunContext<C, R> service, int slot, ForeignCode userCode) {
     if (cluster.protocol().isCorrupted(slot)) {
-      // Discard the persistent state, because it may be ahead of a corrupted log.
+      // Discard the state machine's persistent state, because it may include entries that the
+      // corrupted log has lost.
       service.discardState(slot);
     }
     Replica<C, R> replica = service.replica(slot);
@@ -84,8 +89,8 @@ class ObservedStateMachine<C, R> implements StateMachine<C, R> {
   }
 
   /**
-   * Returns the records that the state machine must persist for these changes to Bowline's own
-   * state. A subclass may add records.
+   * Returns the key-value records that the state machine must persist on the node's behalf. By
+   * default these are the node's own {@code changes}; a subclass may add more.
    */
   List<StateRecord> recordsToStore(List<StateRecord> changes) {
     return changes;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One membership change requested by a simulated operator. The request goes to the current leader
- * and is retried with the same expected membership index, across leader changes, until its outcome
- * is known.
+ * and is retried, across leader changes, until its outcome is known. Every attempt names the same
+ * base membership, by its log index.
  */
 public final class OperatorRequest {
   private static final long POLL_NANOS = 150_000_000L;
@@ -57,7 +57,10 @@ public final class OperatorRequest {
    */
   private long uncertainTerm;
 
-  /** One attempt on one process, with the time since which no fault has delayed that process. */
+  /**
+   * One attempt to submit the change to a node process. Also tracks since when that process has run
+   * undisturbed, because delays caused by faults do not count against the deadline.
+   */
   private static final class Call {
     final SimulatedNode machine;
     final Life life;
@@ -249,8 +252,8 @@ public final class OperatorRequest {
   }
 
   /**
-   * Returns whether the replica being replaced is gone. The leader may briefly believe otherwise,
-   * because the replica answered recently.
+   * Returns whether this request replaces a replica that no longer exists. The leader may briefly
+   * consider that replica alive, because it replied recently.
    */
   private boolean replacesLostReplica() {
     return change.base().members().stream()

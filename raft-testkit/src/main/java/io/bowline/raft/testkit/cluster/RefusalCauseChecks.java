@@ -15,7 +15,10 @@ import java.util.Arrays;
  * network fault, a paused caller or overload. Unexplained failures go to {@link StarvationChecks}.
  */
 final class RefusalCauseChecks {
-  /** Above this loss rate, many consecutive calls can fail by chance. */
+  /**
+   * If the network loses more than this fraction of messages, failed calls are excused, because
+   * many in a row can fail by chance.
+   */
   private static final double MAX_LOSS = 0.1;
 
   /** A round trip rarely exceeds this multiple of the mean network delay. */
@@ -66,7 +69,10 @@ final class RefusalCauseChecks {
     }
   }
 
-  /** Samples the active faults. Calls complete often enough that no lasting fault is missed. */
+  /**
+   * Records which faults are active now. This runs when calls complete, which is often enough to
+   * notice every lasting fault.
+   */
   private void sampleFaults() {
     int leads = cluster.leaderSlot();
     long newest = simulation.marks().newestTerm;
@@ -77,8 +83,9 @@ final class RefusalCauseChecks {
         !isSame
             || cluster.network().rates().loss > MAX_LOSS
             || cluster.node(leads).userCode().misbehaves()
-            // With a stopped clock, the leader does not retry a lost read round but still serves
-            // lease reads.
+            // A stopped clock on the leader also explains why only some calls fail: it never
+            // resends a lost heartbeat that a read waits for, but still serves reads from its
+            // lease.
             || cluster.node(leads).clock().standsUntil() > simulation.now();
     for (int slot = 0; slot < callers; slot++) {
       if (clusterDisrupted || isCallerDisrupted(slot)) {
@@ -87,7 +94,10 @@ final class RefusalCauseChecks {
     }
   }
 
-  /** Returns whether this caller's calls may fail, as direct calls to a follower always may. */
+  /**
+   * Returns whether there is a legitimate reason for this caller's calls to fail. There always is
+   * if it calls a follower's local API.
+   */
   private boolean isCallerDisrupted(int slot) {
     if (slot < settings.nodes().size()) {
       return slot != leader;

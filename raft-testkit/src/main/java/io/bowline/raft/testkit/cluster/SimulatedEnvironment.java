@@ -18,7 +18,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The runtime environment of one simulated process: a drifting clock, timers that fire slightly
- * late, and an executor per stage.
+ * late, and an executor for each stage of a node's work, such as writing the log or applying
+ * entries.
  */
 public final class SimulatedEnvironment implements NodeEnvironment {
   private final Simulation simulation;
@@ -33,7 +34,10 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private int timers;
   private final Map<Stage, StageExecutor> stages = new EnumMap<>(Stage.class);
 
-  /** Creates an environment with one simulated thread per stage and no user-code faults. */
+  /**
+   * Creates an environment in which each executor has one simulated thread and no faults are
+   * injected into callbacks.
+   */
   public SimulatedEnvironment(
       Simulation simulation,
       Life life,
@@ -102,7 +106,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
     long time = clock.trueTimeOf(deadlineNanos, simulation.now());
-    // Real timers never fire exactly on time.
+    // The timer is scheduled slightly late, because real timers never fire exactly on time.
     Timer timer = new Timer(deadlineNanos, task);
     timers++;
     simulation.at(time + lateness.exponential(50_000), timer);
@@ -114,7 +118,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return timers;
   }
 
-  /** Returns the number of pending tasks across all stages. */
+  /** Returns the number of pending tasks on all of the process's executors. */
   public int tasks() {
     int all = spare.waiting();
     for (StageExecutor stage : stages.values()) {
@@ -136,7 +140,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
         || stage(Stage.STATE).stands();
   }
 
-  /** Returns the length of the longest stage queue. */
+  /** Returns the length of the longest task queue among the process's executors. */
   int maxQueueLength() {
     int max = 0;
     for (StageExecutor stage : stages.values()) {
@@ -150,7 +154,10 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return stage == Stage.CALLBACK ? callbacks : stage(stage);
   }
 
-  /** Returns the fallback executor, used when the callback stage is blocked or rejects a task. */
+  /**
+   * Returns the executor that runs callbacks when the regular callback executor is blocked or
+   * rejects a task.
+   */
   @Override
   public Executor spareCallbackExecutor() {
     return spare;
@@ -227,7 +234,9 @@ public final class SimulatedEnvironment implements NodeEnvironment {
 
     @Override
     public void happen() {
-      if (nanoTime() - deadline < 0) { // The clock slowed or stopped after scheduling.
+      // The deadline may not have been reached yet, if the machine's clock slowed down or stopped
+      // after the timer was scheduled.
+      if (nanoTime() - deadline < 0) {
         simulation.at(clock.trueTimeOf(deadline, simulation.now()), this);
         return;
       }

@@ -135,7 +135,8 @@ public final class SimulatedNode {
   }
 
   /**
-   * Returns the index of the last command applied in the second group, or 0 if the node is down.
+   * Returns the index of the last command applied in the additional Raft group that some runs put
+   * on each host, or 0 if the node is down.
    */
   public long neighbourApplied() {
     return isUp() && process != null ? process.neighbourApplied() : 0;
@@ -169,7 +170,10 @@ public final class SimulatedNode {
     simulation.run(() -> open(fresh));
   }
 
-  /** Writes and takes a snapshot, so that this node soon compacts its log if it is the leader. */
+  /**
+   * Proposes some commands and requests a snapshot, so that this node soon compacts its log if it
+   * is the leader.
+   */
   public void triggerCompaction() {
     withProcess(NodeProcess::triggerCompaction);
   }
@@ -198,7 +202,8 @@ public final class SimulatedNode {
   }
 
   /**
-   * Returns whether a disk operation has failed since the process started, which justifies a halt.
+   * Returns whether a disk operation has failed since the process started. If so, the node is
+   * allowed to stop with a fatal error.
    */
   private boolean diskHasFailed() {
     return disk.failures() > failuresBefore;
@@ -238,7 +243,10 @@ public final class SimulatedNode {
     simulation.observer().life(simulation.now(), slot, what);
   }
 
-  /** Checks that an injected fault justifies a halt, then shuts the process down. */
+  /**
+   * Called when the node has stopped itself with a fatal error. Checks that an injected fault
+   * explains the error, then shuts the process down.
+   */
   void halted(Life current, String reason) {
     notifyObserver("halted");
     simulation.marks().hit(NodeCoverage.NODE_HALTED);
@@ -379,7 +387,10 @@ public final class SimulatedNode {
     script.isOldCopy = true;
   }
 
-  /** Returns the script that decides how this machine opens its group. */
+  /**
+   * Returns the policy that decides whether this machine's node bootstraps, joins or resumes its
+   * group when it starts.
+   */
   public NodeStartupPolicy script() {
     return script;
   }

@@ -45,7 +45,8 @@ class BootstrapChecksTest {
 
     assertViolation("FOUNDED_ONCE", () -> completeBootstrap(1, other));
     group.on(1).replaceByAnEmptyDisk();
-    Membership afterIt = recordWithout(0); // no replica with the old record remains
+    // Erase n1 as well, so that no replica still has the old list of initial replicas.
+    Membership afterIt = recordWithout(0);
     completeBootstrap(2, afterIt);
   }
 
@@ -68,9 +69,11 @@ class BootstrapChecksTest {
     assertThat(foundings.mayLose(1)).isTrue();
 
     group.on(1).replaceByAnEmptyDisk();
-    assertThat(foundings.mayLose(1)).isTrue(); // the new replica has written no record
+    // n2 may be erased again, because its new disk holds no list of initial replicas yet.
+    assertThat(foundings.mayLose(1)).isTrue();
     assertThat(foundings.mayLose(2)).isFalse();
-    // The wiped node is not excluded yet, because a new bootstrap record could still include it.
+    // The wiped node may still become a member, because bootstrap could start over with its new
+    // data directory.
     assertThat(foundings.isNonMember(1)).isFalse();
 
     group
@@ -150,7 +153,8 @@ class BootstrapChecksTest {
     group.on(0).saveBootstrap(Founding.written(record));
     completeBootstrap(1, record);
     assertViolation(
-        // The voter itself must have completed bootstrap; another node's completion is not enough.
+        // A node may vote only after it has completed bootstrap itself, even if another node
+        // already has.
         "FOUNDED_FIRST", () -> group.on(0).vote(1, 0));
     completeBootstrap(0, record);
 
@@ -170,7 +174,8 @@ class BootstrapChecksTest {
   void detectsReplicaWronglyBarredAsARestoredDiskCopy() {
     completeBootstrap(0, record);
     completeBootstrap(1, record);
-    // Tell the checks that the disk was replaced, which makes barring the replica legal.
+    // Tell the checks that the disk was replaced. Only then may the replica be barred from the
+    // group as an outdated copy.
     group.protocol.markCorrupted(1);
 
     assertViolation("COPY_FENCED", () -> group.on(0).fence());

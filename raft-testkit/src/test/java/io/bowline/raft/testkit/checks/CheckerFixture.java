@@ -72,7 +72,7 @@ public final class CheckerFixture {
     }
   }
 
-  /** Writes the bootstrap record on every replica that has not completed bootstrap. */
+  /** Saves the list of initial replicas on every replica that has not completed bootstrap. */
   void writeRecordOnAll(Membership record) {
     for (Machine machine : machines) {
       if (!protocol.bootstrap().isComplete(machine.slot)) {
@@ -81,7 +81,7 @@ public final class CheckerFixture {
     }
   }
 
-  /** Creates a group whose storage is open but has no bootstrap record. */
+  /** Creates a group whose nodes have opened their storage but have not begun to bootstrap. */
   static CheckerFixture beforeBootstrap(int nodes) {
     return new CheckerFixture(nodes, 1, false);
   }

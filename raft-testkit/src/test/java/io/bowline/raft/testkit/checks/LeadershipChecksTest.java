@@ -22,8 +22,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the lease, ReadIndex and leadership transfer checks detect violations and accept the
- * closest legal cases.
+ * Tests the simulator's checks of leases, ReadIndex and leadership transfer. Each check must fail
+ * on wrong behaviour and pass on similar correct behaviour.
  */
 class LeadershipChecksTest {
   private static final long SECOND = 1_000_000_000L;

@@ -12,13 +12,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@link LeakChecks} names classes and fields in strings, which a rename does not update. */
+/**
+ * Tests that the classes and fields that {@link LeakChecks} names in strings still exist, because
+ * renaming them does not update those strings.
+ */
 class LeakChecksNamesTest {
   private static final Path SOURCE =
       Path.of("src/main/java/io/bowline/raft/testkit/checks/LeakChecks.java");
   private static final Path LIBRARY = Path.of("../raft-core/src/main/java");
 
-  /** A string literal with a class, an optional nested class and an optional field. */
+  /**
+   * Matches a string literal that names a class, optionally followed by a nested class and a field.
+   */
   private static final Pattern NAME = Pattern.compile("\"([A-Z]\\w+)([$\\w]*)\\.?(\\w*)\"");
 
   @Test

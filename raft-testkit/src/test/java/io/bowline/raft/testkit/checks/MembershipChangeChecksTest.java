@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Violates each membership change check in a group of n1 (the leader), n2 and n3. */
+/**
+ * Simulates deliberately wrong membership changes and expects the corresponding check to fail. The
+ * group consists of n1 (the leader), n2 and n3.
+ */
 class MembershipChangeChecksTest {
   private static final NodeId N2 = Names.id(1);
   private static final NodeId N3 = Names.id(2);
@@ -271,7 +274,7 @@ class MembershipChangeChecksTest {
 
   // Tests that a change keeps the group available.
 
-  /** n3 is a learner, and lacks an entry that was committed long ago. */
+  /** Makes n3 a learner that lacks an entry committed long ago. */
   private void createLaggingLearner() {
     commit(withRoles(VOTER, VOTER, DEMOTING));
     commit(withRoles(VOTER, VOTER, LEARNER));

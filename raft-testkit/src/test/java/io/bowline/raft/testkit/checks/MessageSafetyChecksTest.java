@@ -11,7 +11,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.simulation.Simulation;
 import org.junit.jupiter.api.Test;
 
-/** Violates each safety property that {@link MessageSafetyChecks} checks. */
+/**
+ * Feeds messages that violate Raft's safety properties to {@link MessageSafetyChecks} and expects
+ * each violation to be detected.
+ */
 class MessageSafetyChecksTest {
   private static final NodeId ANY = NodeId.of("n");
   private final MessageSafetyChecks wire = new MessageSafetyChecks(new Simulation(1), 3);

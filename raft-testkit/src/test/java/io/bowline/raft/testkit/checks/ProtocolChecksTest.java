@@ -16,8 +16,8 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the commit, leader and durability checks detect violations and accept the closest
- * legal cases.
+ * Tests the simulator's checks of commits, leaders and durability. Each check must fail on wrong
+ * behaviour and pass on similar correct behaviour.
  */
 class ProtocolChecksTest {
   private final CheckerFixture group = new CheckerFixture(3);
@@ -181,7 +181,9 @@ class ProtocolChecksTest {
     CheckerFixture early = CheckerFixture.beforeBootstrap(3);
 
     assertViolation(
-        "FOUNDED_FIRST", () -> early.protocol.applied(0, 0)); // nothing is committed yet
+        // Applying is a violation here, because the group is not bootstrapped and has committed
+        // nothing.
+        "FOUNDED_FIRST", () -> early.protocol.applied(0, 0));
     early.writeRecordOnAll(early.record());
     early.on(1).saveBootstrap(Founding.complete(early.record()));
     early.protocol.applied(0, 0);
@@ -198,7 +200,8 @@ class ProtocolChecksTest {
     }
     group.on(1).powerCut();
     group.on(1).disk().replaceWith(copy);
-    // The restored copy starts with boot counter 2, which the original has already used.
+    // Started from the old disk copy, n2 counts this as its second start, although it already had
+    // a second start on the original disk.
     group.on(1).open();
 
     group.protocol.received(1, 0, true, beat);
@@ -268,7 +271,8 @@ class ProtocolChecksTest {
 
     group.makeLeader(2, 3);
     group.on(0).vote(3, 2);
-    group.on(0).append(1, 1, 3); // overwrites the second leader's entry
+    // n1 overwrites the entry that it received from the second leader.
+    group.on(0).append(1, 1, 3);
 
     group.on(0).append(4, 3, 1);
     assertThat(group.protocol.isLeader(0, 3)).isFalse();
@@ -316,7 +320,7 @@ class ProtocolChecksTest {
     assertViolation("LOG_MATCHING", () -> group.on(1).append(2, 3, 1));
   }
 
-  /** Node 1 leads term 1, and its first entry is committed. */
+  /** Makes n1 the leader of term 1 and commits its first entry. */
   private void commitFirstEntryOfTerm() {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 1);

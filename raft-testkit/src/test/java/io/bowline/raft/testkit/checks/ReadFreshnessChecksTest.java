@@ -16,7 +16,10 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each read mode accepts the oldest reply that it allows and rejects older ones. */
+/**
+ * Tests the simulator's check for stale reads. For each read mode, it must accept the oldest state
+ * that the mode allows and reject anything older.
+ */
 class ReadFreshnessChecksTest {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final LedgerOp QUERY = new LedgerOp(0, 0, 0, 0);

@@ -45,7 +45,8 @@ class ResourceLimitChecksTest {
     assertViolation("UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
     bounds.appended(0, commands(11, 5, 40, 1), 10); // a single batch may exceed the limit
     bounds.resetUncommitted(0);
-    bounds.appended(0, noOp(11), 10); // a no-op does not count
+    // A no-op entry does not count against the limit on uncommitted bytes.
+    bounds.appended(0, noOp(11), 10);
     bounds.appended(0, commands(12, 6, 10, 1), 10);
   }
 
@@ -65,8 +66,8 @@ class ResourceLimitChecksTest {
   }
 
   /**
-   * The tail cache evicts only entries reported as durable. Without that report it would keep the
-   * entire log.
+   * A node must tell its in-memory entry cache which entries are durable. The cache evicts only
+   * those, so it would otherwise keep the entire log.
    */
   @Test
   void nodeEvictsDurableEntriesFromTailCache() {
@@ -109,7 +110,8 @@ class ResourceLimitChecksTest {
     for (int second = 0; second < 30; second++) {
       bounds.checkTimersAndQueue(0, 0, ResourceLimitChecks.SHORT_QUEUE + second + 1, false);
       bounds.checkTimersAndQueue(
-          // The process is paused at second 20, which restarts the time allowed for draining.
+          // The process is paused at second 20, so the time allowed for working off its long task
+          // queue starts again.
           1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, second == 20);
       simulation.run(Duration.ofSeconds(1));
     }

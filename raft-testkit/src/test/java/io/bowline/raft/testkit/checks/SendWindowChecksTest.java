@@ -13,7 +13,10 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the send window check detects violations and accepts the closest legal cases. */
+/**
+ * Tests the check that limits a leader's unacknowledged messages and bytes per follower. It must
+ * fail above the limits and pass within them.
+ */
 class SendWindowChecksTest {
   private static final ConfiguredNodeLimits BOUNDS = NodeSettings.faultFree().bounds();
   private static final long MESSAGES = BOUNDS.maxInflightMessages();
@@ -54,7 +57,8 @@ class SendWindowChecksTest {
   @Test
   void noMoreBytesAreInFlightThanConfigured() {
     int frames = (int) (BYTES / commands(1, 5, 1, 1).byteLength()) + 1;
-    send(1, commands(1, 5, frames, 1)); // one batch may exceed the limit of an empty window
+    // A single batch may exceed the byte limit if nothing else is in flight.
+    send(1, commands(1, 5, frames, 1));
 
     assertViolation("WINDOW_BOUND", () -> sendOne(frames + 1));
     reply(true, frames);
@@ -64,7 +68,7 @@ class SendWindowChecksTest {
   @Test
   void inFlightCountResetsAfterARetransmissionAnEmptyAppendOrARejection() {
     fill();
-    sendOne(2); // a retransmission clears the window
+    sendOne(2); // After a retransmission, the earlier messages no longer count as in flight.
     send(2, EntryBatch.EMPTY); // An empty AppendEntries (a probe) also resets the in-flight count.
     for (long index = 2; index <= MESSAGES + 1; index++) {
       sendOne(index);
@@ -78,7 +82,8 @@ class SendWindowChecksTest {
   @Test
   void resentAcknowledgedEntryIsNotInFlight() {
     fill();
-    reply(true, MESSAGES); // delivered, but not yet processed by the leader
+    // This acknowledgement reaches the leader, which may not have processed it when it next sends.
+    reply(true, MESSAGES);
     sendOne(MESSAGES);
     for (long index = MESSAGES + 1; index <= 2 * MESSAGES; index++) {
       sendOne(index);

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Violates each check of storage writes and recovery. */
+/**
+ * Feeds deliberately wrong writes and recovered states to {@code StorageChecks} and expects each
+ * check to fail.
+ */
 class StorageChecksTest {
   private final CheckerFixture group = new CheckerFixture(1);
   private final CheckerFixture.Machine machine = group.on(0);
@@ -72,7 +75,7 @@ class StorageChecksTest {
     starts.onStartAttempt();
     starts.onStartAttempt();
 
-    // Skipping a counter value is allowed here, because the first start was interrupted.
+    // The stored count of starts may skip a value here, because the first start was interrupted.
     assertThat(starts.checkOnOpen(second, 0)).isNull();
     assertThat(starts.checkOnOpen(second, 0)).startsWith("boot counter went from 2 to 2");
     machine.crash();
@@ -90,7 +93,7 @@ class StorageChecksTest {
     assertThat(starts.checkOnOpen(machine.storage().identity(), 0))
         .contains("after 0 start attempts");
     assertThat(starts.checkOnOpen(machine.storage().identity(), 1))
-        .isNull(); // Any counter is allowed after the disk was replaced.
+        .isNull(); // The stored count of starts may have any value after the disk was replaced.
   }
 
   @Test
@@ -296,7 +299,8 @@ class StorageChecksTest {
     machine.vote(2, 0);
     machine.releaseOneFsync();
 
-    machine.requireDurableRecovery(); // the vote is recoverable, but may not be sent yet
+    // Recovery would already find the vote, although the node is not yet allowed to send it.
+    machine.requireDurableRecovery();
     machine.releaseFsyncs();
     machine.requireDurableRecovery();
     machine.disk().replaceWith(before);
@@ -314,7 +318,9 @@ class StorageChecksTest {
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().checkTailCache();
     machine.checks().recordCacheSize(3, overLimit);
-    machine.checks().checkTailCache(); // No violation yet, because a write may still be queued.
+    // The oversized cache is not a violation yet, because its entries may still be waiting to be
+    // written.
+    machine.checks().checkTailCache();
 
     group.simulation.run(Duration.ofSeconds(1));
     assertViolation("TAIL_BOUND", () -> machine.checks().checkTailCache());
@@ -340,7 +346,8 @@ class StorageChecksTest {
     machine.checks().checkTailCache();
 
     machine.releaseFsyncs();
-    // No violation yet, because the queued entries may be about to reach storage.
+    // The oversized cache is not a violation yet, because the queued entries may be about to reach
+    // storage.
     machine.checks().checkTailCache();
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().recordCacheSize(3, Long.MAX_VALUE);

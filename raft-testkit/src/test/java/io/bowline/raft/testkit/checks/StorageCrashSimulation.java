@@ -142,7 +142,7 @@ final class StorageCrashSimulation {
     }
   }
 
-  // Random operations on the log stage.
+  // The following methods run random storage operations on the executor that writes the log.
 
   private void runNextOperation(SimulatedEnvironment environment, RaftStorage storage) {
     operations++;

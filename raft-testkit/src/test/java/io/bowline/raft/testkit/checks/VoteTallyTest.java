@@ -87,7 +87,9 @@ class VoteTallyTest {
     deliverVote(1, 0, 5);
     assertViolation("ELECTED_BY_QUORUM", () -> group.protocol.elections().elected(0, 5));
 
-    for (int slot : new int[] {0, 2}) { // a membership change needs a commit in the current term
+    // Commit an entry first, because a leader may change the membership only after committing an
+    // entry of its own term.
+    for (int slot : new int[] {0, 2}) {
       group.on(slot).vote(5, 0);
       group.on(slot).append(1, 5, 1);
     }

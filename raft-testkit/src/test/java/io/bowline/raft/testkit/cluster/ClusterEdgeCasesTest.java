@@ -27,8 +27,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the simulator's shutdown checks, invalid-number injection, second group and data directory
- * faults.
+ * Tests less common features of the simulator: checking a node's shutdown, putting invalid numbers
+ * into messages, running two Raft groups on each host, and restoring or swapping data directories.
  */
 class ClusterEdgeCasesTest {
   private static final NodeId FIRST = NodeId.of("n1");
@@ -96,8 +96,8 @@ class ClusterEdgeCasesTest {
   void detectsTaskRunningAfterClose() {
     SimulatedNode node = idleFollower(startCluster());
     StageExecutor spare = (StageExecutor) environment(node).spareCallbackExecutor();
-    // Block the fallback executor, because the shutdown check grants no extra time for tasks
-    // blocked there.
+    // Leave a task unfinished by blocking the fallback executor for callbacks. The simulator does
+    // not extend the shutdown deadline for a task blocked there.
     spare.nextStands(3_600_000_000_000L);
     spare.execute(() -> {});
     node.stop();
@@ -108,7 +108,8 @@ class ClusterEdgeCasesTest {
   @Test
   void detectsHangingClose() {
     SimulatedNode node = idleFollower(startCluster());
-    // Block the log executor. It runs no user code, so the shutdown check grants it no extra time.
+    // Make the shutdown hang by blocking the executor that writes the log. It runs no application
+    // code, so the simulator does not extend the shutdown deadline for it.
     environment(node).stage(Stage.LOG).nextStands(3_600_000_000_000L);
     node.stop();
 
@@ -175,7 +176,7 @@ class ClusterEdgeCasesTest {
 
     assertThat(injector.maybeAlter(new Life(1, 1), Names.GROUP, beat)).isNull();
     assertThat(injector.maybeAlter(member, Names.NEIGHBOUR, beat)).isNull();
-    // The first matching message is skipped.
+    // The injector leaves the first matching message unchanged.
     assertThat(injector.maybeAlter(member, Names.GROUP, beat)).isNull();
     assertThat(injector.maybeAlter(member, Names.GROUP, beat))
         .isEqualTo(new Message.Heartbeat(FIRST, Long.MAX_VALUE, 2, 3, 4, 0));
@@ -219,7 +220,8 @@ class ClusterEdgeCasesTest {
     long ours = cluster.referenceLog().lastIndex();
     long theirs = neighbour.referenceLog().lastIndex();
     for (SimulatedNode node : cluster.nodes()) {
-      // Blocks whichever group applies next.
+      // Block the next task that applies entries for three seconds, whichever of the two groups it
+      // belongs to.
       environment(node).stage(Stage.APPLY).nextStands(3_000_000_000L);
     }
     simulation.run(Duration.ofSeconds(2));

@@ -154,7 +154,8 @@ class FaultFreeChecksTest {
     cluster
         .faultFreePhases()
         .stabilityChecks()
-        .sent(0, 1, startRead); // Allowed before the phase begins.
+        // This message is not a violation yet, because the fault-free phase has not begun.
+        .sent(0, 1, startRead);
     enterFaultFreePhase();
 
     assertViolation(

@@ -21,9 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that a returning node catches up without new proposals. It must do so within three
- * heartbeat intervals plus one round trip per probe, after which the leader must stop sending
- * entries.
+ * Tests that a node that was unavailable catches up even though no new commands are proposed. It
+ * has three heartbeat intervals, plus one round trip for each attempt by the leader to find where
+ * their logs match. Afterwards the leader must stop sending entries.
  */
 class IdleGroupCatchUpTest {
   private static final long MILLI = 1_000_000;

@@ -93,7 +93,10 @@ class LeakChecksTest {
     assertThat(leak()).contains("NodeLoop.early has 65537 bytes");
   }
 
-  /** The checks find counters by field name, so a rename would silently disable them. */
+  /**
+   * The leak checks find counters by field name, so without this test a renamed field would
+   * silently go unchecked.
+   */
   @Test
   void everyCheckedCounterFieldExists() {
     RaftNode<?, ?> leader = Objects.requireNonNull(cluster.node(cluster.leaderSlot()).node());

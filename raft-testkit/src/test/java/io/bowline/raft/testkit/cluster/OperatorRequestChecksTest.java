@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the checks on operator requests and removed nodes by injecting faults that the checks are
- * not told about.
+ * Tests that the simulator's checks on operator requests and removed nodes can fail. Each test
+ * injects a fault without telling the checks, so that its effect looks like a bug in the node.
  */
 class OperatorRequestChecksTest {
   private static final Duration SECOND = Duration.ofSeconds(1);

@@ -69,8 +69,8 @@ class SimulatedEnvironmentTest {
   @Test
   void rejectsOverflowedDeadline() {
     SimulatedClock clock = new SimulatedClock(5, 0);
-    // Adding a timeout to a Long.MIN_VALUE sentinel gives a deadline 292 years ahead, which would
-    // silently stop a leader's timers.
+    // If Long.MIN_VALUE stands for "never" and a timeout is added to it, wraparound makes the
+    // deadline appear 292 years away. Such a timer would silently never fire.
     long neverHeard = Long.MIN_VALUE + 1;
 
     assertThat(clock.trueTimeOf(-1_000, 10)).isEqualTo(10); // A past deadline fires immediately.

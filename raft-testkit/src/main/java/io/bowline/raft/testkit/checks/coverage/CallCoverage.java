@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for the outcomes of client calls. */
+/**
+ * Outcomes of client calls that simulations must produce. The simulator counts each one to show
+ * that it was tested.
+ */
 public enum CallCoverage implements Mark {
   /** A command was acknowledged. */
   CALL_COMMITTED(),

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for elections. */
+/**
+ * Election events that simulations must produce. The simulator counts each one to show that it was
+ * tested.
+ */
 public enum ElectionCoverage implements Mark {
   /** A leader was elected. */
   ELECTION_WON(),

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for leadership transfers. */
+/**
+ * Leadership transfer events that simulations must produce. The simulator counts each one to show
+ * that it was tested.
+ */
 public enum LeadershipTransferCoverage implements Mark {
   /** A leadership transfer succeeded. */
   TRANSFER_DONE(FaultArea.OPERATOR),
@@ -20,7 +23,10 @@ public enum LeadershipTransferCoverage implements Mark {
   TIMEOUT_NOW_AGAIN(FaultArea.OPERATOR),
   /** TimeoutNow arrived after a later term had a leader. */
   TIMEOUT_NOW_LATE(FaultArea.OPERATOR),
-  /** TimeoutNow was sent after lease grants were released. */
+  /**
+   * A leader sent TimeoutNow after releasing voters from their lease promises not to vote for
+   * another node.
+   */
   PROMISES_RELEASED(FaultArea.OPERATOR),
   /** A leader transferred leadership while closing. */
   HANDED_OVER_AT_CLOSE(FaultArea.OPERATOR),
@@ -28,7 +34,10 @@ public enum LeadershipTransferCoverage implements Mark {
   HANDED_OVER_FOR_ITS_DISK(FaultArea.DISK),
   /** A leader transferred leadership on its own to a voter with higher priority. */
   YIELDED_BY_PRIORITY(FaultArea.OPERATOR),
-  /** A transfer by priority interrupted a fault-free phase. */
+  /**
+   * A leader transferred leadership to a voter with higher priority while no faults were being
+   * injected.
+   */
   YIELDED_IN_CALM(FaultArea.OPERATOR, FaultArea.CALM);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

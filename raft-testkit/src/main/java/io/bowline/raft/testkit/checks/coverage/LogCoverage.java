@@ -4,13 +4,16 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for a node's storage writes and recovery. */
+/**
+ * Storage and recovery events that simulations must produce. The simulator counts each one to show
+ * that it was tested.
+ */
 public enum LogCoverage implements Mark {
   /** A new term was saved without a vote. */
   BALLOT_WITHOUT_VOTE(FaultArea.NETWORK, FaultArea.NODE),
   /** A vote was written for a term already on disk. */
   VOTE_IN_TERM_ENTERED_BEFORE(FaultArea.NETWORK, FaultArea.NODE),
-  /** A suffix was overwritten. */
+  /** A node overwrote entries at the end of its log. */
   TRUNCATED(FaultArea.NETWORK, FaultArea.NODE),
   /** A suffix of ten entries or more was overwritten. */
   TRUNCATED_MANY(FaultArea.NETWORK, FaultArea.NODE),
@@ -28,7 +31,10 @@ public enum LogCoverage implements Mark {
   TRUNCATED_MEMBERSHIP(FaultArea.OPERATOR),
   /** A replica completed bootstrap. */
   FOUNDING_COMPLETE(),
-  /** An incomplete bootstrap record was replaced by another. */
+  /**
+   * Before completing bootstrap, a node replaced its stored list of initial replicas with a
+   * different one.
+   */
   FOUNDING_RECORD_REPLACED(FaultArea.DISK),
   /**
    * A replica was recognized as an outdated disk copy and durably barred from the group (fenced).
@@ -62,7 +68,7 @@ public enum LogCoverage implements Mark {
   SYNC_FAILED(FaultArea.DISK),
   /** A write waited for disk space and then succeeded without a restart. */
   WRITE_HELD_FOR_ROOM(FaultArea.NODE),
-  /** Two nodes' sessions were compared at one index. */
+  /** The client session tables of two nodes were compared at the same applied index. */
   SESSIONS_COMPARED();
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

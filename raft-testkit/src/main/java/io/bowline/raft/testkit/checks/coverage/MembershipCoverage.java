@@ -5,7 +5,10 @@ import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Coverage points for membership changes. */
+/**
+ * Membership change events that simulations must produce. The simulator counts each one to show
+ * that it was tested.
+ */
 public enum MembershipCoverage implements Mark {
   /** A node was added, caught up and became a voter. */
   VOTER_ADDED,

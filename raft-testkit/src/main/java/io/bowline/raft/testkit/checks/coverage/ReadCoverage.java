@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for reads, leases and watches. */
+/**
+ * Events that simulations must produce for reads, leader leases and waits for an applied index. The
+ * simulator counts each one to show that it was tested.
+ */
 public enum ReadCoverage implements Mark {
   /** A leader served a read from its lease, without a heartbeat round. */
   READ_BY_LEASE(),
@@ -14,9 +17,12 @@ public enum ReadCoverage implements Mark {
   READ_ON_A_LEARNER(FaultArea.OPERATOR),
   /** A read waited for an index that had not been acknowledged when the read started. */
   READ_WAITED_FOR_ITS_INDEX(),
-  /** A read's index was not applied at its deadline. */
+  /** A read timed out because the node had not yet applied the index that the read required. */
   READ_NOT_YET(FaultArea.NETWORK, FaultArea.NODE),
-  /** A read asked for a minimum index that came from a different bootstrap of the group. */
+  /**
+   * A read required a minimum log index that belonged to a separately bootstrapped group, and so to
+   * a different log.
+   */
   READ_OF_OTHER_FOUNDING(),
   /** A read was stale, but within its maximum age. */
   READ_STALE_WITHIN_ITS_AGE(),
@@ -24,13 +30,22 @@ public enum ReadCoverage implements Mark {
   READ_UNCONFIRMED(FaultArea.NETWORK, FaultArea.NODE),
   /** A lease read was requested while leases were disabled. */
   LEASE_READ_WITHOUT_LEASES(),
-  /** A lease read was stale because a stopped clock violated the drift bound. */
+  /**
+   * A read served from a leader lease was stale because a clock had stopped. Leases are safe only
+   * while clock drift is bounded.
+   */
   LEASE_READ_STALE_BY_A_STOOD_CLOCK(FaultArea.NODE, FaultArea.CLOCK),
   /** A membership entry was appended while lease grants were active. */
   LEASE_ENDED_BY_A_MEMBERSHIP(FaultArea.OPERATOR),
-  /** A node received a vote request while bound by a lease grant from before its restart. */
+  /**
+   * A node received a vote request while a leader lease that it had granted before restarting still
+   * forbade it to vote.
+   */
   PROMISE_OUTLIVED_ITS_PROCESS(FaultArea.NODE),
-  /** A node received a vote or pre-vote request while bound by a lease grant. */
+  /**
+   * A node received a vote or pre-vote request while a leader lease that it had granted still
+   * forbade it to vote.
+   */
   ASKED_TO_VOTE_INSIDE_A_PROMISE(FaultArea.NETWORK, FaultArea.NODE),
   /** A wait for a majority to apply an index succeeded. */
   WATCHED_A_MAJORITY(),

@@ -4,9 +4,15 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for replication and commit. */
+/**
+ * Replication and commit events that simulations must produce. The simulator counts each one to
+ * show that it was tested.
+ */
 public enum ReplicationCoverage implements Mark {
-  /** A leader probed whether the entries of a stalled send window had arrived. */
+  /**
+   * A leader got no acknowledgement for its in-flight entries, and sent an empty AppendEntries to
+   * ask whether they had arrived.
+   */
   WINDOW_DOUBTED(FaultArea.NETWORK),
   /** Entries were sent. */
   APPEND_SENT(),
@@ -32,7 +38,10 @@ public enum ReplicationCoverage implements Mark {
   BEAT_OF_OLD_TERM(FaultArea.NETWORK),
   /** A heartbeat reply arrived with a stale term. */
   BEAT_REPLY_LATE(FaultArea.NETWORK),
-  /** Entries read from disk were sent on a replication stream that a reconnect had superseded. */
+  /**
+   * A leader sent entries from a disk read that it had begun before a reconnect restarted
+   * replication to that follower.
+   */
   READ_BACK_OF_OLD_REPLICATION(FaultArea.NODE),
   /** A message arrived whose sender had died. */
   MESSAGE_OF_EARLIER_LIFE(FaultArea.NETWORK, FaultArea.NODE),
@@ -64,15 +73,18 @@ public enum ReplicationCoverage implements Mark {
   COMMITTED_BY_OLD_LEADER(FaultArea.NETWORK),
   /** A node's commit index was beyond its durable log. */
   COMMIT_AHEAD_OF_DISK(FaultArea.NETWORK, FaultArea.DISK),
-  /** A node committed an index while still fsyncing the superseded entry at that index. */
+  /**
+   * A node learned that an index was committed while it was still fsyncing an older, since
+   * overwritten entry at that index.
+   */
   COMMIT_OVER_ENTRY_IN_FORCE(FaultArea.NODE),
-  /** A send window reached its byte limit. */
+  /** The unacknowledged entries sent to a follower reached the limit on in-flight bytes. */
   LIMIT_INFLIGHT_BYTES(FaultArea.NETWORK, FaultArea.NODE),
-  /** A send window reached its message limit. */
+  /** The unacknowledged messages sent to a follower reached the limit on in-flight messages. */
   LIMIT_INFLIGHT_MESSAGES(),
-  /** A send window held more bytes than a log segment. */
+  /** The unacknowledged entries sent to a follower were larger in total than a log segment. */
   SEGMENT_SMALLER_THAN_WINDOW(FaultArea.NETWORK, FaultArea.NODE),
-  /** A leader appended a batch larger than the send window. */
+  /** A leader appended a batch larger than its limit on unacknowledged bytes per follower. */
   WINDOW_SMALLER_THAN_BATCH(FaultArea.NETWORK, FaultArea.NODE);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

@@ -5,7 +5,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for snapshots and log compaction. */
+/**
+ * Snapshot and log compaction events that simulations must produce. The simulator counts each one
+ * to show that it was tested.
+ */
 public enum SnapshotCoverage implements Mark {
   /** A state machine wrote a snapshot. */
   SNAPSHOT_TAKEN(),
@@ -41,7 +44,7 @@ public enum SnapshotCoverage implements Mark {
   SNAPSHOT_ROTTEN(FaultArea.DISK),
   /** A node had no intact snapshot left and requested one from the leader. */
   STATE_LOST(FaultArea.DISK),
-  /** The stage that writes and restores snapshots stalled. */
+  /** The executor that writes and restores snapshots was blocked by an injected fault. */
   STATE_STOOD(FaultArea.FOREIGN);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
@@ -51,7 +54,7 @@ public enum SnapshotCoverage implements Mark {
     this.needs = List.of(needs);
   }
 
-  /** Returns the coverage point for a crash during the given step. */
+  /** Returns the constant that counts crashes during the given step of snapshot handling. */
   public static SnapshotCoverage diedIn(SnapshotStep step) {
     return valueOf("DIED_IN_" + step.name());
   }

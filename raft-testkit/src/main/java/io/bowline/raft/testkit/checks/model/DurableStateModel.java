@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  * amount written.
  */
 public final class DurableStateModel {
-  /** Number of recent durable regions kept as targets for corruption faults. */
+  /**
+   * Number of recently written, durable byte ranges to remember. The simulator picks from them when
+   * it corrupts the disk.
+   */
   private static final int MAX_REGIONS = 64;
 
   /** Maximum number of log blocks in one disk page. Each block occupies at least one sector. */
@@ -51,8 +54,8 @@ public final class DurableStateModel {
     }
 
     /**
-     * Whether recovery could read this write from the page cache. For the term and vote, the first
-     * copy is enough.
+     * Whether recovery could read this write from the page cache. The term and vote are stored in
+     * two copies, and are readable once the first is written.
      */
     boolean isReadable() {
       return ballot == null ? writtenBytes >= bytes : !regions.isEmpty();
@@ -89,8 +92,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Starts observing disk writes. Snapshot files are excluded because installations are reported
-   * separately.
+   * Starts observing writes to the simulated disk. Writes to snapshot files are ignored, because
+   * this model is told directly when a snapshot is installed.
    */
   public void startObserving() {
     Path snapshots = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
@@ -137,7 +140,8 @@ public final class DurableStateModel {
 
   /** Attributes a written byte range to the current storage call. */
   void wrote(SimulatedFile file, long from, long to, long bytes) {
-    // A recycled file is rewritten from the start, which invalidates its old regions.
+    // The log reuses old files by rewriting them from the start, so forget the byte ranges
+    // recorded for this file's earlier contents.
     durableRegions.removeIf(before -> before.file() == file && before.from() >= from);
     if (current != null && !writingMetadata) {
       current.regions.add(new Region(file, from, to));
@@ -156,8 +160,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Whether recovery may return this term and vote. A pending value is allowed because its first
-   * copy reaches the disk before the second (durability F5).
+   * Whether recovery may return this term and vote. The value of an unfinished write is allowed
+   * too: it is stored in two copies, and the first may already be on disk (durability F5).
    */
   public boolean mayBeRead(Ballot read) {
     applyDurableWrites();
@@ -220,8 +224,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Whether losing blocks of the last page could leave the recovered log. If a lost block had
-   * overwritten entries, the old entries reappear.
+   * Whether the recovered log could result from losing blocks in the last disk page of the expected
+   * log. If a lost block had overwritten entries, the old entries reappear.
    */
   private boolean isExplainedByTailLoss(LogTermModel candidate, LogTermModel found) {
     return isPrefixOf(found, candidate)
@@ -251,8 +255,9 @@ public final class DurableStateModel {
   }
 
   /**
-   * Whether a log block can be corrupted detectably. That needs a later block from the same
-   * process, so that recovery cannot mistake the corruption for a torn write.
+   * Whether the log has a block whose corruption recovery is sure to detect. The same process must
+   * have written a later block; otherwise recovery would take the damage for a write that a crash
+   * interrupted.
    */
   public boolean canCorruptBlock() {
     applyDurableWrites();
@@ -266,8 +271,8 @@ public final class DurableStateModel {
   }
 
   /**
-   * Reserves the term-and-vote file for corruption. Succeeds only once, and only while the node is
-   * up and not writing that file.
+   * Asks whether a fault may corrupt the file that holds the term and vote. Returns true at most
+   * once, and only while the node is running and not writing that file.
    */
   public boolean tryReserveBallotCorruption() {
     applyDurableWrites();

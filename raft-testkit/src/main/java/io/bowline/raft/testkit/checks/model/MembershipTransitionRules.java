@@ -11,10 +11,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for consecutive memberships (Raft paper, section 6; identity 17). Voters change only
- * through a joint configuration, which is followed by its target. A new voter was a learner first.
- * A removed replica is recorded with its removal index and never returns. Different IDs have
- * different addresses.
+ * Decides whether one membership may follow another (Raft paper, section 6; identity 17). Voters
+ * may change only through a joint configuration, which must be followed by the configuration of its
+ * new voters. A new voter must have been a learner first. A removed replica must be recorded with
+ * the index of its removal, and may never be added again. No two node IDs may share an address.
  */
 public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}
@@ -77,7 +77,7 @@ public final class MembershipTransitionRules {
             .map(Member::incarnation)
             .toList()
             .equals(voters.stream().map(Member::incarnation).toList())) {
-      return "the voters change without a majority of the old ones";
+      return "the voters change without a majority of the old ones being required to agree";
     }
     for (Member member : after.members()) {
       if (member.role() != Role.LEARNER && findReplica(before, member) == null) {

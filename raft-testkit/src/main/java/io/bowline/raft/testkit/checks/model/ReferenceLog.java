@@ -113,7 +113,11 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     if (entries[at] != applied.entry()) {
       throw simulation.failure(
           "STATE_MACHINE_SAFETY",
-          name(slot) + " applied another command at " + index + commandSuffix(command));
+          name(slot)
+              + " applied another command at "
+              + index
+              + commandSuffix(command)
+              + "; it differs from the command first applied at that index");
     }
     if (states[at] != applied.state()) {
       throw simulation.failure(
@@ -231,12 +235,22 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     if (known != index) {
       throw simulation.failure(
           "ACKNOWLEDGED_IS_COMMITTED",
-          command + " was acknowledged at " + index + " and took effect at " + known);
+          command
+              + " was acknowledged at index "
+              + index
+              + ", but took effect at "
+              + known
+              + " (0 means never)");
     }
     if (replies[(int) index] != simulation.checksum(encoded(reply))) {
       throw simulation.failure(
           "ACKNOWLEDGED_IS_COMMITTED",
-          command + " at " + index + " was answered " + reply + ", which is not what was applied");
+          command
+              + " at "
+              + index
+              + " was answered "
+              + reply
+              + ", which differs from the reply that the state machine produced");
     }
   }
 
@@ -252,7 +266,10 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     requireNotRefused(serial, indexOf(serial));
   }
 
-  /** Whether the model allows this reply to the query at the index. */
+  /**
+   * Whether the application's sequential model allows this reply to the query, in the state after
+   * the given log index.
+   */
   public boolean mayAnswer(long index, C query, R reply) {
     return oracle == null || oracle.mayAnswer(index, new Request<>(query, true), reply);
   }

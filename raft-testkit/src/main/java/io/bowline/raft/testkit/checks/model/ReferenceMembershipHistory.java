@@ -55,7 +55,10 @@ public final class ReferenceMembershipHistory {
     watchers.remove(watcher);
   }
 
-  /** Records that a replica completed bootstrap with this record (identity 4). */
+  /**
+   * Records that a replica has completed bootstrap, with {@code record} as the group's initial
+   * membership (identity 4).
+   */
   public void onBootstrapped(Membership record) {
     if (!record.equals(bootstrapRecord())) {
       history.clear();
@@ -63,7 +66,7 @@ public final class ReferenceMembershipHistory {
     }
   }
 
-  /** Returns the completed bootstrap record, or null if there is none yet. */
+  /** Returns the group's initial membership, or null if no replica has completed bootstrap yet. */
   public @Nullable Membership bootstrapRecord() {
     return history.isEmpty() ? null : history.get(0).membership();
   }
@@ -138,8 +141,8 @@ public final class ReferenceMembershipHistory {
   }
 
   /**
-   * Returns the log's last membership up to the index, or else the bootstrap record. Null before
-   * bootstrap.
+   * Returns the last membership in the log up to index {@code upTo}, or the group's initial
+   * membership if there is none. Returns null before bootstrap.
    */
   public @Nullable Membership effectiveAt(LogTermModel nodeLog, long upTo) {
     for (Map.Entry<EntryId, Membership> one : written.descendingMap().entrySet()) {

@@ -22,8 +22,8 @@ public final class ReferenceQuorum {
   }
 
   /**
-   * Returns the voters of the old configuration. They equal the incoming voters unless the
-   * membership is joint.
+   * Returns the voters of the old configuration. They differ from those of the new configuration
+   * only if the membership is joint.
    */
   static List<Member> outgoing(Membership membership) {
     return membership.members().stream()
@@ -59,7 +59,7 @@ public final class ReferenceQuorum {
     return count;
   }
 
-  /** Whether the member has the replica's node ID and incarnation (identity 13). */
+  /** Whether the member has both the replica's node ID and its data directory ID (identity 13). */
   public static boolean isReplica(Member member, Peer replica) {
     return replica.equals(member.peer());
   }

@@ -17,9 +17,10 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reference model of an operator's membership request, based only on the contract of {@code
- * RaftAdmin}. It decides which membership transitions the request explains and which memberships
- * satisfy it.
+ * An operator's request to change the membership, modelled from the documented behaviour of {@code
+ * RaftAdmin} and independently of its implementation. The checks use it to decide whether the
+ * request could have caused a membership entry, and whether a membership contains everything
+ * requested.
  */
 public final class RequestedMembershipChange {
   private final List<MemberChange> changes;
@@ -33,8 +34,8 @@ public final class RequestedMembershipChange {
   private final Map<NodeId, Role> roles = new TreeMap<>();
 
   /**
-   * The role of each node to remove. The role matters because an ID can appear as both a voter and
-   * a learner.
+   * The role of each node to remove. The ID alone is ambiguous: while a voter is being replaced
+   * under the same node ID, its replacement is listed as a learner.
    */
   private final Map<NodeId, Role> removed = new TreeMap<>();
 
@@ -50,7 +51,8 @@ public final class RequestedMembershipChange {
   /**
    * Creates a request based on the membership that the operator has read.
    *
-   * @param readIndex the expected membership index; negative if the node chooses it
+   * @param readIndex the log index of that membership, which must still be current when the change
+   *     is made; negative if the receiving node chooses the index
    */
   public RequestedMembershipChange(
       List<MemberChange> changes, Membership base, long readIndex, boolean forced, long askedAt) {
@@ -126,7 +128,7 @@ public final class RequestedMembershipChange {
     return askedAt;
   }
 
-  /** Records the expected membership index that a node reported using. */
+  /** Records the log index of the membership on which the node says that it based this change. */
   public void setExpectedIndex(long index) {
     readIndex = index;
   }
@@ -142,7 +144,10 @@ public final class RequestedMembershipChange {
     return calls;
   }
 
-  /** Records that a joint configuration was appended that only this request explains. */
+  /**
+   * Records that a leader has appended a joint configuration that no other request could have
+   * caused.
+   */
   public void decided() {
     decided = true;
   }
@@ -244,7 +249,8 @@ public final class RequestedMembershipChange {
   }
 
   /**
-   * Compares group settings, ignoring the feature levels, which simulated operators do not change.
+   * Whether two sets of group settings are equal apart from their feature levels (protocol
+   * versions), which simulated operators never change.
    */
   public static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()

@@ -33,8 +33,8 @@ public final class SessionModel {
   private static final long MIN_IDLE_BEFORE_EVICTION_NANOS = 60_000_000_000L;
 
   /**
-   * A log entry that affects the session table. {@code what} is its session key, its command's
-   * session header, or new group settings.
+   * A log entry that affects client sessions. Depending on the entry's type, {@code what} holds the
+   * key that identifies a session, the session header of a command, or new group settings.
    */
   private record SessionEntry(EntryType type, long time, Object what) {}
 
@@ -167,7 +167,8 @@ public final class SessionModel {
   }
 
   /**
-   * Sums the session hashes, so the result depends on last-use times but not on list order
+   * Returns the hash of the whole session table, which is the sum of the hashes of its sessions.
+   * The result depends on when each session was last used, but not on the order of the list
    * (docs/design/protocol.md).
    */
   private long hash() {

@@ -10,7 +10,10 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import org.junit.jupiter.api.Test;
 
-/** Violates each property that {@link ReferenceLog} checks. */
+/**
+ * Reports deliberately wrong commands, replies and states to {@link ReferenceLog} and expects each
+ * one to be detected.
+ */
 class ReferenceLogTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
   private static final LedgerOp SECOND = new LedgerOp(2, 0, 6, 0);
