@@ -19,7 +19,10 @@ public interface Completion {
     void run() throws IOException;
   }
 
-  /** Runs {@code action} on this thread, then completes with its {@link IOException}, if any. */
+  /**
+   * Runs {@code action} on this thread, then calls this callback with the {@link IOException} that
+   * the action threw, or with {@code null} if it succeeded.
+   */
   default void after(Action action) {
     IOException failure = null;
     try {

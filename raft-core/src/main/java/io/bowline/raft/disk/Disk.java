@@ -38,7 +38,7 @@ public interface Disk {
     }
   }
 
-  /** Reads the files of a scan. */
+  /** A callback that {@code Disk.scan} calls once for each file, to read its content. */
   interface ScanVisitor {
     /**
      * Reads one file. It may call only {@link DiskFile#size} and {@link DiskFile#read}, on the

@@ -8,10 +8,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes disk errors that report a shortage (durability D-e). A {@link StorageException} or
- * {@link SyncFailedException} has already been classified by the operation that failed, and its
- * text is never consulted. For other errors the JDK provides only the C library's message; an
- * unrecognized one counts as a failure.
+ * Recognizes I/O errors that mean a lack of disk space or file descriptors, after which an
+ * operation may be retried (durability D-e). The JDK exposes no error code, so this class matches
+ * the C library's message text and treats unknown text as not retryable. The text of a {@link
+ * StorageException} or {@link SyncFailedException} is ignored, because the operation that threw it
+ * has already decided whether a retry is safe.
  */
 final class DiskError {
   private DiskError() {}
@@ -28,17 +29,19 @@ final class DiskError {
     return isNoSpace(error) || isNoDescriptors(error);
   }
 
-  /** Matches ENOSPC and EDQUOT. */
+  /**
+   * Returns whether the error means that the disk is full or a quota is used up (ENOSPC, EDQUOT).
+   */
   static boolean isNoSpace(IOException error) {
     return messageContains(error, "no space left") || messageContains(error, "quota exceeded");
   }
 
-  /** Matches EMFILE and ENFILE. */
+  /** Returns whether the error means that too many files are open (EMFILE, ENFILE). */
   static boolean isNoDescriptors(IOException error) {
     return messageContains(error, "too many open files");
   }
 
-  /** Matches EACCES and EROFS. */
+  /** Returns whether the error means denied access or a read-only file system (EACCES, EROFS). */
   static boolean isForbidden(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
       if (at instanceof AccessDeniedException) {

@@ -40,8 +40,10 @@ public interface DiskFile extends Closeable {
   }
 
   /**
-   * Returns the free space in bytes, if a large write past the end of this file is cheaper than
-   * preallocating zeros and overwriting them. A negative result tells the caller to preallocate.
+   * Returns how many bytes of disk space are free for extending this file. The log calls this
+   * before a large write, to decide whether it can skip filling the space with zeros first. A
+   * negative result means that extending the file is not cheaper on this disk, so the caller should
+   * write the zeros.
    */
   default long roomToGrow() throws IOException {
     return -1;

@@ -22,7 +22,10 @@ import java.util.Objects;
  * <p>As thread-safe as the underlying disk.
  */
 public final class ErrorClassifyingDisk extends ForwardingDisk {
-  /** File systems need space for metadata, and reject writes before free space reaches zero. */
+  /**
+   * The disk counts as full when less than this margin is free. File systems need space for
+   * metadata, and reject writes before free space reaches zero.
+   */
   private static final long MIN_FREE_BYTES = 1 << 20;
 
   /** Wraps {@code disk}. */
@@ -49,7 +52,8 @@ public final class ErrorClassifyingDisk extends ForwardingDisk {
     try {
       super.syncDirectory(directory);
     } catch (FileSystemException openFailed) {
-      // The JDK uses this type only for operations on a path, so the fsync was never issued.
+      // This exception type means that the directory could not be opened. No fsync was issued, so
+      // the error is not treated as a fatal fsync failure.
       throw openFailed;
     } catch (IOException e) {
       throw fsyncFailed(e);

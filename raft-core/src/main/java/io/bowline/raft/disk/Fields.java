@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
  */
 public final class Fields {
   /**
-   * The maximum index, term, time or counter in a file. The bound keeps a corrupt number from
-   * defeating a check through overflow.
+   * The maximum index, term, time or counter in a file. Larger values are rejected, because
+   * arithmetic on them could overflow and let corrupt data pass later checks.
    */
   public static final long MOST = 1L << 62;
 

@@ -174,8 +174,9 @@ public final class FileDisk implements Disk {
   }
 
   /**
-   * Returns whether an existing lock file records another running process as its owner. That
-   * process may have lost the operating system's lock by reading the file. Writes nothing.
+   * Returns whether the text in an existing lock file names another running process as its owner.
+   * This finds an owner even if it has lost the operating system's lock, which POSIX releases when
+   * the owner closes any descriptor of the file. Writes nothing.
    */
   public static boolean isOwnedByAnotherProcess(Path lock) throws IOException {
     return LockFile.hasOtherOwner(lock);

@@ -30,7 +30,8 @@ public class ForwardingDiskFile implements DiskFile {
   }
 
   /**
-   * Returns the delegate's unit. An override that returns 1 sends writes through the page cache.
+   * Returns the delegate's preferred write alignment in bytes. A subclass can return 1, so that
+   * callers stop aligning writes and these use the page cache instead of direct I/O.
    */
   @Override
   public int writeUnit() {

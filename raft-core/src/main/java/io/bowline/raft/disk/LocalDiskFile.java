@@ -42,7 +42,8 @@ final class LocalDiskFile implements DiskFile {
   }
 
   /**
-   * Opens the direct channel lazily, by path. The first call must precede any rename of the file.
+   * Returns a second channel to this file that uses direct I/O, or null if that is unavailable. The
+   * first call opens it by path, and so must happen before the file is renamed.
    */
   private synchronized @Nullable DirectIoChannel direct() {
     if (allowDirectIo && !directOpenAttempted) {

@@ -41,8 +41,9 @@ final class LockFile implements Closeable {
   private static final int START_TIME_FIELD = 19;
 
   /**
-   * The holder of each lock in this process. A second caller must be refused before it opens the
-   * file, because closing it again would release the system lock.
+   * Describes the holder of each lock file that this process has locked. A second caller in this
+   * process must be refused before it opens the file, because POSIX would release the first
+   * caller's lock when the second closed the file.
    */
   private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
 
@@ -62,7 +63,8 @@ final class LockFile implements Closeable {
 
   static boolean hasOtherOwner(Path file) throws IOException {
     if (isHeldByThisProcess(file)) {
-      return false; // Opening and closing the file would release the system lock.
+      // Do not read the file: on POSIX, closing it would release this process's lock.
+      return false;
     }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       return isOwnedByAnotherProcess(file, read(channel), ProcessHandle.current().pid());
@@ -115,7 +117,8 @@ final class LockFile implements Closeable {
       keepOpen = true;
       return new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
     } catch (OverlappingFileLockException e) {
-      keepOpen = true; // Closing this channel would release the holder's system lock.
+      // Other code in this JVM holds the lock. On POSIX, closing our channel would release it.
+      keepOpen = true;
       throw heldBy(file, "another class loader of this process, or under another path");
     } finally {
       if (!keepOpen) {
@@ -134,11 +137,16 @@ final class LockFile implements Closeable {
     return pid != ownPid && ownerRecord(file, pid).equals(Optional.of(record.group()));
   }
 
-  /** Returns the record that a process would write into the file; empty if it is not running. */
+  /**
+   * Returns the line of text (PID, start time, inode) that marks the given process as the owner of
+   * the lock file; empty if the process is not running.
+   */
   private static Optional<String> ownerRecord(Path file, long pid) throws IOException {
     Object inode = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     if (inode == null) {
-      return Optional.empty(); // Windows, where closing another handle does not release a lock.
+      // Windows needs no owner record, because closing another handle does not release a lock
+      // there.
+      return Optional.empty();
     }
     return startTime(pid).map(start -> "owner " + pid + " " + start + " " + inode + "\n");
   }

@@ -56,7 +56,10 @@ final class ReadAheadChunk {
     }
   }
 
-  /** Waits for the read to finish, ignoring failure, and returns the buffer for reuse. */
+  /**
+   * Gives up this chunk when its data is no longer needed. Waits for the background read to finish,
+   * ignoring failure, and returns the buffer for reuse.
+   */
   ByteBuffer abandon() {
     return reading.handle((nothing, failure) -> bytes).join();
   }

@@ -8,8 +8,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only file in a {@link ReadAheadScanner}. A read before the current chunk falls back to an
- * ordinary file read.
+ * A read-only file whose content a {@link ReadAheadScanner} prefetches in large chunks. A read at
+ * an offset that the scanner has already passed goes to the file directly.
  */
 final class ReadAheadFile implements DiskFile {
   private final ReadAheadScanner scan;
@@ -135,7 +135,7 @@ final class ReadAheadFile implements DiskFile {
     return new UnsupportedOperationException(path + " is read-only during a scan");
   }
 
-  /** Must be called only after all prefetches of this file have finished. */
+  /** Closes the file. All background reads of it must have finished. */
   @Override
   public void close() throws IOException {
     try (channel) {

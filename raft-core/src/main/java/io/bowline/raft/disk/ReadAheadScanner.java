@@ -23,7 +23,10 @@ final class ReadAheadScanner implements Closeable {
    */
   static final int CHUNK_BYTES = 8 << 20;
 
-  /** One chunk for the caller, one being read, and one queued for reading. */
+  /**
+   * The number of chunk buffers: one that the caller is processing, one that is being filled from
+   * disk, and one that is queued to be filled next.
+   */
   private static final int CHUNKS = 3;
 
   private static final BufferCache BUFFERS = new BufferCache();
@@ -103,7 +106,7 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** Starts a read into every free buffer. */
+  /** Starts a background read of the upcoming file content into every unused buffer. */
   private void prefetch() {
     while (!free.isEmpty()) {
       ReadAheadFile file = prefetchFile;

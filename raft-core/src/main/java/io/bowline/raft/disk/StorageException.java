@@ -70,7 +70,10 @@ public final class StorageException extends IOException {
     return DiskError.isForbidden(error);
   }
 
-  /** Adds context and a remedy to a file descriptor shortage; returns other errors unchanged. */
+  /**
+   * If the error means that too many files are open, wraps it in an exception that gives the
+   * context {@code what} and advises raising the limit. Returns other errors unchanged.
+   */
   public static IOException inWords(String what, IOException error) {
     return DiskError.isNoDescriptors(error) ? of(what, error) : error;
   }

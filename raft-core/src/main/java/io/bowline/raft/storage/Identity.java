@@ -16,17 +16,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the replica that owns a storage, and records its bootstrap state (durability F0).
- * Immutable.
+ * Identifies the replica that owns a storage, and records how far it has got in creating or joining
+ * its group (durability F0). Immutable.
  *
  * @param incarnation random ID assigned when the replica was created
- * @param before earlier incarnations whose log segments may remain, oldest first
+ * @param before the IDs of earlier replicas in this directory whose log files may remain, oldest
+ *     first
  * @param list the initial membership passed to bootstrap
- * @param founding the bootstrap record and its state (identity 1)
- * @param starts the current and recent boot IDs (identity 11)
- * @param past whether the replica joined its group, and its forced recoveries
- * @param fence why the storage must not be opened (identity 12), or {@code null} if it is not
- *     fenced
+ * @param founding the group's agreed initial membership, and the progress of bootstrap (identity 1)
+ * @param starts the boot IDs (a counter and a random number) of the current and recent starts
+ *     (identity 11)
+ * @param past whether the replica joined an existing group, and the forced recoveries that an
+ *     operator ran on it
+ * @param fence why the storage must not be opened (identity 12), or {@code null} if it may be
+ *     opened
  */
 public record Identity(
     ClusterId cluster,
@@ -50,7 +53,8 @@ public record Identity(
   /**
    * Creates the identity of a new replica.
    *
-   * @param founding fresh or joining; if joining, {@code list} contains only this node
+   * @param founding the initial bootstrap state, which says whether the replica creates a group or
+   *     joins one; if it joins, {@code list} contains only this node
    */
   public static Identity begun(
       ClusterId cluster,
@@ -75,8 +79,9 @@ public record Identity(
   }
 
   /**
-   * Returns the identity of a new replica that takes over this directory. It has a new incarnation
-   * and a reset boot counter, and is not fenced (identity 16, 19).
+   * Returns the identity of a new replica that takes over this replica's directory. It has a new
+   * incarnation (random replica ID), counts its starts from 1 again, and may run even if this
+   * replica was barred from running (identity 16, 19).
    */
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
@@ -108,7 +113,10 @@ public record Identity(
     return starts.counter();
   }
 
-  /** Returns whether {@code pair} is one of this replica's last 4,096 boot IDs (identity 12). */
+  /**
+   * Returns whether {@code pair} identifies one of this replica's last 4,096 starts. If a peer
+   * remembers a start that is missing here, this storage may be an old copy (identity 12).
+   */
   public boolean holds(StartPair pair) {
     return starts.holds(pair);
   }
@@ -130,7 +138,8 @@ public record Identity(
   }
 
   /**
-   * Returns a copy with an advanced bootstrap state (identity 2 to 4).
+   * Returns a copy in which bootstrap, the initial members' agreement to form the group, has
+   * progressed to {@code next} (identity 2 to 4).
    *
    * @throws IllegalStateException if the transition is not allowed
    */
@@ -164,8 +173,8 @@ public record Identity(
   }
 
   /**
-   * Returns a copy that is no longer fenced, so that a node can start once an offline operation has
-   * finished.
+   * Returns a copy without the mark that prevents a node from starting. Offline commands such as
+   * restore set that mark while they rewrite a directory, and remove it when they finish.
    */
   public Identity unfenced() {
     return with(founding, starts, null);
@@ -218,27 +227,32 @@ public record Identity(
     return new Identity(cluster, group, node, incarnation, before, list, ofGroup, all, past, why);
   }
 
-  /** Returns whether {@code other} is this replica's current incarnation or an earlier one. */
+  /**
+   * Returns whether {@code other} is the ID of this replica, or of an earlier replica whose
+   * directory and log it took over.
+   */
   public boolean owns(Incarnation other) {
     return incarnation.equals(other) || before.contains(other);
   }
 
   /**
-   * A replica's history of joining and forced recovery.
+   * Records how a replica entered its group, and each time that an operator forced it to continue
+   * alone after the majority was lost.
    *
-   * @param joined whether it was created by a join or renewal, rather than as an initial member
+   * @param joined whether it was created to join an existing group, rather than as an initial
+   *     member
    * @param recoveries the last 64 forced recoveries, oldest first
    */
   public record Past(boolean joined, List<Recovered> recoveries) {
     private static final int KEPT = 64;
 
-    /** Keeps the newest recoveries. */
+    /** Copies the list of forced recoveries, keeping only the newest 64. */
     public Past {
       recoveries =
           List.copyOf(recoveries.subList(Math.max(0, recoveries.size() - KEPT), recoveries.size()));
     }
 
-    /** Returns a copy with one more recovery. */
+    /** Returns a copy with {@code next} added to the history of forced recoveries. */
     public Past and(Recovered next) {
       List<Recovered> all = new ArrayList<>(recoveries);
       all.add(next);
@@ -246,8 +260,9 @@ public record Identity(
     }
 
     /**
-     * Returns whether a forced recovery carried over the entries up to {@code index} from the
-     * earlier group with the given bootstrap ID.
+     * Returns whether this replica inherited the entries up to {@code index} from the group that
+     * {@code founding} identifies. That happens in a forced recovery, which creates a new group
+     * from one survivor's log.
      */
     public boolean inherits(FoundingId founding, long index) {
       return recoveries.stream()
@@ -256,30 +271,36 @@ public record Identity(
   }
 
   /**
-   * One forced recovery (identity 19).
+   * Records one forced recovery, in which an operator made this replica the only member of a new
+   * group after the majority was lost (identity 19).
    *
-   * @param from the bootstrap ID before the recovery
-   * @param entry the single-member membership entry that it appended; earlier entries belong to
-   *     {@code from}
+   * @param from the bootstrap ID, which identifies the group as it was before the recovery
+   * @param entry the single-member membership entry that the recovery appended; earlier entries
+   *     were written by the old group
    */
   public record Recovered(FoundingId from, EntryId entry) {}
 
   /**
-   * A replica's boot ID history (identity 11).
+   * The history of a replica's starts. Each start is identified by a boot ID, which consists of a
+   * counter and a random nonce. Peers remember it in order to detect a replica restored from an old
+   * copy (identity 11).
    *
    * @param counter the number of the latest start, beginning at 1
    * @param nonces the random nonces of the last 4,096 starts, oldest first
    */
   public record Starts(long counter, List<Long> nonces) {
-    /** The number of boot IDs that are retained. */
+    /** The number of most recent starts of the replica that the history retains. */
     public static final int KEPT = 4096;
 
-    /** Checks that the number of nonces matches the counter. */
+    /** Checks that there is one nonce for each counted start, up to the retention limit. */
     public Starts {
       nonces = List.copyOf(nonces);
       if (!Fields.isSane(counter) || nonces.size() != Math.min(counter, KEPT)) {
         throw new IllegalArgumentException(
-            nonces.size() + " nonces do not match boot counter " + counter);
+            "invalid history of replica starts: "
+                + nonces.size()
+                + " nonces do not match boot counter "
+                + counter);
       }
     }
 
@@ -288,7 +309,10 @@ public record Identity(
       return new Starts(1, List.of(nonce));
     }
 
-    /** Returns a copy with one more start. */
+    /**
+     * Returns a copy that records one more start of the replica, identified by the random {@code
+     * nonce}.
+     */
     public Starts next(long nonce) {
       List<Long> kept =
           new ArrayList<>(nonces.subList(Math.max(0, nonces.size() + 1 - KEPT), nonces.size()));
@@ -296,14 +320,15 @@ public record Identity(
       return new Starts(counter + 1, kept);
     }
 
-    /** Returns the latest boot ID. */
+    /** Returns the counter and nonce that identify the replica's latest start. */
     public StartPair current() {
       return new StartPair(counter, nonces.get(nonces.size() - 1));
     }
 
     /**
-     * Returns whether the history contains this boot ID. A restored copy lacks the boot IDs that
-     * its original used after the copy was made.
+     * Returns whether the history contains the start that {@code pair} identifies. A directory
+     * restored from a backup lacks the starts that happened after the backup, which is how it is
+     * detected.
      */
     public boolean holds(StartPair pair) {
       long ago = counter - pair.counter();

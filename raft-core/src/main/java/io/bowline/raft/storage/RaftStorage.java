@@ -20,21 +20,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The open durable state of one replica: identity, term and vote, log and snapshots.
  *
- * <p>The log stage calls {@link #saveBallot}, {@link #append} and {@link #idle} one at a time, each
- * after the previous one has completed. Other threads may call {@link #read} concurrently. After a
- * write fails, every later write must fail too (durability D-e).
+ * <p>The node's log stage, the serial task that performs its disk writes, calls {@link
+ * #saveBallot}, {@link #append} and {@link #idle} one at a time, each after the previous one has
+ * completed. Other threads may call {@link #read} concurrently. After a write fails, every later
+ * write must fail too (durability D-e).
  */
 public interface RaftStorage extends AutoCloseable {
-  /** The maximum number of peer boot IDs stored, which is four times the maximum group size. */
+  /**
+   * The maximum number of peers whose latest start (boot ID) is stored. It is four times the
+   * maximum group size.
+   */
   int MOST_REMEMBERED = 256;
 
   /** Returns the replica's identity, including its current boot ID and bootstrap state. */
   Identity identity();
 
   /**
-   * Saves the next bootstrap state, which replaces the bootstrap record or marks it complete
-   * (identity 2 to 4). Blocks until it is durable. Like {@link #remember} and {@link #fence}, it
-   * may be called concurrently with any other method.
+   * Saves the progress of bootstrap, in which the initial members agree to form the group. The new
+   * state either replaces the proposed initial membership or marks it as agreed (identity 2 to 4).
+   * Blocks until it is durable. Like {@link #remember} and {@link #fence}, it may be called
+   * concurrently with any other method.
    *
    * @throws StorageException if the state could not be made durable
    * @throws IllegalStateException if bootstrap is already complete
@@ -48,12 +53,13 @@ public interface RaftStorage extends AutoCloseable {
   Map<Incarnation, StartPair> remembered();
 
   /**
-   * Returns the newest boot ID of a peer's directory that any group sharing this storage has made
-   * durable, even if this group has never met the peer. The handshake checks the peer against it
-   * before calling {@link #remember}, so that a restored copy cannot overwrite the shared record.
-   * Called from any thread; must not block. A storage that wraps another must forward this call.
+   * Returns the newest boot ID (start counter and nonce) that any group sharing this storage has
+   * durably recorded for a peer's data directory, even if this group has never met the peer. When
+   * the peer connects, the node checks it against this value before calling {@link #remember}.
+   * Otherwise a peer restored from an old backup could overwrite the record that exposes it. Called
+   * from any thread; must not block. A storage that wraps another must forward this call.
    *
-   * @param peer the incarnation of the peer's replica
+   * @param peer the unique ID of the peer's replica
    * @return {@code null} if none is known or, by default, if groups do not share boot IDs
    */
   default @Nullable StartPair sharedBootId(Incarnation peer) {
@@ -61,23 +67,25 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Durably stores a peer's latest boot ID. If {@link #MOST_REMEMBERED} other peers are stored,
-   * evicts the least recently updated one that is not a member.
+   * Durably stores a peer's latest boot ID (start counter and nonce), so that the node can later
+   * detect if that peer was restored from an old copy. If {@link #MOST_REMEMBERED} other peers are
+   * stored, evicts the least recently updated one that is not a member.
    *
-   * @param isMember tests whether an incarnation is in the current membership
-   * @return the evicted incarnation, or {@code null}
+   * @param isMember tests whether a peer is in the current membership
+   * @return the ID of the evicted peer, or {@code null}
    * @throws StorageException if the boot ID could not be made durable
    */
   @Nullable Incarnation remember(Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
       throws StorageException;
 
   /**
-   * Durably marks this replica as a restored copy (identity 12). It then rejects writes and cannot
-   * be reopened with this incarnation. In a host directory, this fences every replica that was
-   * copied together with this one.
+   * Durably bars this replica from running, because it was restored from an old copy and may have
+   * forgotten votes or entries (identity 12). The storage then rejects writes and cannot be
+   * reopened as the same replica. If several groups share the directory, every replica that was
+   * copied together with this one is barred too.
    *
    * @param why the reason for the operator, including the peer that detected the copy
-   * @throws StorageException if the fence could not be made durable
+   * @throws StorageException if the mark could not be made durable
    */
   void fence(String why) throws StorageException;
 
@@ -94,7 +102,8 @@ public interface RaftStorage extends AutoCloseable {
   RecoveryReport report();
 
   /**
-   * Makes the term and vote durable, in both stored copies (durability F5).
+   * Makes the term and vote durable. The storage keeps them twice to survive corruption, and calls
+   * {@code done} after both copies are written (durability F5).
    *
    * @throws IllegalStateException if bootstrap is not complete (durability O2)
    */
@@ -121,16 +130,16 @@ public interface RaftStorage extends AutoCloseable {
   @FunctionalInterface
   interface RoomListener {
     /**
-     * Reports a shortage, or its end if {@code lack} is {@code null}. Called on any thread; must
-     * not block.
+     * Reports that disk space has run out, or that it is available again if {@code lack} is {@code
+     * null}. Called on any thread; must not block.
      */
     void room(@Nullable IOException lack);
   }
 
   /**
-   * Sets the free space listener, before the first write. A failure to preallocate is not a failed
-   * write (durability D-e): the node refuses proposals until space is available, and transfers
-   * leadership.
+   * Sets the listener for a full disk; called before the first write. Failing to reserve space for
+   * future entries damages no data, so it is reported to this listener and is not fatal (durability
+   * D-e). The node then transfers leadership and refuses proposals until space is available.
    */
   void onRoom(RoomListener listener);
 
@@ -142,14 +151,15 @@ public interface RaftStorage extends AutoCloseable {
   default void onFailure(Consumer<IOException> listener) {}
 
   /**
-   * Retries allocating disk space. The log stage calls this periodically during a shortage, even
-   * while an append is pending, because an append that lacks space waits for this call.
+   * Retries allocating disk space. The node calls this periodically while the disk is full, even
+   * during an append, because an append that lacks space stays pending until this call finds some.
    */
   void seekRoom();
 
   /**
-   * Makes pending and future appends fail instead of waiting for disk space. Called before closing,
-   * because a full disk would otherwise keep the directory locked.
+   * Makes pending and future appends fail instead of waiting for disk space. Called before closing.
+   * Otherwise an append on a full disk could delay the close, and the release of the directory
+   * lock, forever.
    */
   void waitNoLonger();
 
@@ -171,8 +181,8 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Allows the storage to discard entries up to {@code upTo}, inclusive. The log stage calls this
-   * between writes, and it may block. A failure is logged and retried on the next call.
+   * Allows the storage to discard entries up to {@code upTo}, inclusive. The node calls this
+   * between log writes, and it may block. A failure is logged and retried on the next call.
    */
   default void compact(long upTo) {}
 
@@ -205,7 +215,10 @@ public interface RaftStorage extends AutoCloseable {
     return 0;
   }
 
-  /** Returns the index just before the first retained entry. Called by the log stage. */
+  /**
+   * Returns the index just before the first entry that compaction has retained. Called by the task
+   * that performs the node's log writes.
+   */
   default long beginsBehind() {
     return 0;
   }
@@ -219,8 +232,9 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Closes the files and releases the lock. A healthy storage first writes its recovery hints
-   * (durability F5).
+   * Closes the files and releases the directory lock. Unless a write has failed, the storage first
+   * records how far the log is durable, so that the next start can detect lost data (durability
+   * F5).
    */
   @Override
   void close();

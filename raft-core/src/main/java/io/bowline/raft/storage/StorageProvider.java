@@ -24,8 +24,9 @@ public interface StorageProvider {
   Identity owner() throws StorageException;
 
   /**
-   * Creates and opens an empty storage with a new incarnation. It accepts no term, vote or entries
-   * until bootstrap is complete (identity 1, 6).
+   * Creates and opens an empty storage for an initial member of a new group, with a new random
+   * replica ID. The storage accepts no term, vote or entries until the members have agreed to form
+   * the group (identity 1, 6).
    *
    * @param list all initial members, as configured on this node
    * @throws StorageException if a storage already exists or cannot be created

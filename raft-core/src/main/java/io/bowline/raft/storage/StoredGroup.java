@@ -4,7 +4,8 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.LogShape;
 
 /**
- * One group in a host directory, as the next start would recover it.
+ * The stored state of one Raft group in a directory that several groups share, as the host would
+ * recover it at its next start.
  *
  * @param identity the replica's identity
  * @param ballot the latest term and vote

@@ -132,7 +132,7 @@ public final class CrashDisk implements Disk {
     return capacity - used();
   }
 
-  /** Sets the write unit that files report. */
+  /** Sets the preferred write alignment, in bytes, that this disk's files report. */
   public synchronized CrashDisk withWriteUnit(int bytes) {
     writeUnit = bytes;
     return this;

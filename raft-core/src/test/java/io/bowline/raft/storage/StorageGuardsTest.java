@@ -48,7 +48,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Guards against operator mistakes and disk errors. Every test runs against both storages. */
+/**
+ * Tests that storage protects its data against operator mistakes and disk errors. Every test runs
+ * against both the single-group directory and the log shared by several groups.
+ */
 @DisabledOnOs(OS.WINDOWS)
 class StorageGuardsTest {
   enum Layout {
@@ -294,7 +297,10 @@ class StorageGuardsTest {
     }
   }
 
-  /** Fails each fsync in turn, across several segment rolls and compactions. */
+  /**
+   * Repeats a workload that fills and compacts several log files, making a different fsync fail
+   * each time.
+   */
   @ParameterizedTest
   @EnumSource
   void failedFsyncIsNotRetriedEvenIfItReportsAFullDisk(Layout layout) throws IOException {
@@ -435,7 +441,10 @@ class StorageGuardsTest {
     return holder;
   }
 
-  /** Opens a directory, optionally copies or closes it, and runs until its input ends. */
+  /**
+   * A child process that opens a data directory, optionally copies or closes it, and then stays
+   * alive until its standard input is closed.
+   */
   static final class Holder {
     private Holder() {}
 

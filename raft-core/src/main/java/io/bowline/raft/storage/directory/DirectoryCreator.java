@@ -14,14 +14,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a group directory from existing data, for a restore or a migration.
+ * Creates a group's data directory from existing data, for a restore or a migration.
  *
- * <p>The identity is written first, fenced, and is unfenced after everything else is durable. A
- * node therefore never starts on a partial directory, and a repeated command recognizes its own
- * leftovers by the fence.
+ * <p>The identity file is written first, with a mark (the fence) that prevents any node from
+ * starting. The mark is removed after everything else is durable. A node therefore never starts on
+ * a partial directory, and a command that is repeated after a crash recognizes its own leftovers by
+ * the mark.
  */
 final class DirectoryCreator {
-  /** Calls {@link #begin}, writes the log and snapshots, then calls {@link #finish}. */
+  /**
+   * Fills the new directory. An implementation must call {@link #begin}, write the log and
+   * snapshots, and then call {@link #finish}.
+   */
   interface ContentWriter<T> {
     T write() throws IOException;
   }
@@ -53,7 +57,9 @@ final class DirectoryCreator {
     // Check before locking too, so that a refused directory does not get a lock file.
     requireEmpty();
     disk.createDirectories(directory);
-    // Only LOCK: after a failure, an older release would not restore next to a leftover owner file.
+    // Take only the LOCK file, not the second lock file named "owner". If a failure left that file
+    // behind, an older release would consider the directory not empty and refuse to restore into
+    // it.
     try (Closeable lock = disk.lock(directory.resolve(DirectoryLock.LOCK), command)) {
       requireEmpty();
       try {
@@ -85,7 +91,10 @@ final class DirectoryCreator {
     OfflineDirectory.replaceIdentity(disk, directory, identity);
   }
 
-  /** Refuses any content except the leftovers of an interrupted run of the same command. */
+  /**
+   * Throws unless the target directory is empty, or holds only files left by an interrupted run of
+   * the same command (restore or migration).
+   */
   private void requireEmpty() throws IOException {
     Identity found = readIdentity();
     if (found != null && fence.equals(found.fence())) {
@@ -111,8 +120,9 @@ final class DirectoryCreator {
   }
 
   /**
-   * Deletes the directory's data. The identity file is fenced first, so that no node starts on the
-   * remains, and deleted last, so that a retry recognizes them.
+   * Deletes the directory's data. The identity file is first marked as unusable, so that no node
+   * starts on half-deleted data. That file is deleted last, so that a retry after a crash still
+   * sees the mark and knows that it may delete the rest.
    */
   private void clear() throws IOException {
     Identity found = readIdentity();

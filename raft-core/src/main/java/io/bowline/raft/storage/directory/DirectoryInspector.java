@@ -42,14 +42,15 @@ final class DirectoryInspector {
     }
   }
 
-  /** Fails if any process holds either lock file of the directory. */
+  /** Throws if the directory is in use, that is, if any process holds one of its two lock files. */
   static void requireNotHeld(Path directory) throws StorageException {
     requireFree(directory.resolve(DirectoryLock.LOCK));
     requireFree(directory.resolve(DirectoryLock.OWNER));
   }
 
   /**
-   * Probes with a shared lock, which needs no write permission and fails if a node holds the lock.
+   * Throws if a running node holds the lock file. The test takes a shared lock, because that needs
+   * no write permission.
    */
   private static void requireFree(Path lock) throws StorageException {
     try {

@@ -16,8 +16,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns the identity and peers files of an open directory. Each change replaces the file atomically
- * (durability F7) and is durable on return. Thread-safe.
+ * Updates two files of an open data directory: the identity file, which describes this replica, and
+ * the peers file, which records the latest known start of each peer. Each change replaces the file
+ * atomically (durability F7) and is durable on return. Thread-safe.
  */
 final class DirectoryMetadata {
   private final Disk disk;
@@ -44,14 +45,14 @@ final class DirectoryMetadata {
     return identity;
   }
 
-  /** Advances the bootstrap state (identity 2 to 4). */
+  /** Durably records this replica's progress in forming or joining its group (identity 2 to 4). */
   synchronized void saveBootstrapState(Founding next) throws StorageException {
     replace(identity.movedTo(next));
   }
 
   /**
-   * Durably marks this replica as unusable: log writes stop, and the directory cannot be reopened
-   * with this incarnation (identity 12).
+   * Durably marks this replica as unusable: log writes stop, and the directory cannot be opened
+   * again as the same replica (identity 12).
    */
   synchronized void fence(String why) throws StorageException {
     replace(identity.fencedBecause(why));
@@ -71,7 +72,8 @@ final class DirectoryMetadata {
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     StartPair known = peers.get(of);
     if (known != null && known.counter() >= pair.counter()) {
-      return null; // Calls may arrive out of order, so never replace a boot ID with an older one.
+      // Calls may arrive out of order. This start of the peer, or a later one, is already stored.
+      return null;
     }
     Map<Incarnation, StartPair> next = new LinkedHashMap<>(peers);
     Incarnation forgotten = PeersFile.put(next, of, pair, isMember);

@@ -21,9 +21,12 @@ public final class DirectoryRefusedException extends IOException {
     NOT_FOUNDED,
     /** The log is corrupt, and the operator has not accepted the loss of the affected range. */
     DAMAGED,
-    /** The operator specified a range to give up, but the log is intact. */
+    /** The operator agreed to discard a range of corrupt entries, but the log is not corrupt. */
     NOT_DAMAGED,
-    /** The replica is its group's only voter, so no leader could add it back after a renewal. */
+    /**
+     * The replica is its group's only voter. A renewal would turn it into a new replica that a
+     * leader must add to the group, and no leader could exist.
+     */
     ONLY_VOTER,
     /** An earlier recovery of this directory is unfinished. */
     RECOVERY_BEGUN,
@@ -32,8 +35,8 @@ public final class DirectoryRefusedException extends IOException {
     /** Another surviving replica has a more up-to-date log. */
     BETTER_SURVIVOR,
     /**
-     * A directory that the operator listed as another surviving replica is not from this group: it
-     * has a different bootstrap ID, or none.
+     * A directory that the operator listed as another surviving replica is not from this group. Its
+     * bootstrap ID, which is fixed when a group is created, is different or missing.
      */
     NO_SURVIVOR
   }

@@ -206,7 +206,7 @@ final class DirectoryStorage implements RaftStorage {
     snapshots.close();
     try (lock;
         termVoteFile;
-        Closeable logFiles = log::close) { // close even if saving the hints fails
+        Closeable logFiles = log::close) { // closed even if the final write below fails
       if (!poison.isSet()) {
         // Record how far the log is durable, so that the next start detects lost data (durability
         // F5).

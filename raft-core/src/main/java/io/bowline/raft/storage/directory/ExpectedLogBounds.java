@@ -16,9 +16,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored term, vote and recovery hints ({@code slot}) and the snapshots, which together
- * determine what the log must contain. Startup and offline inspection both verify the log against
- * them.
+ * The data outside the log that shows what the log must contain. The snapshots determine where it
+ * may start. The stored term and vote record ({@code slot}) limits its terms and says how far it
+ * was durable. Startup and offline inspection both verify the log against this data.
  */
 record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
   /**
@@ -40,8 +40,8 @@ record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
   }
 
   /**
-   * Rejects a log that is marked as under repair, which only a newer release can do (durability
-   * P1).
+   * Throws if the stored hints say that a repair of the log is in progress. This release cannot
+   * repair logs, so a newer release must have written them (durability P1).
    */
   static void requireNoRepair(LogRecoveryHints hints, Path directory) throws StorageException {
     if (hints.intactUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {

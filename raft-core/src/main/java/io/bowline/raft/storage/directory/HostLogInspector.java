@@ -39,11 +39,11 @@ public final class HostLogInspector {
   }
 
   /**
-   * Reads the entire log and verifies every checksum, as a start would.
+   * Reads the entire log and verifies every checksum, as a starting host does.
    *
-   * @return the groups, sorted by ID
-   * @throws StorageException if a start would fail; the message describes the corruption and the
-   *     remedy
+   * @return the stored groups, sorted by ID
+   * @throws StorageException if a host could not start on this log; the message describes the
+   *     corruption and the remedy
    */
   public List<StoredGroup> read() throws StorageException {
     try {

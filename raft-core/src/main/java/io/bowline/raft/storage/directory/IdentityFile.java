@@ -42,7 +42,10 @@ final class IdentityFile {
   static final long MAGIC = 0x3154444947574f42L;
   private static final int VERSION = 3;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 3;
 
   private static final int NAMES_OFFSET = 64;

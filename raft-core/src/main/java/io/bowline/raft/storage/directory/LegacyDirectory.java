@@ -26,10 +26,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A stopped, verified directory of format version 1, as written by commit 0dfb439. Reading it needs
- * no write permission and leaves even the lock file unchanged.
+ * The verified data directory of a stopped node in the old format version 1, as written by commit
+ * 0dfb439. Reading it needs no write permission and leaves even the lock file unchanged.
  *
- * @param identity the owner; its list is the group's membership, which version 1 could not change
+ * @param identity the replica that owns the directory; its initial member list is still current,
+ *     because version 1 had no membership changes
  */
 record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
   private static final int VERSION = 1;
@@ -71,7 +72,10 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
     return new LegacyDirectory(path, identity, log);
   }
 
-  /** Reads the log for its last membership, which records the incarnations that may vote. */
+  /**
+   * Reads the log and returns its last membership, which records the unique replica ID
+   * (incarnation) that each voter must have.
+   */
   Membership lastMembership() throws IOException {
     Membership[] last = {identity.list()};
     log.forEach(
@@ -100,7 +104,9 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
     }
     if (durable < 0) {
       throw new StorageException(
-          directory + " has no intact ballot. Migrate from the directories of the other members");
+          directory
+              + " has no intact ballot (the stored term and vote). Migrate from the "
+              + "directories of the other members");
     }
     return durable;
   }

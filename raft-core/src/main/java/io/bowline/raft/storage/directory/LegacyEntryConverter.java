@@ -22,7 +22,10 @@ import java.util.TreeSet;
  */
 final class LegacyEntryConverter {
   private static final class Session {
-    /** Applied sequence numbers from {@link #lowestWanted} on. */
+    /**
+     * The sequence numbers of this client's applied commands, from {@link #lowestWanted} on. Used
+     * to recognize retries.
+     */
     final NavigableSet<Long> applied = new TreeSet<>();
 
     long lowestWanted = 1;
@@ -66,7 +69,11 @@ final class LegacyEntryConverter {
         .build();
   }
 
-  /** Consumes the session header and returns whether version 1 applied the command. */
+  /**
+   * Reads the client session header at the start of the payload. Returns whether a version 1 node
+   * would have applied the command, rather than skipping it as a duplicate or for an expired
+   * session.
+   */
   private boolean admit(ByteBuffer payload, long time) {
     Session session = sessions.get(payload.getLong());
     if (session == null) {

@@ -57,10 +57,10 @@ public final class LogInspector {
   }
 
   /**
-   * Reads the entire log and verifies every checksum, as a start would.
+   * Reads the entire log and verifies every checksum, as a starting node does.
    *
-   * @throws StorageException if a start would fail; the message describes the corruption and the
-   *     remedy
+   * @throws StorageException if a node could not start on this log; the message describes the
+   *     corruption and the remedy
    */
   public Log read() throws StorageException {
 

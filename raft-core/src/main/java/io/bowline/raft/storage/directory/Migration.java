@@ -72,7 +72,8 @@ public final class Migration {
   public static Migration plan(List<Path> oldDirectories, Consumer<Path> progress)
       throws StorageException {
     if (oldDirectories.isEmpty()) {
-      throw new IllegalArgumentException("oldDirectories is empty: give those of a majority");
+      throw new IllegalArgumentException(
+          "oldDirectories is empty: give the data directories of a majority of the voters");
     }
     try {
       List<LegacyDirectory> directories = new ArrayList<>();
@@ -88,12 +89,14 @@ public final class Migration {
     }
   }
 
-  /** Returns the old directory whose log was chosen. */
+  /**
+   * Returns the old directory with the most up-to-date log, which is the log that gets migrated.
+   */
   public Path source() {
     return source.path();
   }
 
-  /** Returns the last entry of the chosen log. */
+  /** Returns the last entry of the log that gets migrated. */
   public EntryId lastEntry() {
     return source.log().last();
   }
@@ -137,8 +140,9 @@ public final class Migration {
     Set<NodeId> counted = new TreeSet<>();
     for (LegacyDirectory directory : directories) {
       Member member = requireMember(directory, membership);
-      // Version 1 did not count a voter before the leader had recorded its incarnation, because
-      // its directory could have been wiped unnoticed.
+      // Apply the quorum rule of format version 1: a voter counts only after the leader has logged
+      // the random ID (incarnation) of its directory. Until then, the directory could have been
+      // wiped and recreated unnoticed.
       if (member.role().votes() && (!hasIncarnations || member.incarnation() != null)) {
         counted.add(member.id());
       }
@@ -147,7 +151,7 @@ public final class Migration {
         membership.members().stream().filter(m -> m.role().votes()).map(Member::id).toList();
     if (counted.size() <= voters.size() / 2) {
       throw new StorageException(
-          "the directories count for "
+          "the given directories provide the logs of "
               + counted
               + ", which is not a majority of the voters "
               + voters

@@ -18,12 +18,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stopped directory, locked for an operator's command. It opens even if it is fenced or has lost
- * its term and vote.
+ * The data directory of a stopped node, locked for an operator's command such as a forced recovery.
+ * It opens even if the replica is barred from running or has lost its term and vote.
  *
- * <p>The identity, ballot and peers files all contain the incarnation and cannot be replaced
- * together atomically. The new identity therefore stays fenced until everything else is durable, so
- * a node never starts on a mix of old and new files.
+ * <p>Such commands change the replica's ID (incarnation), which is stored in the identity, ballot
+ * and peers files. These cannot be replaced together atomically. The new identity file therefore
+ * carries a mark that prevents startup until everything else is durable, so a node never starts on
+ * a mix of old and new files.
  */
 final class OfflineDirectory implements Closeable {
   final Disk disk;
@@ -68,8 +69,8 @@ final class OfflineDirectory implements Closeable {
   }
 
   /**
-   * Returns the latest term and vote slot, or {@code null} if it cannot be trusted (durability
-   * D-d).
+   * Returns the latest stored term and vote, or {@code null} if corruption may have destroyed them
+   * (durability D-d).
    */
   @Nullable TermVoteSlot readTermVote() throws IOException {
     try {
@@ -120,7 +121,8 @@ final class OfflineDirectory implements Closeable {
   }
 
   /**
-   * Returns whether a forced recovery created this incarnation and no node has started on it yet.
+   * Returns whether the directory is the result of an operator's forced recovery, and no node has
+   * started on it since.
    */
   boolean isJustRecovered() {
     return identity.founding().isComplete()

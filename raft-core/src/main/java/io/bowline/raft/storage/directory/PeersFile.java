@@ -19,9 +19,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes {@code DIR/peers}: the latest boot ID of each known peer, least recently updated first
- * (durability F0, identity 11). Without it, a stale copy of a peer could not be detected. The file
- * is replaced atomically (durability F7).
+ * Encodes {@code DIR/peers}, which holds the boot ID (start counter and nonce) last seen from each
+ * peer, least recently updated first (durability F0, identity 11). A peer that does not know its
+ * own recorded start has been restored from an old copy. The file is replaced atomically
+ * (durability F7).
  */
 final class PeersFile {
   static final String NAME = "peers";
@@ -33,7 +34,10 @@ final class PeersFile {
   private static final long MAGIC = 0x3152454550574f42L;
   private static final int VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 1;
 
   private static final int FIXED_BYTES = 32;
@@ -42,7 +46,8 @@ final class PeersFile {
   private PeersFile() {}
 
   /**
-   * Adds or moves a peer to the end. If the map is full, evicts and returns the oldest non-member.
+   * Stores a peer's latest start at the end of the map, which is ordered by time of update. If the
+   * map is full, evicts and returns the least recently updated peer that is not a group member.
    */
   static @Nullable Incarnation put(
       Map<Incarnation, StartPair> peers,

@@ -70,8 +70,8 @@ record RecoverableState(
   }
 
   /**
-   * Returns the last entry that can be recovered without a gap. If the log does not continue the
-   * snapshot, this is the snapshot's last entry (durability D-i).
+   * Returns the last entry that can be recovered without a gap. If the log ends before the snapshot
+   * or conflicts with it, this is the snapshot's last entry (durability D-i).
    */
   EntryId last() {
     EntryId base = base();

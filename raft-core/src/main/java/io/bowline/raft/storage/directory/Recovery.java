@@ -29,13 +29,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forced recovery of a group that has permanently lost its majority, from one stopped directory
- * (identity 19). The replica gets a new incarnation and bootstrap ID, and a single-member
- * membership is appended to the retained entries. Entries that only other replicas had are lost,
- * even if they were acknowledged.
+ * Forces a group that has permanently lost its majority to continue from the directory of one
+ * stopped node (identity 19). The replica and the group both get new IDs (incarnation and bootstrap
+ * ID), so that they cannot be confused with the old ones. A membership with only this node is
+ * appended to the retained entries. Entries that only other replicas had are lost, even if they
+ * were acknowledged.
  *
- * <p>The first change to the directory records the entire plan in a fenced identity. The next call
- * finishes an interrupted recovery as originally planned, ignoring its own options.
+ * <p>The first write stores the entire plan in the identity file, with a mark that prevents a node
+ * from starting. If the recovery is interrupted, the next call finishes it as originally planned,
+ * ignoring its own options.
  */
 public final class Recovery {
   private static final String AUDIT_TEMP = "recovered.tmp";
@@ -178,7 +180,8 @@ public final class Recovery {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
       SnapshotMeta snapshot = recoverable.snapshot();
       long time = snapshot == null ? 0 : snapshot.replicatedTime();
-      // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+      // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
+      // (durability D-i).
       if (!log.contains(recoverable.base())) {
         log.resetAfter(recoverable.base(), time);
       }

@@ -120,15 +120,15 @@ final class RecoveryPlan {
   }
 
   /**
-   * Returns the lost indexes. The length of a missing tail is unknown, so at least one index counts
-   * as lost.
+   * Returns the range of log indexes lost to corruption. If the end of the log is missing, the
+   * number of lost entries is unknown, so the range always includes at least one index.
    */
   private Range lostRange() {
     long first = recoverable.last().index() + 1;
     return new Range(first, Math.max(first, recoverable.lastSeen()));
   }
 
-  /** The last index that is kept. */
+  /** Returns the index of the last log entry that the forced recovery keeps. */
   private long lastKeptIndex() {
     return options.dropsTail()
         ? Math.max(recoverable.commit(), options.applied())
@@ -146,7 +146,8 @@ final class RecoveryPlan {
   }
 
   /**
-   * Returns this node as a voter, from the latest membership or, if absent there, the initial list.
+   * Returns this node's member record with the voter role. The record is taken from the latest
+   * membership or, if the node is absent there, from the group's initial members.
    */
   private Member self() {
     Member found =
@@ -162,8 +163,9 @@ final class RecoveryPlan {
   }
 
   /**
-   * Builds the new identity. Its bootstrap record keeps the old record's settings, because replicas
-   * replay the old entries starting from the settings at index 0.
+   * Builds the replica's identity as the only member of the new group. The new group gets the old
+   * group's initial settings, not its latest ones, because replicas that replay the retained log
+   * must start from the settings that applied at index 0.
    */
   Identity identity(RandomGenerator random) {
     Incarnation drawn = Incarnation.draw(random);

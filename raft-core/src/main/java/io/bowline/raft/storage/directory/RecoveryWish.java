@@ -40,7 +40,8 @@ public record RecoveryWish(
   }
 
   /**
-   * Returns options that keep every entry and the current address, and compare no other survivors.
+   * Returns options that keep every log entry and the node's address, and do not check whether
+   * another surviving replica has a more up-to-date log.
    */
   public static RecoveryWish keepingAll(String note) {
     return new RecoveryWish(false, null, 0, null, List.of(), note);

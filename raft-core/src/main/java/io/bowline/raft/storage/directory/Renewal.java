@@ -14,26 +14,28 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * Gives a stopped directory a new incarnation while keeping its log (identity 16). Use it for a
- * replica that was removed, fenced or excluded, or that lost its term and vote. The new incarnation
- * has no vote and counts toward no quorum until a leader adds it. If it has a log, it can join only
- * the group with that log's bootstrap ID.
+ * Turns a stopped node's directory into a new replica, with a new random ID (incarnation), while
+ * keeping its log (identity 16). Use it for a replica that was removed or excluded from its group,
+ * is barred from running, or lost its term and vote. The new replica has no vote and counts toward
+ * no quorum until a leader adds it. If it has a log, it can join only the group that wrote that
+ * log.
  */
 public final class Renewal {
   private Renewal() {}
 
   /**
-   * The result of a renewal.
+   * The result of turning a directory into a new replica.
    *
-   * @param was the previous incarnation
-   * @param identity the new identity, in the joining state
+   * @param was the replica's previous ID
+   * @param identity the new identity, which waits to be added to a group
    * @param last the last retained entry, or {@link EntryId#ZERO} if there is none
    */
   public record Renewed(Incarnation was, Identity identity, EntryId last) {}
 
   /**
-   * Renews the directory. Blocks while it reads the entire log. After a crash or error, the
-   * directory is unchanged, renewed, or fenced until this is called again.
+   * Gives the directory a new replica ID (incarnation) and keeps its log. Blocks while it reads the
+   * entire log. After a crash or error, the directory is unchanged, renewed, or unusable until this
+   * is called again.
    *
    * @param random generates the incarnation, which must be unique
    * @throws DirectoryRefusedException if the storage is missing, in use or corrupt, is its group's
@@ -88,8 +90,9 @@ public final class Renewal {
       }
       return Founding.JOINING;
     }
-    // A copy of a sole voter may have elected itself and written entries that differ from the
-    // original's in the same terms.
+    // Refuse a group's only voter. If this directory is a copy, it may have elected itself and
+    // written entries with the same index and term as the original's but different content, which
+    // Raft's log matching cannot detect.
     if (ExpectedLogBounds.isOnlyVoter(
         directory.identity, recoverable.membershipAt(recoverable.last().index(), record))) {
       throw new DirectoryRefusedException(

@@ -33,12 +33,13 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Restores a backup into the directory of a new single-member group. The group gets a new bootstrap
- * ID and incarnation, so it rejects members and clients of the old group (identity 7, 20). The
- * state, index, term and replicated time are preserved; client sessions are not.
+ * Restores a backup into the directory of a new single-member group. The group and its replica get
+ * new IDs (bootstrap ID and incarnation), so they reject members and clients of the old group
+ * (identity 7, 20). The state, index, term and replicated time are preserved; client sessions are
+ * not.
  *
- * <p>The identity is written first and stays fenced until the end, so a node never starts on a
- * partial restore.
+ * <p>The identity file is written first, with a mark that prevents startup and is removed last, so
+ * a node never starts on a partial restore.
  */
 public final class Restoration {
   private Restoration() {}
@@ -128,8 +129,9 @@ public final class Restoration {
   }
 
   /**
-   * Starts the log after the snapshot right away. If the snapshot were lost, a log that started at
-   * index 0 would be mistaken for that of a new, empty group.
+   * Creates an empty log that begins after the restored snapshot's last index. If the log began at
+   * index 0 and the snapshot file were later lost, the node would mistake the directory for that of
+   * a new, empty group.
    */
   @SuppressWarnings("try") // the resource only closes the log
   private static void beginLog(
@@ -146,7 +148,9 @@ public final class Restoration {
   }
 
   /**
-   * Keeps the backup's feature and application levels, because the restored state depends on them.
+   * Builds the new group's initial membership and settings. The required library and application
+   * versions (feature and application level) are taken from the backup, because the restored state
+   * depends on them.
    */
   private static Membership bootstrapRecord(
       Member self, GroupSettings requested, GroupSettings old) {

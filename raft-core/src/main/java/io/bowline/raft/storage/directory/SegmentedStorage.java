@@ -72,14 +72,16 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * Returns a provider for the same directory whose {@link #resume} fails, before it changes any
-   * data, if the group has committed a higher application level. {@code GroupBuilder} calls this.
+   * Returns a provider for the same directory that refuses data from a newer version of the
+   * application. Its {@link #resume} fails, before it changes any data, if the group has committed
+   * an application level (a version number that the application defines) above {@code level}.
+   * {@code GroupBuilder} calls this.
    *
    * @param level the highest level that the application supports, at least 1
    */
   public SegmentedStorage withApplicationLevel(int level) {
     if (level < 1) {
-      throw new IllegalArgumentException("level=" + level + ": give 1 or more");
+      throw new IllegalArgumentException("invalid application level=" + level + ": give 1 or more");
     }
     return new SegmentedStorage(this, level);
   }
@@ -198,8 +200,8 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * Renames the identity file into place last, so that a crash leaves either a complete directory
-   * or one that can be bootstrapped again.
+   * Creates the files of a new replica. The identity file is renamed into place last, so that a
+   * crash leaves either a complete directory or one that can be bootstrapped again.
    */
   private RaftStorage bootstrap(Closeable lock, Identity identity, RandomGenerator random)
       throws IOException {
@@ -233,8 +235,10 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * Deletes the files of an interrupted bootstrap, before its marker file is replaced. On a full
-   * disk the marker may not be recreated, and a directory without it must be empty.
+   * Deletes the files left by an interrupted bootstrap. This must happen before replacing the
+   * marker file that identifies them as leftovers. On a full disk the marker could be deleted but
+   * not recreated, and the next attempt would then take the leftovers for real data and refuse the
+   * directory.
    */
   private void removeIncompleteBootstrap() throws IOException {
     Path log = directory.resolve(LOG);
@@ -298,8 +302,9 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * Reads the peers file. Only a sole voter may start without it, because no peer affects its
-   * quorum.
+   * Reads the peers file, which is needed to detect peers restored from an old copy. A missing or
+   * corrupt file is tolerated only if this node is the group's sole voter, because then no peer
+   * affects its quorum.
    */
   private Map<Incarnation, StartPair> peers(Identity owner, SnapshotFiles snapshots)
       throws IOException {
@@ -335,7 +340,11 @@ public final class SegmentedStorage implements StorageProvider {
         disk, directory.resolve(SnapshotFiles.DIRECTORY), 2 * options.segmentBytes());
   }
 
-  /** Rejects votes or entries that exist although bootstrap is not complete (identity 6). */
+  /**
+   * Throws if the directory holds a term or entries although its identity file says that the group
+   * has not been formed yet. The identity file must then be older than the other files (identity
+   * 6).
+   */
   private void requireNoDataBeforeBootstrap(Identity found, long term, boolean hasEntries)
       throws StorageException {
     if (!found.founding().mayHaveLog() && (term > 0 || hasEntries)) {
@@ -352,8 +361,8 @@ public final class SegmentedStorage implements StorageProvider {
   }
 
   /**
-   * Performs the writes of a start: identity, term and vote, then log. Each is idempotent
-   * (durability D-h).
+   * Opens a verified directory for use, updating the identity file, the term and vote, and the log,
+   * in that order. Each step can safely be repeated after a crash (durability D-h).
    */
   private RaftStorage reopen(
       Closeable lock,
@@ -402,7 +411,8 @@ public final class SegmentedStorage implements StorageProvider {
     boolean succeeded = false;
     try {
       SnapshotMeta newest = snapshots.newest();
-      // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+      // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
+      // (durability D-i).
       if (newest != null && !log.contains(newest.last())) {
         log.resetAfter(newest.last(), newest.replicatedTime());
       }

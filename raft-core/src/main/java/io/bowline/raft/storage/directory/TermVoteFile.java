@@ -15,9 +15,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the term and vote in two alternating slots, mirrored in two files (durability F5). A save
- * completes after the slot and then its copy have been fsynced. The newest valid slot is never
- * overwritten, and a slot is lost only if both copies are. Owned by the log stage.
+ * Stores the term and vote. The file has two fixed-size records (slots) that saves alternate
+ * between, so a crash during a save cannot destroy the latest saved value. A second file mirrors
+ * the first to survive corruption (durability F5). A save completes after the slot and then its
+ * copy have been fsynced. Owned by the log stage, which performs the node's disk writes.
  */
 final class TermVoteFile implements AutoCloseable {
   static final String NAME = "ballot";
@@ -41,7 +42,8 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Creates both files with both slots filled, so that an empty slot always indicates corruption.
+   * Creates the term and vote file and its mirror. Both records (slots) in each file are written
+   * now, so that an empty one always indicates corruption.
    */
   static void create(
       Disk disk, Path directory, Identity owner, Ballot ballot, LogRecoveryHints hints)
@@ -60,10 +62,11 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Reads both slots.
+   * Reads the two term and vote records (slots) that saves alternate between.
    *
-   * @throws StorageException if both copies of a slot are lost. The slot may have held the latest
-   *     vote, so the node must not start with an older term or vote (durability D-d)
+   * @throws StorageException if a slot is corrupt in both the main file and its mirror. The slot
+   *     may have held the latest vote, so the node must not start with an older term or vote
+   *     (durability D-d)
    */
   static Slots readSlots(Disk disk, Path directory, Identity identity) throws IOException {
     Path name = directory.resolve(NAME);
@@ -81,9 +84,9 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Opens and locks both files. They are never replaced, so these locks exclude a second process
-   * even if LOCK was deleted. A missing file is recreated (durability F7) after the remaining one
-   * has been locked.
+   * Opens and locks the term and vote file and its mirror. They are never replaced, so these locks
+   * exclude a second process even if someone deleted the directory's LOCK file. If one of the two
+   * is missing, it is recreated (durability F7) after the other has been locked.
    */
   static TermVoteFile open(Disk disk, Path directory, Slots found) throws IOException {
     Path name = directory.resolve(NAME);
@@ -107,7 +110,8 @@ final class TermVoteFile implements AutoCloseable {
   }
 
   /**
-   * Throws if a running process has locked the files, which detects a node whose LOCK was deleted.
+   * Throws if a process has locked the term and vote files. This detects a running node even if
+   * someone deleted the directory's LOCK file.
    */
   static void requireUnlocked(Disk disk, Path directory) throws IOException {
     for (String name : List.of(NAME, COPY)) {
@@ -199,7 +203,10 @@ final class TermVoteFile implements AutoCloseable {
     return newest.hints();
   }
 
-  /** Overwrites and fsyncs the older slot, first in the main file and then in the copy. */
+  /**
+   * Saves the term and vote over the older of the two stored records. Writes and fsyncs the main
+   * file first, then its mirror.
+   */
   void save(Ballot ballot, LogRecoveryHints hints, Completion done) {
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();
@@ -212,7 +219,8 @@ final class TermVoteFile implements AutoCloseable {
             done.completed(failure);
             return;
           }
-          // Write the copy only after the fsync, so a crash cannot tear both (durability F5).
+          // Write the mirror file only after the main file is fsynced, so that a crash cannot
+          // leave both half written (durability F5).
           write(
               copy,
               bytes.rewind(),

@@ -15,8 +15,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One slot of a {@link TermVoteFile}: a 512-byte record at the start of a 4096-byte block
- * (durability F5).
+ * One saved term and vote. A {@link TermVoteFile} has two such slots and writes them alternately.
+ * Each is a 512-byte record at the start of a 4096-byte block (durability F5).
  *
  * @param sequence increases by one per write; its lowest bit selects the slot
  */
@@ -31,7 +31,10 @@ record TermVoteSlot(
 
   static final int VERSION = 2;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 2;
 
   private static final int RECORD_BYTES = 512;

@@ -65,7 +65,11 @@ final class AppendValidator {
     return timeAt(termIndex, reader, first - 1);
   }
 
-  /** Returns an entry's replicated time. Only an overwrite requires reading it from disk. */
+  /**
+   * Returns the timestamp that the leader gave the entry at {@code index}. The last entry's
+   * timestamp is in memory, so a disk read is needed only when an append overwrites earlier
+   * entries.
+   */
   static long timeAt(TermAndMembershipIndex termIndex, EntryReader reader, long index)
       throws StorageException {
     if (index == termIndex.last().index()) {

@@ -42,7 +42,8 @@ record BlockHeader(
   static final int HEADER_BYTES = 128;
 
   /**
-   * A larger group commit is split into several blocks. Only a single entry may exceed this size.
+   * The maximum size of a log block. A larger write is split into several blocks. A block exceeds
+   * this size only if it holds a single entry that is larger.
    */
   static final int MAX_BLOCK_BYTES = 8 << 20;
 
@@ -56,9 +57,15 @@ record BlockHeader(
     APPEND(1),
     /** Replaces all entries from its first index on (durability F6). */
     OVERWRITE(2),
-    /** Reserved for repair: restores lost entries without truncating (durability P1). */
+    /**
+     * Reserved for a future log repair feature: a block that restores lost entries without removing
+     * the entries after them (durability P1).
+     */
     FILL(3),
-    /** Has no entries; only records that earlier blocks were durable (durability D-c). */
+    /**
+     * A block without entries. It records that earlier blocks were fsynced, so that recovery does
+     * not mistake damage to them for an interrupted write (durability D-c).
+     */
     SYNC(4);
 
     private final byte code;
@@ -77,7 +84,7 @@ record BlockHeader(
     }
   }
 
-  /** Returns the file offset after the last frame. */
+  /** Returns the file offset just after this block's last entry. */
   long end() {
     return offset + HEADER_BYTES + byteLength;
   }

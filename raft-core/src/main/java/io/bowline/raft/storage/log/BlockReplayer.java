@@ -7,9 +7,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the log's indexes by replaying blocks in file order (durability F6). A block stays
- * pending until a later header, footer or hint proves that it was fsynced. An unproven block may
- * exist only in the page cache, so recovery must copy it before use (durability D-h). Not
+ * Rebuilds the log's in-memory indexes at startup by replaying its blocks of entries in file order
+ * (durability F6). A block stays pending until something written later (a block header, a segment
+ * footer or the term and vote file) records that it was fsynced. A block without such proof may
+ * exist only in the page cache, so recovery must write it again before use (durability D-h). Not
  * thread-safe.
  */
 final class BlockReplayer {
@@ -42,13 +43,19 @@ final class BlockReplayer {
     return index;
   }
 
-  /** Queues the next intact block, after applying the blocks that its header proves durable. */
+  /**
+   * Queues the next intact log block until it is known to be durable. Its header says which earlier
+   * blocks had been fsynced, and those are first added to the in-memory indexes.
+   */
   void add(Segment segment, IntactBlock block) throws StorageException {
     markDurable(block.block().durableBlock());
     pending.add(new LocatedBlock(segment, block));
   }
 
-  /** Applies all pending blocks up to {@code number}, which are known to be durable. */
+  /**
+   * Adds the queued log blocks up to {@code number} to the in-memory indexes, now that they are
+   * known to have been fsynced.
+   */
   void markDurable(long number) throws StorageException {
     while (!pending.isEmpty() && pending.getFirst().block().number() <= number) {
       apply(pending.removeFirst());
@@ -61,8 +68,9 @@ final class BlockReplayer {
     if (block.kind() == BlockHeader.Kind.OVERWRITE
         && block.first() >= 1
         && block.first() <= termIndex.before().index()) {
-      // The block overwrote entries of a compacted segment, so the log starts earlier than the
-      // segment header says.
+      // This block replaced entries of an earlier segment file, which compaction has since
+      // deleted. The log therefore starts at this block's first entry, earlier than the segment
+      // header says.
       termIndex.resetAfter(block.previous(), 0);
     } else {
       requireContiguous(found.segment(), block);
@@ -104,8 +112,8 @@ final class BlockReplayer {
   }
 
   /**
-   * Rejects a block whose replicated time decreases. The library never writes one and could not
-   * read it.
+   * Throws if the block's first entry has an earlier timestamp than the entry before it. The
+   * library never writes such a log and could not read it back.
    */
   private void requireMonotonicTime(Segment segment, IntactBlock scanned) throws StorageException {
     BlockHeader block = scanned.block();
@@ -127,7 +135,8 @@ final class BlockReplayer {
   }
 
   /**
-   * Discards blocks that the footer excludes. An earlier recovery copied them to the next segment.
+   * Discards the queued blocks that follow the last valid block named in the segment's footer. They
+   * are duplicates, because an earlier crash recovery copied them to the next segment.
    */
   void dropPending() {
     pending.clear();
@@ -138,27 +147,27 @@ final class BlockReplayer {
     return pending;
   }
 
-  /** Returns the last applied block, or {@code null}. */
+  /** Returns the last log block that was added to the in-memory indexes, or {@code null}. */
   @Nullable IntactBlock applied() {
     return applied;
   }
 
-  /** Returns the segment of the last applied block, or {@code null}. */
+  /** Returns the segment file of the last block added to the in-memory indexes, or {@code null}. */
   @Nullable Segment appliedIn() {
     return appliedIn;
   }
 
-  /** Returns whether the last applied block is in the given segment. */
+  /** Returns whether the last block added to the in-memory indexes is in the given segment file. */
   boolean lastAppliedIsIn(@Nullable Segment segment) {
     return appliedIn != null && appliedIn == segment;
   }
 
-  /** Returns the number of the last applied block, or 0. */
+  /** Returns the number of the last log block that was added to the in-memory indexes, or 0. */
   long appliedNumber() {
     return applied == null ? 0 : applied.number();
   }
 
-  /** Returns the number of the last intact block, whether applied or pending. */
+  /** Returns the number of the last intact log block, whether or not it is known to be durable. */
   long lastNumber() {
     return pending.isEmpty() ? appliedNumber() : pending.getLast().block().number();
   }

@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes group commits as blocks and appends them to the active segment through a reusable direct
- * buffer. The caller is responsible for fsync. Owned by the log stage.
+ * Encodes batches of log entries as blocks (a header followed by entries), and appends them to the
+ * current segment file through a reusable direct buffer. The caller is responsible for fsync. Owned
+ * by the log stage, which performs the node's disk writes.
  */
 final class BlockWriter {
   private static final int FIRST_STAGING = 64 << 10;
@@ -152,7 +153,10 @@ final class BlockWriter {
     durableBlock = lastBlock;
   }
 
-  /** Advances the commit index hint, capped at the last durable entry (durability O5). */
+  /**
+   * Raises the commit index that later block headers record for use by recovery. The value is
+   * capped at the last durable entry (durability O5).
+   */
   void advanceCommitHint(long index) {
     commit = Math.max(commit, Math.min(index, termIndex.last().index()));
   }
@@ -202,7 +206,10 @@ final class BlockWriter {
     finish();
   }
 
-  /** Seals the segment. All its blocks must already be durable (durability F4). */
+  /**
+   * Writes the footer that marks the segment file as complete. All its blocks must already be
+   * durable (durability F4).
+   */
   void writeFooter() throws IOException {
     SegmentHeader header = segment.header();
     new SegmentFooter(
@@ -219,7 +226,8 @@ final class BlockWriter {
   }
 
   /**
-   * Merges consecutive batches into blocks, starting a new block at an overwrite or the size limit.
+   * Merges consecutive batches into log blocks. A new block starts when the size limit is reached,
+   * or when a batch replaces earlier entries instead of following them.
    */
   private List<PlannedBlock> planBlocks(List<EntryBatch> batches) {
     List<PlannedBlock> pieces = new ArrayList<>(batches.size());

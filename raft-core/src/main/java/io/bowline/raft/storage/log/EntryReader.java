@@ -10,8 +10,9 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Reads entries from segment files and verifies their checksums. Block headers and padding are
- * removed in place, so the result is one contiguous run of frames. Thread-safe.
+ * Reads log entries from segment files and verifies their checksums. The block headers and padding
+ * between entries are removed within the read buffer, so the result holds only contiguous encoded
+ * entries. Thread-safe.
  */
 final class EntryReader {
   private final SparseLogIndex index;
@@ -38,8 +39,8 @@ final class EntryReader {
       failure = e;
     }
     if (index.find(firstIndex, 1).length == 0) {
-      // The segment was compacted, and perhaps recycled, during the read. A snapshot covers the
-      // entries.
+      // Compaction deleted or reused the segment file during the read. That is not an error,
+      // because a snapshot covers these entries.
       return EntryBatch.EMPTY;
     }
     if (failure != null) {
@@ -61,7 +62,8 @@ final class EntryReader {
     try {
       return EntryBatch.decode(bytes, 0, to).cut(firstIndex, maxBytes);
     } catch (CorruptFrameException | IndexOutOfBoundsException e) {
-      throw damaged(parts[0], "entries from " + firstIndex + ": " + e.getMessage());
+      throw damaged(
+          parts[0], "cannot decode the log entries from " + firstIndex + ": " + e.getMessage());
     }
   }
 
@@ -110,7 +112,8 @@ final class EntryReader {
     int at = from;
     int frames = part.left();
     int target = to;
-    // A range that starts mid-block has no header to show whether it includes overwritten entries.
+    // A block's header shows whether the block holds entries that a later write replaced. If the
+    // range starts after the header, assume that it does, and check each entry's index.
     boolean mayBeOverwritten = part.left() > 0;
     while (at < end) {
       if (frames == 0) {
@@ -138,7 +141,10 @@ final class EntryReader {
     return target;
   }
 
-  /** Returns the total size of the leading frames with indexes up to {@code last}. */
+  /**
+   * Returns the total size of the encoded entries that start at {@code from} and have indexes up to
+   * {@code last}.
+   */
   private static int bytesUpTo(long last, byte[] bytes, int from, int length) {
     int at = from;
     int end = from + length;
@@ -152,7 +158,7 @@ final class EntryReader {
       }
       at += Frame.HEADER_BYTES + payload;
     }
-    return length; // includes any corrupt frame, which decoding will report
+    return length; // Keep everything. If an entry is corrupt, decoding reports it later.
   }
 
   private static StorageException damaged(SparseLogIndex.FileRange part, String what) {

@@ -3,7 +3,7 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
 
-/** Iterates over the frames of a batch without allocating an object per frame. */
+/** Iterates over the encoded entries (frames) of a batch without allocating an object for each. */
 final class FrameCursor {
   private FrameCursor() {}
 

@@ -17,8 +17,9 @@ import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /**
- * Verifies the frames of one block and collects their terms and memberships. One checksum covers
- * all frame headers; only if it fails is each header checked separately, to locate the corruption.
+ * Verifies the encoded entries (frames) of one log block, and collects their terms and membership
+ * changes. One checksum covers all frame headers; only if it fails is each header checked
+ * separately, to locate the corruption.
  */
 final class FrameVerifier {
   private final Path path;

@@ -5,9 +5,11 @@ import io.bowline.raft.model.TermRun;
 import java.util.List;
 
 /**
- * The metadata of a verified block, as needed to rebuild the log's indexes.
+ * The metadata of a log block that passed verification, as needed to rebuild the log's in-memory
+ * indexes.
  *
- * @param anchors positions of sampled frames in a long block
+ * @param anchors the positions of some entries within a long block, so that a read can start in its
+ *     middle
  * @param headersCrc CRC32C of the segment's block headers, up to and including this one
  * @param blocks the number of blocks in the segment so far
  * @param entries the number of entries in those blocks
@@ -28,7 +30,10 @@ record IntactBlock(
    */
   static final int ANCHOR_STEP = SparseLogIndex.ANCHOR_BYTES / 4;
 
-  /** A frame's entry index and its byte offset from the end of the block header. */
+  /**
+   * The position of one entry in a log block: its log index, and its byte offset from the end of
+   * the block header.
+   */
   record Anchor(long index, int at) {}
 
   long number() {

@@ -49,7 +49,10 @@ public final class LegacyLog {
   private final Identity owner;
   private final List<Path> files;
 
-  /** First overwritten index by block number. Invariant: the values increase with the keys. */
+  /**
+   * For each block that replaces earlier log entries, maps the block's number to the first index
+   * that it replaces. Invariant: the values increase with the keys.
+   */
   private final NavigableMap<Long, Long> overwrites = new TreeMap<>();
 
   private EntryId last = EntryId.ZERO;
@@ -72,7 +75,7 @@ public final class LegacyLog {
             .map(directory::resolve)
             .toList();
     if (files.isEmpty()) {
-      throw corrupt(directory, "it contains no segment");
+      throw corrupt(directory, "the log directory contains no segment file");
     }
     scan(this::track);
     if (lastBlock < this.durableBlock) {
@@ -165,7 +168,8 @@ public final class LegacyLog {
       if (footer == null || blocks.stream().noneMatch(b -> b.number() == footer.lastBlock())) {
         throw corrupt(file, "the sealed segment is not intact after byte " + scan.end());
       }
-      // A restart copied the remaining blocks into the next segment.
+      // Skip blocks after the last one that the footer names. Crash recovery copied them into the
+      // next segment, so they are read from there.
       blocks.removeIf(block -> block.number() > footer.lastBlock());
     }
     return blocks;

@@ -15,15 +15,18 @@ sealed interface LogCorruption {
   Path file();
 
   /**
-   * The first affected block. Unless it is known to be durable, it may be a torn tail (durability
-   * D-b).
+   * Returns the number of the first affected log block. Unless that block is known to have been
+   * fsynced, the damage may be just a write that a crash interrupted (durability D-b).
    */
   long firstBlock();
 
-  /** The first faulty index. */
+  /** Returns the first log index whose entry cannot be trusted. */
   long firstIndex();
 
-  /** The last faulty index; less than the first if no entry is lost. */
+  /**
+   * Returns the last log index whose entry cannot be trusted; less than the first if no entry is
+   * lost.
+   */
   long lastIndex();
 
   /** Describes the file, offset and problem. */
@@ -49,7 +52,7 @@ sealed interface LogCorruption {
         : "indexes " + firstIndex() + " to " + lastIndex() + " are faulty";
   }
 
-  /** A block with an intact header and corrupt frames. */
+  /** A log block whose header is intact but whose entries are corrupt. */
   record CorruptEntries(Path file, long firstBlock, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override

@@ -131,12 +131,15 @@ public final class LogDirectory {
   private RecoveryScan completedScan() {
     RecoveryScan scan = found;
     if (scan == null) {
-      throw new IllegalStateException(directory + " was not read yet");
+      throw new IllegalStateException(
+          "the log in " + directory + " was not read yet: call read() first");
     }
     return scan;
   }
 
-  /** Whether any entry was read, proven durable or not. */
+  /**
+   * Returns whether reading the log found any entry, including one not known to have been fsynced.
+   */
   public boolean hasEntries() {
     return completedScan().hasEntries();
   }

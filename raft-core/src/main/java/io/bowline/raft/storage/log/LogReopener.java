@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes a recovered log durable and opens it for appending (durability D-h). It seals the last
- * segment, starts one with a new epoch, and copies into it the blocks that are not known to be
- * durable. Each step is idempotent, so a crash at any write leads to the same recovered log.
+ * Makes a recovered log durable and opens it for appending (durability D-h). After a crash, the
+ * last blocks may exist only in the page cache. This class therefore ends the last segment file
+ * with a footer, starts a new file, and copies into it the blocks not known to have been fsynced.
+ * Each step is idempotent, so a crash at any write leads to the same recovered log.
  */
 final class LogReopener {
   private final Disk disk;
@@ -61,8 +62,8 @@ final class LogReopener {
     if (sealed != null) {
       seal(sealed, found.tailEnd(), replay);
       number++;
-      // If the last file was not sealed above, nothing in it is known to be durable, so the new
-      // segment takes its number and replaces it.
+      // The number advances only in this case. Otherwise the last file holds nothing that is known
+      // to be durable, so the new segment reuses its number and replaces it.
     }
     SegmentHeader header = header(number, found.highestNumber() + 1, replay.termIndex().last());
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
@@ -100,9 +101,10 @@ final class LogReopener {
   }
 
   /**
-   * Seals the segment with a footer. The footer goes after the last intact block, because blocks
-   * not known to be durable must stay readable until their copies are. An existing footer is
-   * rewritten, because it may exist only in the page cache.
+   * Writes the footer that marks the segment file as complete. It goes after the last intact block,
+   * even one not known to be durable, because such blocks must stay readable until their copies in
+   * the next segment are fsynced. An existing footer is rewritten, because it may exist only in the
+   * page cache.
    */
   private void seal(Segment segment, long end, BlockReplayer replay) throws IOException {
     IntactBlock last = replay.applied();
@@ -178,7 +180,7 @@ final class LogReopener {
             highestNumber,
             last == null ? 0 : last.block().commit());
     writer.writeHeader();
-    if (!replay.pending().isEmpty()) { // all pending blocks are in the last file
+    if (!replay.pending().isEmpty()) { // the blocks to copy are all in the last segment file
       try (DiskFile from = disk.open(replay.pending().getFirst().segment().path())) {
         for (BlockReplayer.LocatedBlock found : replay.pending()) {
           copy(found, from, writer);
@@ -207,7 +209,12 @@ final class LogReopener {
       return EntryBatch.decode(bytes.array(), 0, bytes.position());
     } catch (CorruptFrameException e) {
       throw new StorageException(
-          found.segment().path() + ": block " + block.number() + " changed: " + e.getMessage(), e);
+          found.segment().path()
+              + ": block "
+              + block.number()
+              + " changed on disk after recovery had verified it: "
+              + e.getMessage(),
+          e);
     }
   }
 }

@@ -10,11 +10,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares the next segment file under a temporary name, zero-filled and fsynced (durability F4).
- * The file holds no entries yet, so running out of space here is not a failed write (durability
- * D-e).
+ * Prepares the log's next segment file under a temporary name, zero-filled and fsynced (durability
+ * F4). The file holds no entries yet, so running out of space here loses nothing and can be retried
+ * (durability D-e).
  *
- * <p>Thread-safe. The background task or the log writer creates the file, whichever comes first.
+ * <p>Thread-safe. A background task normally creates the file; the log writer does so itself if it
+ * needs the file first.
  */
 final class NextSegmentPreparer {
   static final String LOG = ".log";
@@ -105,8 +106,8 @@ final class NextSegmentPreparer {
   }
 
   /**
-   * Reuses a compacted segment file. Zeroes its header, which would otherwise validate the old
-   * blocks.
+   * Reuses a segment file that compaction has freed. Its old header is zeroed, because recovery
+   * would otherwise accept the file's old content as part of the log.
    */
   private PreparedSegment recycleFile(Path spare, long number, long step) throws IOException {
     DiskFile file = disk.open(spare);

@@ -16,7 +16,10 @@ public final class ReadOnlyLog implements Closeable {
   private final long first;
   private long lastProven;
 
-  /** Trailing entries not known to be durable, which a start would copy (durability D-h). */
+  /**
+   * The entries at the end of the log that are not known to have been fsynced. A starting node
+   * would keep them and write them again, so this view includes them (durability D-h).
+   */
   private final List<EntryBatch> unprovenTail = new ArrayList<>();
 
   ReadOnlyLog(Disk disk, BlockReplayer replay) throws IOException {

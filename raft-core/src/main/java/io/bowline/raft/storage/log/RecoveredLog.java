@@ -3,9 +3,10 @@ package io.bowline.raft.storage.log;
 import java.util.List;
 
 /**
- * The indexes and writer of a recovered or new log, all of which is durable.
+ * The in-memory indexes and the writer of a log that was just recovered or created. Every entry in
+ * the log has been fsynced.
  *
- * @param sealed the segments before the active one, oldest first
+ * @param sealed the completed segment files before the one being written, oldest first
  */
 record RecoveredLog(
     TermAndMembershipIndex termIndex,

@@ -197,9 +197,9 @@ final class RecoveryScan {
   }
 
   /**
-   * Returns whether the log restarts at this segment because a snapshot covers the gap or
-   * corruption before it (durability D-i). This is normal after compaction or snapshot
-   * installation.
+   * Returns whether recovery can treat this segment as the start of the log, because a snapshot
+   * covers the missing or corrupt entries before it (durability D-i). This is normal after
+   * compaction or snapshot installation.
    */
   private boolean restartsAfterSnapshot(long number, SegmentHeader header) {
     return header.previous().index() > 0
@@ -221,8 +221,9 @@ final class RecoveryScan {
   }
 
   /**
-   * A last file without a valid header counts as empty, unless a block in it proves that data was
-   * durable (durability F4).
+   * Handles a segment file without a valid header. The newest file counts as empty, because a crash
+   * may have interrupted its first write, unless one of its blocks records that data in it was
+   * fsynced. In any older file, the invalid header is corruption (durability F4).
    */
   private void readWithoutHeader(long number, SegmentScan scan, boolean last) throws IOException {
     scan.scanWithoutHeader(replay.appliedNumber());
@@ -251,7 +252,8 @@ final class RecoveryScan {
   }
 
   /**
-   * A sealed segment must be intact up to the last block that its footer names (durability D-a).
+   * Checks a completed (sealed) segment file. It must have a footer, and be intact up to the last
+   * block that the footer names (durability D-a).
    */
   private void verifySealed(Segment segment, SegmentScan scan) throws StorageException {
     SegmentFooter footer = scan.footer();
@@ -263,7 +265,8 @@ final class RecoveryScan {
       return;
     }
     for (LogCorruption damage : scan.corruptions()) {
-      // Ignore damage after the footer's last block: an earlier recovery discarded that data.
+      // The footer names the segment's last valid block. Damage after that block is ignored,
+      // because an earlier recovery already discarded that data.
       if (damage.firstBlock() <= footer.lastBlock()) {
         corruptions.add(damage);
       }
@@ -295,8 +298,9 @@ final class RecoveryScan {
   }
 
   /**
-   * Classifies an invalid tail: corruption if it was proven durable (durability D-a), otherwise a
-   * torn write (durability D-b).
+   * Decides what invalid data at the end of the log means. It is corruption if a later write
+   * recorded it as fsynced (durability D-a). Otherwise it is a write that a crash interrupted, and
+   * can be dropped (durability D-b).
    */
   private void classifyTail() throws IOException {
     SegmentScan scan = tailScan;
@@ -325,8 +329,9 @@ final class RecoveryScan {
   }
 
   /**
-   * A term is durable before any entry of that term (durability O2), so a higher entry term means
-   * that the latest term and vote were lost (durability D-d).
+   * Throws if the log has an entry with a higher term than the stored current term. A node saves a
+   * term before it writes any entry of that term (durability O2), so the latest term and vote must
+   * have been lost (durability D-d).
    */
   private void requireNoTermAbove(long ballotTerm) throws StorageException {
     if (highestTerm > ballotTerm) {
@@ -344,7 +349,7 @@ final class RecoveryScan {
     return replay;
   }
 
-  /** Returns whether any entry was found, proven durable or not. */
+  /** Returns whether the scan found any entry, including one not known to have been fsynced. */
   boolean hasEntries() {
     return replay.termIndex().last().index() > 0 || highestTerm > 0;
   }
@@ -359,14 +364,14 @@ final class RecoveryScan {
     return obsoleteFiles;
   }
 
-  /** The last file's number. */
+  /** Returns the sequence number of the newest segment file. */
   long tailNumber() {
     return tailNumber;
   }
 
   /**
-   * Returns the last segment if it contains a block known to be durable and so must be sealed with
-   * a footer; otherwise null.
+   * Returns the newest segment if recovery must keep it and end it with a footer, which is the case
+   * if any of its blocks is known to be durable. Otherwise returns null.
    */
   @Nullable Segment tailToSeal() {
     return replay.lastAppliedIsIn(tail) ? tail : null;

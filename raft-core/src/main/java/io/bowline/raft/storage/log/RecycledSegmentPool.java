@@ -11,13 +11,16 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps compacted segment files for reuse. Their disk blocks are already allocated, so fsync is
- * cheaper than in a new file, and the file system need not free them. Old log blocks in a reused
- * file have another epoch and are ignored (durability F2). Startup deletes leftover files.
- * Thread-safe.
+ * Keeps segment files that compaction has freed, for reuse. Their disk blocks are already
+ * allocated, so fsync is cheaper than in a new file, and the file system need not free them.
+ * Recovery ignores the old content of a reused file, because each use tags its data with a new
+ * random value, the epoch (durability F2). Startup deletes leftover files. Thread-safe.
  */
 final class RecycledSegmentPool {
-  /** About the number of segments that one compaction frees with default settings. */
+  /**
+   * The maximum number of files kept for reuse. One compaction frees about this many with default
+   * settings.
+   */
   private static final int MAX_FILES = 4;
 
   private static final GuardedLogger LOG = GuardedLogger.of(RecycledSegmentPool.class);
@@ -35,13 +38,16 @@ final class RecycledSegmentPool {
   }
 
   /**
-   * Durably removes a segment from the log, which must happen before the file is reused. May be
-   * retried after a failure, unless the fsync failed. Must not be called concurrently.
+   * Removes a segment file from the log, by renaming it for reuse or deleting it if the pool is
+   * full. The directory is fsynced before the file can be reused. May be retried after a failure,
+   * unless the fsync failed. Must not be called concurrently.
    */
   void retire(Segment segment) throws IOException {
     if (poison.isSet()) {
       throw new StorageException(
-          segment.path() + " is kept until a restart, because the log failed");
+          "the compacted log file "
+              + segment.path()
+              + " is kept until a restart, because the log failed with an earlier I/O error");
     }
     Path spare =
         directory.resolve(

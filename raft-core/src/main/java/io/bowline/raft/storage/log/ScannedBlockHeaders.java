@@ -4,9 +4,16 @@ import io.bowline.raft.model.LogShape;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects facts from all valid block headers, including those after a corrupt region. */
+/**
+ * Records the highest index and the overwrites found in all valid log block headers, including
+ * those after a corrupt region. Offline recovery uses them to decide how much of a damaged log can
+ * be trusted.
+ */
 final class ScannedBlockHeaders {
-  /** The overwrite blocks still in the log, one per conflict with a leader. */
+  /**
+   * The headers of blocks that replace earlier entries. The list is short, because such a block is
+   * written only when the log conflicts with a leader's.
+   */
   private final List<BlockHeader> overwrites = new ArrayList<>();
 
   private long highestIndex;
@@ -18,7 +25,10 @@ final class ScannedBlockHeaders {
     }
   }
 
-  /** Computes the intact prefix. All blocks before the first corruption must have been replayed. */
+  /**
+   * Computes how much of the log, from its start, can still be trusted. All blocks before the first
+   * corruption must have been replayed.
+   */
   RecoverableLog intactPrefix(BlockReplayer replay, List<LogCorruption> damages, long highestTerm) {
     LogShape shape = replay.termIndex().shape();
     IntactBlock last = replay.applied();
@@ -27,7 +37,8 @@ final class ScannedBlockHeaders {
     for (LogCorruption damage : damages) {
       intactUpTo = Math.min(intactUpTo, damage.firstIndex() - 1);
     }
-    for (BlockHeader block : overwrites) { // overwritten entries must not reappear (durability F6)
+    // exclude entries that a block after the damage replaced (durability F6)
+    for (BlockHeader block : overwrites) {
       if (!damages.isEmpty() && block.number() > replay.appliedNumber()) {
         intactUpTo = Math.min(intactUpTo, block.first() - 1);
       }

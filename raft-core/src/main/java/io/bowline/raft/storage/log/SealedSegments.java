@@ -11,9 +11,10 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks and compacts the segments before the active one. The log stage decides which segments to
- * drop, and a background task removes them because that is slow. Files are removed oldest first,
- * each durably before the next, so a crash never leaves a gap.
+ * Tracks the log's completed segment files, and removes them on compaction. The task that writes
+ * the log (the log stage) decides which to drop, and a background task removes them because that is
+ * slow. Files are removed oldest first, each durably before the next, so a crash never leaves a
+ * gap.
  */
 final class SealedSegments {
   private static final GuardedLogger LOG = GuardedLogger.of(SealedSegments.class);
@@ -23,12 +24,15 @@ final class SealedSegments {
   private final SparseLogIndex index;
   private final SegmentFileCache files;
 
-  /** Retained segments, oldest first. Owned by the log stage. */
+  /**
+   * The completed segment files that are still part of the log, oldest first. Accessed only by the
+   * task that writes the log.
+   */
   private final ArrayDeque<Segment> kept;
 
   private final Queue<Segment> pendingRemoval = new ConcurrentLinkedQueue<>();
-  private volatile long addedBytes; // written by the log stage
-  private volatile long removedBytes; // written while holding this
+  private volatile long addedBytes; // updated only by the task that writes the log
+  private volatile long removedBytes; // updated only while synchronized on this
   private boolean closed; // guarded by this
 
   SealedSegments(
@@ -93,11 +97,14 @@ final class SealedSegments {
       dropOldest();
     }
     while (removeOne()) {
-      // Repeat until none is left.
+      // Each call removes one segment file; repeat until none is left.
     }
   }
 
-  /** Submits one task per file, so that other background tasks can run in between. */
+  /**
+   * Removes the compacted segment files in the background. Each file gets its own task, so that
+   * other background tasks can run in between.
+   */
   private void removeInBackground() {
     if (pendingRemoval.isEmpty()) {
       return;

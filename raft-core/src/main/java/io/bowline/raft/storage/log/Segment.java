@@ -21,7 +21,9 @@ final class Segment {
     return header;
   }
 
-  /** Returns the file size. Set only once the segment is sealed. */
+  /**
+   * Returns the file size in bytes. It is known only after the log has finished writing this file.
+   */
   long bytes() {
     return bytes;
   }

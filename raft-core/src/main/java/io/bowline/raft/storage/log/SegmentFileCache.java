@@ -17,7 +17,10 @@ import java.util.Map;
  * so interrupting a reader cannot affect it. Thread-safe.
  */
 final class SegmentFileCache {
-  /** The limit is exceeded only while all cached files are being read. */
+  /**
+   * The maximum number of files kept open. It is exceeded only while all cached files are being
+   * read, so that none can be closed.
+   */
   static final int MAX_OPEN_FILES = 16;
 
   /** The number of consecutive interrupted reads without progress after which a read fails. */

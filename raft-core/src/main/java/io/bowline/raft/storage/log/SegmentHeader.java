@@ -38,7 +38,10 @@ record SegmentHeader(
   static final int BYTES = 512;
   static final int VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 1;
 
   // The magic number is ASCII "BOWLLOG1", read as little-endian.

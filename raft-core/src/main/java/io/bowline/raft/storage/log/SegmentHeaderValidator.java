@@ -24,7 +24,8 @@ record SegmentHeaderValidator(Path path, SegmentHeader header) {
           path
               + " belongs to incarnation "
               + header.incarnation()
-              + ", which the identity file does not list");
+              + ", which the identity file does not list, so another replica wrote this "
+              + "log file");
     }
     if (!StorageOptions.isAlignment(header.alignment())) {
       throw refused(path + ": unsupported block alignment " + header.alignment());

@@ -15,12 +15,15 @@ import java.util.concurrent.locks.ReentrantLock;
  * writer must see it (durability D-e).
  */
 final class SegmentPreallocator {
-  /** The initial preallocation step in bytes. Each later step doubles. */
+  /**
+   * The number of bytes by which the file is first extended with zeros. Each later extension
+   * doubles, up to a maximum.
+   */
   static final long FIRST_STEP = 64 << 10;
 
   /**
-   * The maximum step. The next fsync also flushes the zeros, so a larger step would delay an
-   * append.
+   * The maximum number of zero bytes preallocated at a time. The log's next fsync also flushes
+   * these zeros, so a larger amount would delay an append.
    */
   private static final long MAX_STEP = 256 << 10;
 
@@ -40,7 +43,8 @@ final class SegmentPreallocator {
   private volatile long step;
 
   /**
-   * The end of space reserved without zeros for the current large write, or 0. Owned by the log
+   * The end offset of the range reserved for a large write in progress, or 0 if there is none. Such
+   * a write extends the file itself, so the range is not filled with zeros. Owned by the log
    * writer.
    */
   private long reservedEnd;
@@ -63,12 +67,15 @@ final class SegmentPreallocator {
     return step;
   }
 
-  /** Returns whether less than half a step is preallocated after {@code position}. */
+  /**
+   * Returns whether more space should be preallocated, because less than half of the latest
+   * extension remains after {@code position}.
+   */
   boolean isRunningLow(long position) {
     return allocatedEnd - position < step / 2;
   }
 
-  /** Preallocates one more step, but not beyond {@code limit}. */
+  /** Extends the file with the next run of zeros, but not beyond offset {@code limit}. */
   void allocateNextStep(long limit) throws IOException {
     long next = Math.min(2 * step, MAX_STEP);
     allocateTo(Math.min(allocatedEnd + next, Math.max(limit, allocatedEnd)));
@@ -93,7 +100,7 @@ final class SegmentPreallocator {
         throw StorageException.full(
             "No space left for "
                 + lacking
-                + " bytes and a reserve: "
+                + " bytes of log entries plus a safety margin: "
                 + freeBytes
                 + " bytes are free");
       }

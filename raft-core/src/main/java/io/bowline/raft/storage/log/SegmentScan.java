@@ -11,9 +11,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one segment sequentially and delivers the blocks before the first invalid byte. After that,
- * it probes every aligned offset for headers, to learn which blocks were durable (durability F3)
- * and which are lost. It writes nothing; {@link RecoveryScan} interprets the result.
+ * Reads one log segment file sequentially, and passes the blocks before the first invalid byte to a
+ * callback. Beyond that byte, it searches every aligned offset for block headers, because they
+ * record which earlier blocks had been fsynced (durability F3) and show which are lost. It writes
+ * nothing; {@link RecoveryScan} interprets the result.
  */
 final class SegmentScan {
   private final Path path;
@@ -34,7 +35,8 @@ final class SegmentScan {
   private long entries;
 
   /**
-   * Whether stale data shows that the file was recycled, so that its unused part need not be zero.
+   * Whether the scan found data from an earlier use of this file. In such a reused file, non-zero
+   * bytes after the end of the log do not imply an interrupted write.
    */
   private boolean isRecycled;
 
@@ -47,7 +49,10 @@ final class SegmentScan {
     this(path, file, seen, true);
   }
 
-  /** Pass false for a {@link LegacyLog}, whose membership entries have a different layout. */
+  /**
+   * Creates a scan whose last argument says whether to decode membership entries. Pass false for a
+   * {@link LegacyLog}, where they have a different layout.
+   */
   SegmentScan(Path path, DiskFile file, ScannedBlockHeaders seen, boolean decodeMemberships)
       throws IOException {
     this.decodeMemberships = decodeMemberships;
@@ -56,7 +61,7 @@ final class SegmentScan {
     this.window = new FileReadWindow(file);
   }
 
-  /** The header, if it is intact. */
+  /** Returns the segment file's header, or null if it is corrupt. */
   @Nullable SegmentHeader header() throws IOException {
     if (!window.load(0, SegmentHeader.BYTES)) {
       return null;
@@ -95,15 +100,16 @@ final class SegmentScan {
         offset = Segment.align(block.end(), header.alignment());
         end = corruptions.isEmpty() ? offset : end;
       } else {
-        offset += header.alignment(); // the length is unreliable, so probe every offset
+        // The block is damaged, so do not trust its length to find the next one.
+        offset += header.alignment();
       }
     }
     collectEvidence(offset, header);
   }
 
   /**
-   * Collects block numbers from an old torn tail after the footer, so they are not reused
-   * (durability F3).
+   * Searches the rest of the file, after the footer, for block headers left by an interrupted
+   * write. Their sequence numbers are recorded so that new blocks never reuse them (durability F3).
    */
   private void collectEvidence(long from, SegmentHeader header) throws IOException {
     for (long offset = from; offset < window.size(); offset += header.alignment()) {
@@ -158,7 +164,8 @@ final class SegmentScan {
   }
 
   /**
-   * Records a valid header. It proves earlier blocks durable even if its own frames are corrupt.
+   * Records a valid block header. The header states which earlier blocks had been fsynced, and that
+   * remains true even if this block's entries are corrupt.
    */
   private void recordHeader(BlockHeader block) {
     seen.add(block);
@@ -177,7 +184,10 @@ final class SegmentScan {
         FaultyIndexRanges.last(next));
   }
 
-  /** Verifies a block's frames, and delivers the block if no corruption has been found so far. */
+  /**
+   * Verifies a block's entries and returns whether they are intact. Passes the block to {@code
+   * sink} if no corruption has been found in the file so far.
+   */
   private boolean readFrames(BlockHeader block, Sink sink) throws IOException {
     if (!window.load(block.offset(), (long) BlockHeader.HEADER_BYTES + block.byteLength())) {
       corruptions.add(
@@ -245,7 +255,8 @@ final class SegmentScan {
   }
 
   /**
-   * Returns the size of the torn data after {@link #end}, excluding zeros and stale recycled data.
+   * Returns how many bytes an interrupted write left after {@link #end}. Preallocated zeros and
+   * data from an earlier use of the file do not count.
    */
   long tornBytes() throws IOException {
     if (isRecycled) {

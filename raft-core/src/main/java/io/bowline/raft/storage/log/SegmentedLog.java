@@ -124,8 +124,9 @@ public final class SegmentedLog {
   }
 
   /**
-   * Writes an empty block that records the last entries as durable, unless one exists. Recovery can
-   * then distinguish their corruption from an interrupted write (durability D-c).
+   * Writes an empty block whose header records that all earlier entries were fsynced, unless the
+   * log already ends with one. If those entries are later corrupted, recovery then reports an error
+   * instead of dropping them as an interrupted write (durability D-c).
    */
   public void idle(Completion done) {
     if (poison.refuses(done)) {
@@ -157,7 +158,8 @@ public final class SegmentedLog {
             });
         return;
       }
-      // The space includes the footer, so that sealing the segment cannot fail on a full disk.
+      // This also reserves space for the segment's footer, so that the file can be completed even
+      // on a full disk.
       allocateSpace(end);
     } catch (IOException e) {
       if (!StorageException.isRetryable(e)) {
@@ -328,7 +330,8 @@ public final class SegmentedLog {
               }
             });
       } catch (RejectedExecutionException e) {
-        preparing.set(false); // the host is closing; the writer allocates on demand
+        // The executor is shutting down. Each write will allocate its own space.
+        preparing.set(false);
       }
     }
   }
@@ -348,14 +351,15 @@ public final class SegmentedLog {
         freeSpace.reportShortage(e);
       } else {
         poison.by(e);
-        freeSpace.clearShortage(); // stop waiting for space; the next write reports the failure
+        // The error is fatal, so stop waiting for disk space. The next write reports it.
+        freeSpace.clearShortage();
       }
     }
   }
 
   /**
-   * Retries a write that lacked space. The shortage ends only when a full preallocation step
-   * succeeds.
+   * Retries a write that lacked disk space. The disk is still reported as full until a whole
+   * increment of space for future writes can be preallocated too.
    */
   public void retryAllocation() {
     BlockedWrite waiting = blockedWrite;
@@ -383,12 +387,18 @@ public final class SegmentedLog {
     return index.bytesFrom(first);
   }
 
-  /** Returns the highest block number known to be durable, for use as a recovery hint. */
+  /**
+   * Returns the number of the last log block known to be fsynced. It is saved outside the log, so
+   * that recovery can detect a truncated log.
+   */
   public long durableBlock() {
     return writer.durableBlock();
   }
 
-  /** Returns the latest commit index hint, capped at the last durable entry. */
+  /**
+   * Returns the commit index that the log records for use by recovery. It never exceeds the last
+   * durable entry.
+   */
   public long commitIndex() {
     return writer.commit();
   }

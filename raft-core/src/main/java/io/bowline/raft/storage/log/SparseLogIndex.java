@@ -4,9 +4,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps entry indexes to file positions, with one anchor per roughly 64 KiB of log. Lookups are
- * cheap, and the index needs about 0.05% of the log's size in memory. Each anchor covers the
- * entries up to the next anchor. Safe for one writer and concurrent readers.
+ * Maps log indexes to file positions. It stores the position of only one entry, called an anchor,
+ * per roughly 64 KiB of log; a reader scans forward from the nearest anchor. Lookups are cheap, and
+ * the index needs about 0.05% of the log's size in memory. Safe for one writer and concurrent
+ * readers.
  */
 final class SparseLogIndex {
   /** The distance in bytes between anchors, the entries whose file positions are indexed. */
@@ -21,10 +22,11 @@ final class SparseLogIndex {
   private long lastIndex;
 
   /**
-   * A byte range of one segment.
+   * A range of bytes to read from one segment file.
    *
-   * @param left bytes of frames before the next block header; 0 if the range starts with a header
-   * @param last the last valid index; later entries in the range have been overwritten
+   * @param left if the range starts within a block, the bytes of entries that remain in that block;
+   *     0 if it starts with a block header
+   * @param last the last valid log index; later entries in the range have been overwritten
    */
   record FileRange(Segment segment, long offset, long end, int left, long last) {
     int length() {
@@ -32,7 +34,10 @@ final class SparseLogIndex {
     }
   }
 
-  /** Indexes a written block. {@code frames} is used only to place anchors inside a long block. */
+  /**
+   * Adds a written log block to the index. {@code frames} iterates over its entries, and is used
+   * only if the block is long enough to need indexed positions inside it.
+   */
   synchronized void add(Segment in, BlockHeader block, @Nullable FrameWalk frames) {
     long blockEnd = in.align(block.end());
     if (block.count() == 0) {
@@ -71,7 +76,7 @@ final class SparseLogIndex {
     return at - offset[size - 1] >= ANCHOR_BYTES;
   }
 
-  /** Removes the anchors of the given segment, which must be the oldest. */
+  /** Removes all indexed positions in the given segment file, which must be the oldest. */
   synchronized void removeSegment(Segment gone) {
     int from = 0;
     while (from < size && segment[from] == gone) {
@@ -112,7 +117,10 @@ final class SparseLogIndex {
     left[size++] = framesLeft;
   }
 
-  /** Estimates the bytes from {@code index} on, assuming equally sized entries within an anchor. */
+  /**
+   * Estimates the size in bytes of the log from {@code index} on, assuming that the entries between
+   * two indexed positions are equally large.
+   */
   synchronized long bytesFrom(long index) {
     long bytes = 0;
     long nextFirst = lastIndex + 1;
@@ -133,7 +141,8 @@ final class SparseLogIndex {
     int from = Arrays.binarySearch(first, 0, size, index);
     from = from < 0 ? -from - 2 : from;
     int to = from;
-    // Start negative, because up to ANCHOR_BYTES of the first range precede the requested entry.
+    // The byte count starts below zero, because the first file range may begin up to ANCHOR_BYTES
+    // before the requested entry, and those bytes must not count.
     long found = -ANCHOR_BYTES;
     while (to < size && found < bytes) {
       found += end[to] - offset[to];
@@ -147,7 +156,7 @@ final class SparseLogIndex {
     return parts;
   }
 
-  /** Walks over the frames of a block. */
+  /** Iterates over the encoded entries (frames) of a log block. */
   interface FrameWalk {
     void walk(FrameVisitor visitor);
   }

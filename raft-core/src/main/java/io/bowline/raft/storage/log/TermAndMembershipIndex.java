@@ -35,7 +35,7 @@ final class TermAndMembershipIndex {
     return terms.before();
   }
 
-  /** Returns the replicated time of the entry before the first one. */
+  /** Returns the leader-assigned timestamp of the entry just before the log's first entry. */
   long timeBefore() {
     return timeBefore;
   }
@@ -45,7 +45,7 @@ final class TermAndMembershipIndex {
     return terms.last();
   }
 
-  /** The replicated time of the last entry. */
+  /** Returns the leader-assigned timestamp of the last entry. */
   long lastTime() {
     return lastTime;
   }
@@ -63,7 +63,10 @@ final class TermAndMembershipIndex {
     append(batch.termRuns(), batch.memberships(), batch.lastTime());
   }
 
-  /** Appends entries given only their terms, memberships and last time. */
+  /**
+   * Records appended entries from a summary of them: the index range of each term, the membership
+   * entries among them, and the last entry's timestamp.
+   */
   void append(List<TermRun> more, List<EntryBatch.MembershipAt> moreMemberships, long time) {
     dropFrom(more.get(0).first());
     for (TermRun run : more) {

@@ -26,8 +26,9 @@ final class ActiveSegment implements Closeable {
   private OpenSegment open;
 
   /**
-   * The next segment during an unfinished roll. The manifest may already list it, so the current
-   * segment must not be written.
+   * The next segment file while a switch to it is unfinished, otherwise null. The manifest (the
+   * stored list of segments) may already name it as the newest, so nothing more may be written to
+   * the current segment.
    */
   private @Nullable OpenSegment next;
 
@@ -101,8 +102,9 @@ final class ActiveSegment implements Closeable {
   }
 
   /**
-   * Reserves space for a block, and for the following block whose header will record it as durable.
-   * A retryable error leaves the log intact (durability D-e).
+   * Reserves disk space for a block with {@code length} bytes of records, and for one more block
+   * header. The extra header is needed to record later that this block was fsynced. A retryable
+   * error leaves the log intact (durability D-e).
    */
   BlockBuilder reserve(int length) throws IOException {
     long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);

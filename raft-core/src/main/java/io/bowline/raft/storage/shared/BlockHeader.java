@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of one group commit (host-directory F3). Blocks are page-aligned, so a torn write
- * cannot corrupt the previous block.
+ * The header of a block, the set of records that the shared log writes with one fsync
+ * (host-directory F3). Blocks are page-aligned, so a torn write cannot corrupt the previous block.
  *
  * @param durableBlock the highest block that had been fsynced when this one was built
  * @param length the total size of the records in bytes
@@ -44,7 +44,10 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
     out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
   }
 
-  /** Reads a header; returns null if it is corrupt or was written for another epoch or offset. */
+  /**
+   * Reads a block header. Returns null if it is corrupt, or was written for another offset or
+   * another segment file, which the random {@code epoch} identifies.
+   */
   static @Nullable BlockHeader read(DiskFile file, long epoch, long offset) throws IOException {
     ByteBuffer in = Fields.buffer(HEADER_BYTES);
     boolean isValid =

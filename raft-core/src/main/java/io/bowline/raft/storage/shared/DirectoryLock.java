@@ -5,7 +5,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Locks a data directory with two files, so that deleting one admits no second writer. */
+/**
+ * Locks a data directory against other processes. It uses two lock files, so that the directory
+ * stays locked if someone deletes one of them.
+ */
 public final class DirectoryLock {
   /** The lock file that every release uses. */
   public static final String LOCK = "LOCK";

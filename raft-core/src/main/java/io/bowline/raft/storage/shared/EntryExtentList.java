@@ -1,6 +1,9 @@
 package io.bowline.raft.storage.shared;
 
-/** A compact list of a group's extents in index order, using 24 bytes each. Not thread-safe. */
+/**
+ * Lists where one group's entries are stored in the shared log, in index order. Each element
+ * (extent) locates a run of consecutive entries and takes 24 bytes. Not thread-safe.
+ */
 final class EntryExtentList {
   private static final int LONGS_PER_EXTENT = 3;
 
@@ -15,7 +18,7 @@ final class EntryExtentList {
     return size;
   }
 
-  /** Returns the total size of the extents' records in the log. */
+  /** Returns the total size in bytes of the log records that this list points to. */
   long bytes() {
     return bytes;
   }
@@ -39,7 +42,7 @@ final class EntryExtentList {
     numbers[at + 2] = (extent.last() - extent.first() + 1) << 32 | extent.length();
   }
 
-  /** Appends an extent. */
+  /** Adds the location of the next run of entries to the end of the list. */
   void add(EntryExtent extent) {
     if ((head + size) * LONGS_PER_EXTENT == numbers.length) {
       resize();
@@ -65,7 +68,7 @@ final class EntryExtentList {
     }
   }
 
-  /** Removes the extents that end at or before {@code index}. */
+  /** Removes the runs of entries (extents) whose last log index is at most {@code index}. */
   void dropTo(long index) {
     while (size > 0 && get(0).last() <= index) {
       bytes -= RecordKind.HEADER_BYTES + get(0).length();

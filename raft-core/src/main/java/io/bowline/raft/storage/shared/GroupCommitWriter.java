@@ -18,11 +18,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines the pending writes of all groups in a host directory into one block with one fsync. Only
- * one block is in flight, so a slow disk occupies only one thread.
+ * Combines the pending writes of all Raft groups that share a log into one block with one fsync.
+ * Only one block is written at a time, so a slow disk occupies only one thread.
  *
- * <p>A block is <i>proven</i> once a later durable block records it as durable. Recovery can then
- * no longer mistake it for a torn tail. Thread-safe.
+ * <p>Each block's header records which earlier blocks were fsynced. A block is called <i>proven</i>
+ * once such a header is itself durable. If a proven block is damaged, recovery reports corruption
+ * instead of dropping it as an interrupted write. Thread-safe.
  */
 final class GroupCommitWriter {
   /**
@@ -46,7 +47,10 @@ final class GroupCommitWriter {
   private final Listener listener;
   private final Runnable flush = this::flush;
 
-  /** Held across a blocking fsync, because only one of two concurrent fsyncs would see an error. */
+  /**
+   * Serializes writes to the log. It stays held during a blocking fsync, because the kernel would
+   * report a write error to only one of two concurrent fsyncs.
+   */
   private final ReentrantLock lock = new ReentrantLock(true);
 
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
@@ -68,7 +72,8 @@ final class GroupCommitWriter {
     this.executor = executor;
     this.listener = listener;
     this.durableBlock = segment.lastBlock();
-    // The manifest already records the last block as durable, so no later block needs to.
+    // Normally a later block must record that a block was fsynced. At startup, the manifest file
+    // already records that for all existing blocks.
     this.provenBlock = durableBlock;
   }
 
@@ -93,7 +98,10 @@ final class GroupCommitWriter {
     scheduleFlush();
   }
 
-  /** Schedules a flush even if no write is pending, to detect the end of a space shortage. */
+  /**
+   * Schedules the task that writes and fsyncs queued records. The task runs even if the queue is
+   * empty, so that it can notice when a full disk has space again.
+   */
   void scheduleFlush() {
     if (flushScheduled.compareAndSet(false, true)) {
       try {
@@ -140,8 +148,8 @@ final class GroupCommitWriter {
   }
 
   /**
-   * Runs completions before scheduling the next flush, so that writes which they trigger join the
-   * next block on the same thread.
+   * Runs the callbacks of finished writes, and only then schedules the next flush. Any writes that
+   * the callbacks submit are thus combined into the next block, on the same thread.
    */
   private void finishFlush() {
     try {
@@ -190,8 +198,8 @@ final class GroupCommitWriter {
   }
 
   /**
-   * Waits until a log position is readable. The indexes learn a position before its block is
-   * written.
+   * Waits until the data at a log position has been written to the file. The in-memory indexes are
+   * updated while a block is assembled, so a reader can find a position that is not written yet.
    */
   void awaitWritten(long place) {
     if (place >= segment.end()) {
@@ -277,7 +285,7 @@ final class GroupCommitWriter {
    */
   private void onUnexpectedException(Throwable cause) {
     fail(new IOException("unexpected exception in the shared log: " + cause, cause));
-    if (cause instanceof Error error) { // an Error must also reach the thread's handler
+    if (cause instanceof Error error) { // rethrow an Error for the uncaught exception handler
       runCompletions();
       throw error;
     }

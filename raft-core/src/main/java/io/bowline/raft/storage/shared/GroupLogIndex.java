@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupLogIndex {
   final Incarnation owner;
 
-  /** The live bytes of all groups in the host directory. */
+  /**
+   * The total size of the entries that are not yet compacted or overwritten. All groups in the
+   * shared log update this one counter.
+   */
   private final AtomicLong liveBytes;
 
   private final EntryExtentList extents;
@@ -72,7 +75,12 @@ final class GroupLogIndex {
           || first > last.index() + 1
           || !batch.isOrdered()
           || (first == last.index() + 1 && batch.termAt(first) < last.term())) {
-        throw new IllegalArgumentException("the batch " + batch + " does not follow " + last);
+        throw new IllegalArgumentException(
+            "cannot append: the batch "
+                + batch
+                + " does not follow "
+                + last
+                + ", the log's last entry. Its indexes or terms are out of order");
       }
       last = batch.last();
     }
@@ -88,8 +96,8 @@ final class GroupLogIndex {
   }
 
   /**
-   * Returns extents for about {@code maxBytes} from {@code index} on; empty only if that entry is
-   * absent.
+   * Returns the file locations of about {@code maxBytes} of entries from {@code index} on. The
+   * result is empty only if the log lacks that entry.
    */
   synchronized List<EntryExtent> extentsFrom(long index, long maxBytes) {
     List<EntryExtent> found = new ArrayList<>();
@@ -126,8 +134,8 @@ final class GroupLogIndex {
   }
 
   /**
-   * Copies entries into the block for the cleaner, except those overwritten or compacted since they
-   * were read.
+   * Copies entries from an old segment file into the new block, so that the old file can be
+   * deleted. Skips entries that were overwritten or compacted since they were read.
    */
   synchronized void move(BlockBuilder block, EntryExtent read, EntryBatch entries) {
     int i = extents.find(read.first());

@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Rebuilds one group's log index from its records. The cleaner copies old entries to positions
- * after newer ones, so gaps are legal until replay ends (host-directory D4).
+ * Rebuilds one group's log index from its records in the shared log. To free old files, the segment
+ * cleaner copies old entries to the end of the log, so they can appear after newer ones. A gap in
+ * the indexes is therefore an error only if it remains when replay ends (host-directory D4).
  */
 final class GroupLogReplayer {
   private final EntryExtentList appended = new EntryExtentList();
@@ -91,8 +92,9 @@ final class GroupLogReplayer {
   }
 
   /**
-   * Merges the locations of appended entries with those of the segment cleaner's copies. An entry
-   * that appears in both is identical in both.
+   * Returns the locations of all entries in index order. It merges the entries found where they
+   * were appended with those that were copied to free an old segment file. An entry that appears in
+   * both sets is identical in both.
    */
   private EntryExtentList merged(long first) {
     EntryExtentList extents = new EntryExtentList();

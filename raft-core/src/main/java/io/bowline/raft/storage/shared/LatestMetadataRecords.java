@@ -54,8 +54,8 @@ final class LatestMetadataRecords {
   }
 
   /**
-   * Returns a write that copies the segment's live metadata records, skipping any superseded before
-   * it runs.
+   * Returns a write that copies the segment's current metadata records to the end of the log, so
+   * that the segment can be deleted. The write skips any record that is superseded before it runs.
    */
   synchronized PendingWrite copyOf(long segment) {
     List<Key> keys =

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param applicationLevel the highest level that the application supports
  */
 public record LevelCheck(String storageName, int applicationLevel) {
-  /** Checks the bootstrap record and the newest snapshot, if they exist. */
+  /**
+   * Throws if the group's initial settings or its newest snapshot, where they exist, require a
+   * newer library or application.
+   */
   public void requireSupported(Identity identity, @Nullable SnapshotMeta snapshot)
       throws StorageException {
     Membership initial = identity.founding().record();
@@ -28,8 +31,9 @@ public record LevelCheck(String storageName, int applicationLevel) {
   }
 
   /**
-   * Refuses a committed level that this node does not support. An uncommitted raise must not
-   * prevent the start, because a later leader may overwrite it.
+   * Throws if the committed membership entry requires a newer library or application version
+   * (level) than this node has. Uncommitted entries must not prevent startup, because a later
+   * leader may overwrite them.
    */
   public void requireSupported(@Nullable MembershipAt committed) throws StorageException {
     if (committed == null) {

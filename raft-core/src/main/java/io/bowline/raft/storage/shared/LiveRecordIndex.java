@@ -11,20 +11,27 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Indexes the live records of a shared log: entries, metadata and peer boot IDs. Thread-safe. */
+/**
+ * Indexes the records of a shared log that are still needed: each group's entries and metadata, and
+ * the latest known start of each peer. Thread-safe.
+ */
 final class LiveRecordIndex {
   final AtomicLong liveBytes = new AtomicLong();
   final LatestMetadataRecords metadata = new LatestMetadataRecords(liveBytes);
 
   private final TreeMap<GroupId, GroupLogIndex> groups = new TreeMap<>();
 
-  /** The latest durable boot ID of each peer directory, keyed by {@link #directoryOf}. */
+  /**
+   * The latest durably recorded start (counter and nonce) of each peer's data directory, keyed by
+   * {@link #directoryOf}.
+   */
   private final Map<Incarnation, StartPair> peerBootIds = new LinkedHashMap<>();
 
   /**
-   * Returns the key of the data directory that holds a replica: the high 64 bits of its
-   * incarnation. All replicas in a multi-group directory share these bits and one boot ID. They are
-   * also unique enough to identify a single-group directory.
+   * Returns a key for the data directory that holds a replica: the high 64 bits of the replica's
+   * random 128-bit ID. All replicas in a multi-group directory share these bits and start together,
+   * so one record of the latest start serves them all. The bits are also unique enough to identify
+   * a single-group directory.
    */
   static Incarnation directoryOf(Incarnation group) {
     return new Incarnation(group.high(), 0);
@@ -40,7 +47,7 @@ final class LiveRecordIndex {
 
   synchronized void add(GroupId id, GroupLogIndex log) {
     if (groups.putIfAbsent(id, log) != null) {
-      throw new IllegalArgumentException("group '" + id + "' appears twice");
+      throw new IllegalArgumentException("group '" + id + "' appears twice in the shared log");
     }
   }
 

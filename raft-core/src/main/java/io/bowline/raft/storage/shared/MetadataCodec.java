@@ -29,7 +29,8 @@ final class MetadataCodec {
           Founding.State.JOINING);
 
   /**
-   * The entry before the first one in a group's log. Its time is used only while the log is empty.
+   * Records where a group's log starts, as the ID and timestamp of the entry just before its first
+   * one. The timestamp is used only while the log is empty.
    */
   record LogStart(EntryId before, long time) {}
 

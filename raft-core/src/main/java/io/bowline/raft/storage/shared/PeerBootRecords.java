@@ -13,8 +13,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The boot IDs of one group's peers (identity 11). They are stored per peer directory, so a peer
- * host's restart costs one write for all groups. Thread-safe.
+ * Stores the latest boot ID (start counter and nonce) of one group's peers, which is used to detect
+ * a peer restored from an old copy (identity 11). All groups share one record per peer data
+ * directory, so a peer host's restart costs only one write. Thread-safe.
  */
 final class PeerBootRecords {
   private final LiveRecordIndex contents;

@@ -20,7 +20,8 @@ final class PendingWrite {
   final Consumer<BlockBuilder> records;
 
   /**
-   * Whether the write completes only after a later block records it as durable (host-directory O2).
+   * Whether the write must wait, after its own fsync, until a later block records that fsync. From
+   * then on, recovery cannot mistake damage to it for an interrupted write (host-directory O2).
    */
   final boolean requiresProof;
 

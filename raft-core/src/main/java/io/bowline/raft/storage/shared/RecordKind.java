@@ -17,16 +17,19 @@ enum RecordKind {
   /** Deletes the group. */
   DESTROYED,
   /**
-   * A group's ID and bootstrap state. For this and the following kinds, only the latest record is
-   * live.
+   * A group's ID and bootstrap state. For this kind and those declared below it, a new record
+   * supersedes the same owner's previous one.
    */
   IDENTITY,
   BALLOT,
-  /** The entry before the first one in a group's log. */
+  /**
+   * Records where a group's log starts after compaction, by naming the entry just before its first
+   * one.
+   */
   BEGIN,
-  /** The incarnations of a group's known peers. */
+  /** Lists the replica IDs (incarnations) of the peers that a group has met. */
   MET,
-  /** The latest boot ID of a peer's directory. */
+  /** Records the latest known start (counter and nonce) of a peer's data directory. */
   PEER;
 
   /** The size of a record header: kind, length and owning incarnation. */

@@ -13,11 +13,14 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Issues incarnations to the replicas of a host directory, and fences them together.
+ * Issues incarnations (random 128-bit replica IDs) to the replicas in a multi-group directory, and
+ * fences them, that is, bars them from running, if the directory turns out to be restored from an
+ * old copy.
  *
- * <p>Peers remember one boot ID for all incarnations that share their high 64 bits, the
- * <i>prefix</i>. If one replica turns out to be a restored copy, so are all replicas with its
- * prefix. Their replacements need a new prefix, or peers would take them for the same copy.
+ * <p>Peers detect such a copy by remembering its latest start. They keep one such record for all
+ * incarnations that share their high 64 bits, the <i>prefix</i>. If one replica is a restored copy,
+ * so are all replicas with its prefix. Their replacements need a new prefix, or peers would take
+ * them for the same copy.
  *
  * <p>The first prefix is the directory's ID. Later prefixes keep the high 32 bits of that ID, by
  * which the directory recognizes its own snapshots. The current prefix is not stored: a restart
@@ -45,8 +48,9 @@ final class ReplicaIdentities {
     for (Identity identity : stored()) {
       (identity.fenced() ? fenced : usable).add(identity.incarnation().high());
     }
-    // A prefix is unusable if any of its replicas is fenced. It can have unfenced replicas too,
-    // because earlier releases fenced one replica at a time.
+    // New replicas must not share an ID prefix with one that is fenced (barred from running as a
+    // restored copy). A prefix can be in both sets, because earlier releases fenced one replica at
+    // a time.
     usable.removeAll(fenced);
     return usable.isEmpty() ? drawPrefix() : usable.first();
   }
@@ -74,7 +78,10 @@ final class ReplicaIdentities {
     return new Incarnation(prefix, random.nextLong() | 1);
   }
 
-  /** Returns whether {@code name} is an incarnation, in hexadecimal, of this directory. */
+  /**
+   * Returns whether {@code name} is the hexadecimal ID of a replica that was created in this
+   * directory.
+   */
   boolean wasIssuedHere(String name) {
     return name.matches("[0-9a-f]{32}")
         && HexFormat.fromHexDigitsToLong(name, 0, 8) == manifest.id() >>> Integer.SIZE;

@@ -14,10 +14,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Reclaims space in the shared log. While the log exceeds twice its live bytes plus two segments,
- * the cleaner copies the oldest segment's live records to the end in batches and deletes the
- * segment (host-directory O4). Cleaning oldest first ensures that no record outlives the record
- * that superseded it. Runs on the background executor.
+ * Reclaims disk space in the shared log. A record is <i>live</i> until it is compacted or
+ * superseded. While the log is larger than twice its live records plus two segment files, the
+ * cleaner copies the oldest segment's live records to the end in batches and deletes the segment
+ * (host-directory O4). Cleaning oldest first ensures that an obsolete record never outlives the
+ * record that superseded it, which would revive it at the next start. Runs on the background
+ * executor.
  */
 final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);

@@ -109,8 +109,9 @@ final class SegmentFiles {
   }
 
   /**
-   * Removes the oldest segment, which has no live records, from the manifest and then from disk
-   * (host-directory O4).
+   * Deletes the oldest segment, whose records must no longer be needed. It is removed from the
+   * manifest (the stored list of segments) first, so that a crash cannot leave a listed file
+   * missing (host-directory O4).
    */
   synchronized void dropOldest() throws IOException {
     long oldest = manifest.firstSegment();

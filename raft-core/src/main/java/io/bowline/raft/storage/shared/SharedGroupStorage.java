@@ -80,11 +80,12 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   /**
-   * Reconciles the log with the newest snapshot, and waits for writes still pending from an earlier
-   * instance of this group.
+   * Prepares the group's storage for use. Resets the log if it lacks the newest snapshot's last
+   * entry, and waits for writes still pending from the last time that the group was open.
    */
   private void reconcile(@Nullable SnapshotMeta newest) throws IOException {
-    // A term is durable before any snapshot of that term (durability O2).
+    // A node saves a term before any snapshot of that term, so a snapshot with a higher term means
+    // that the stored term and vote are out of date (durability O2).
     if (newest != null && newest.last().term() > recoveredBallot.term()) {
       throw new StorageException(
           directory.storageProvider(identity.group())
@@ -96,7 +97,8 @@ final class SharedGroupStorage implements RaftStorage {
               + StorageException.COPIES);
     }
     snapshots.settle();
-    // A log that lacks the snapshot's last entry must restart after it (durability D-i).
+    // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
+    // (durability D-i).
     if (newest != null && !log.contains(newest.last())) {
       writer.writeBlocking(reset(newest, any -> {}));
     } else if (writer.isWriting(owner)) {
@@ -130,10 +132,12 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   /**
-   * Rejects further writes if this replica was copied together with {@code copy}. Called under the
-   * fence lock.
+   * Called when the replica {@code copy} turns out to be restored from an old copy of the
+   * directory. If this replica was restored with it, rejects all further writes. The caller holds
+   * {@code SharedLog.fenceLock}.
    *
-   * @return whether the caller must report the failure; {@code copy} halts by itself
+   * @return whether the caller must notify this replica's node; false for {@code copy} itself,
+   *     whose node is already stopping
    */
   boolean markFenced(Incarnation copy, String reason, IOException cause) {
     if (owner.high() != copy.high() || identity.fenced()) {
@@ -151,8 +155,9 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   /**
-   * Builds a metadata write. It completes only after a later block records it as durable, so that
-   * recovery never drops a corrupt vote as a torn tail.
+   * Builds a write of metadata, such as the term and vote. It completes only after a later block
+   * records that it was fsynced. Otherwise, if an acknowledged vote were corrupted on disk,
+   * recovery could take it for an interrupted write and silently drop it.
    */
   private PendingWrite metadataWrite(RecordKind kind, byte[] content, Completion done) {
     return new PendingWrite(
@@ -285,8 +290,8 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   /**
-   * Queues a record that moves the start of the log, without waiting for the write. The dropped
-   * entries stay on disk until a later block is durable.
+   * Discards entries up to {@code upTo} by queuing a record with the log's new start. There is no
+   * need to wait for that write, because the entries stay on disk until a later write is durable.
    */
   @Override
   public void compact(long upTo) {
@@ -318,7 +323,8 @@ final class SharedGroupStorage implements RaftStorage {
         return read(extents, maxBytes);
       } catch (IOException e) {
         List<EntryExtent> now = log.extentsFrom(firstIndex, maxBytes);
-        // Retry only if the segment cleaner moved the entries during the read.
+        // The read can fail because the entries were moved to a newer file and the old one was
+        // deleted. Retry in that case; if their locations are unchanged, the error is real.
         if (now.equals(extents)) {
           throw StorageException.of("entries from " + firstIndex + " on cannot be read", e);
         }

@@ -33,8 +33,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open host directory: one lock, one manifest and one write-ahead log for all its groups
- * (docs/design/durability.md). Thread-safe; calls block on disk I/O.
+ * An open data directory that all Raft groups of a host share. It has one lock, one write-ahead
+ * log, and one manifest file that lists the log's segments (docs/design/durability.md).
+ * Thread-safe; calls block on disk I/O.
  */
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
@@ -57,9 +58,9 @@ public final class SharedLog implements AutoCloseable {
   final ReplicaIdentities identities;
 
   /**
-   * Held exclusively to fence the directory (mark its replicas as unusable copies). Held in shared
-   * mode to open a replica or change its identity, so that no replica misses the mark or overwrites
-   * it.
+   * The write lock is held while marking the directory's replicas as unusable because they were
+   * restored from an old copy. The read lock is held to open a replica or change its identity, so
+   * that no replica misses the mark or overwrites it.
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
@@ -184,7 +185,8 @@ public final class SharedLog implements AutoCloseable {
       try {
         identities.fence(copy.high(), reason, commitWriter);
       } finally {
-        // Running replicas must stop even if the fence could not be written.
+        // Running replicas must stop even if the record that marks them as unusable could not be
+        // written.
         stopFencedReplicas(copy, reason);
       }
     } finally {
@@ -192,7 +194,10 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Blocks the writes of every affected replica before any listener runs. */
+  /**
+   * Stops the open replicas that were restored from the same old copy of the directory as {@code
+   * copy}. All of them reject writes before the first failure listener is called.
+   */
   private void stopFencedReplicas(Incarnation copy, String reason) {
     IOException cause = new StorageException("the host directory is fenced: " + reason);
     List<SharedGroupStorage> toNotify = new ArrayList<>();
@@ -215,8 +220,9 @@ public final class SharedLog implements AutoCloseable {
   }
 
   /**
-   * Makes a shared log's provider refuse a group whose snapshot or bootstrap record needs a higher
-   * application level. Returns any other provider unchanged.
+   * Returns a provider that refuses to open a group whose snapshot or initial settings require an
+   * application version above {@code level}. A provider that is not backed by a shared log is
+   * returned unchanged.
    */
   public static StorageProvider withApplicationLevel(StorageProvider provider, int level) {
     return provider instanceof SharedStorageProvider shared

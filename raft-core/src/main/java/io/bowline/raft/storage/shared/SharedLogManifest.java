@@ -17,11 +17,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The manifest of a host directory, stored in {@code DIR/identity}: its owner, boot IDs and segment
- * range (host-directory F1). A segment is part of the log exactly while the manifest lists it.
+ * Describes a multi-group data directory: the node that owns it, the history of its starts, and the
+ * range of its log segment files. Stored in {@code DIR/identity} (host-directory F1). A segment is
+ * part of the log exactly while the manifest lists it.
  *
- * @param id 64 random bits from which the incarnations of the directory's replicas are derived
- * @param durableBlock the last block known to be durable when the file was written
+ * @param id 64 random bits from which the IDs of the directory's replicas are derived
+ * @param durableBlock the last log block known to be durable when the file was written
  */
 record SharedLogManifest(
     ClusterId cluster,
@@ -37,7 +38,10 @@ record SharedLogManifest(
   private static final long MAGIC = 0x3154534f48574f42L;
   private static final int VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 1;
 
   private static final int MAX_BYTES = 1 << 20;

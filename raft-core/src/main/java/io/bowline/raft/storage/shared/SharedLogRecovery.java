@@ -33,7 +33,10 @@ final class SharedLogRecovery {
   /** Intact blocks that are not known to be durable. */
   private final List<BlockHeader> unproven = new ArrayList<>();
 
-  /** Expects a manifest with the new boot ID. Its newest segment is 0 in a new directory. */
+  /**
+   * Prepares to recover the given segment files. Their manifest must already include the current
+   * start of the host. In a new directory, the manifest's newest segment number is 0.
+   */
   SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
     this.manifest = segments.manifest();
@@ -62,8 +65,9 @@ final class SharedLogRecovery {
   }
 
   /**
-   * Detects a stale manifest. Only one unused segment, from an interrupted roll, may follow its
-   * newest one.
+   * Throws if there are segment files newer than those that the manifest lists, which means that
+   * the manifest is out of date. One unused extra file is allowed, because a crash can occur
+   * between creating a segment and listing it.
    */
   private void requireNothingNewer() throws IOException {
     String next = SegmentFiles.name(manifest.newestSegment() + 1);
@@ -108,15 +112,18 @@ final class SharedLogRecovery {
         throw SegmentFiles.corruption(path, "the segment is part of another directory");
       } else if (header.number() != number) {
         throw SegmentFiles.corruption(
-            path, "it is " + SegmentFiles.name(header.number()) + " under another name");
+            path,
+            "the file was renamed: its header shows that it is "
+                + SegmentFiles.name(header.number())
+                + " under another name");
       }
       return header;
     }
   }
 
   /**
-   * Scans the newest segment. An invalid block is corruption if any header records it as durable,
-   * and a torn tail otherwise.
+   * Scans the newest segment file. An invalid block is corruption if any block header records that
+   * it was fsynced. Otherwise it is a write that a crash interrupted, and is dropped.
    */
   private void scanTail(SegmentHeader header) throws IOException {
     lastIntact = header.firstBlock() - 1;

@@ -95,7 +95,9 @@ final class SharedLogReplayer {
           .forEach(other -> knownPeers.add(LiveRecordIndex.directoryOf(other)));
     }
     if (!groups.isEmpty()) {
-      throw new IllegalArgumentException("no identity record for incarnations " + groups.keySet());
+      throw new IllegalArgumentException(
+          "the shared log has data but no identity record for the replicas with IDs "
+              + groups.keySet());
     }
     for (Incarnation other : values.owners(RecordKind.PEER)) {
       if (knownPeers.contains(other)) {

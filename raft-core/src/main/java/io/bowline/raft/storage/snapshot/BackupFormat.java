@@ -25,7 +25,10 @@ public final class BackupFormat {
   private static final long MAGIC = 0x314b434142574f42L;
   private static final int VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest backup format version that can be restored. Never raise it, because backups written
+   * by earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 1;
 
   private static final int HEADER_BYTES = 24;

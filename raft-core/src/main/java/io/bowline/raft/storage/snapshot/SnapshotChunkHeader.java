@@ -58,7 +58,10 @@ record SnapshotChunkHeader(
   private static final long MAGIC = 0x3150414e53574f42L;
   private static final int VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest file format version that a node opens. Never raise it, because files written by
+   * earlier releases must stay readable.
+   */
   private static final int MIN_VERSION = 1;
 
   private static final int CRC_AT = HEADER_BYTES - 4;
@@ -117,7 +120,10 @@ record SnapshotChunkHeader(
     int length = in.getInt(40);
     if (in.getLong(32) != position || length < 0 || length > MAX_PAYLOAD_BYTES) {
       throw new IOException(
-          "the chunk at byte " + position + " was written for byte " + in.getLong(32));
+          "misplaced snapshot data: the chunk at byte "
+              + position
+              + " was written for byte "
+              + in.getLong(32));
     }
     if (found < HEADER_BYTES + length
         || in.getInt(44) != Fields.checksum(in, HEADER_BYTES, length, crc)) {

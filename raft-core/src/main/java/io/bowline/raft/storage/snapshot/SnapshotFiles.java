@@ -39,7 +39,8 @@ public final class SnapshotFiles {
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotFiles.class);
 
   /**
-   * The log is retained back to the older snapshot, which is the fallback if the newest is corrupt.
+   * The number of snapshots kept. The older one is the fallback if the newest is corrupt, so the
+   * log entries after it are kept too.
    */
   private static final int RETAINED_SNAPSHOTS = 2;
 
@@ -169,9 +170,10 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Checks that writing {@code bytes} would leave the log's reserve free.
+   * Checks that a snapshot can write {@code bytes} more without using the disk space that is
+   * reserved for the log.
    *
-   * @throws StorageException if it would not
+   * @throws StorageException if it cannot
    */
   void requireFreeSpace(long bytes) throws IOException {
     long usable = disk.usableBytes(directory);
@@ -189,8 +191,8 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Starts writing a snapshot, one at a time. Requires free space for the size of the newest
-   * snapshot.
+   * Starts writing a snapshot. Only one may be written at a time. The disk must have room for it,
+   * assuming that it is as large as the newest existing snapshot.
    *
    * @throws StorageException if space is short or I/O fails; the partial file is deleted
    */
@@ -241,7 +243,10 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Publishes the file that the {@link SnapshotWriter} has fsynced. */
+  /**
+   * Verifies the temporary file that the {@link SnapshotWriter} has fsynced, and gives it its final
+   * name.
+   */
   void publish(SnapshotPace pace) throws IOException {
     receiver.discardIfObsolete(publish(TEMP, pace).last());
   }
@@ -293,7 +298,10 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Releases the buffer and file handle of an idle transfer. The received data stays on disk. */
+  /**
+   * Releases the buffer and file handle used to receive a snapshot, when the leader has stopped
+   * sending it. The received data stays on disk, so the transfer can resume.
+   */
   public void rest() {
     receiver.suspend();
   }

@@ -31,7 +31,7 @@ final class SnapshotMetadataCodec {
 
     static Totals decode(ByteBuffer in) throws IOException {
       if (in.remaining() != 16) {
-        throw new IOException("its footer has " + in.remaining() + " bytes, not 16");
+        throw new IOException("the snapshot's footer has " + in.remaining() + " bytes, not 16");
       }
       return new Totals(in.getLong(), in.getLong());
     }
@@ -51,7 +51,10 @@ final class SnapshotMetadataCodec {
 
   static SnapshotMeta decode(SnapshotId id, ByteBuffer in) throws IOException {
     if (in.remaining() < META_BYTES) {
-      throw new IOException("its first chunk has only " + in.remaining() + " bytes");
+      throw new IOException(
+          "the snapshot's metadata is truncated: its first chunk has only "
+              + in.remaining()
+              + " bytes");
     }
     int level = in.getInt();
     if (level < 1) {

@@ -50,7 +50,10 @@ public final class SnapshotReader implements Closeable {
     this.chunk = Fields.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, fileBytes));
     this.current = chunkAt(0);
     if (current.kind() != Kind.META) {
-      throw damaged(new IOException("it begins with a chunk of kind " + current.kind()));
+      throw damaged(
+          new IOException(
+              "the snapshot must begin with its metadata, but it begins with a chunk of kind "
+                  + current.kind()));
     }
     try {
       this.meta = SnapshotMetadataCodec.decode(current.id(), chunk);

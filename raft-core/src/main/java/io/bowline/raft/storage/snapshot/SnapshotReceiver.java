@@ -122,8 +122,9 @@ final class SnapshotReceiver {
     while (end > found.offset) {
       int length = (int) (end - found.offset);
       pace.moved(length);
-      // Rewrite the chunk: after a failed fsync it may exist only in the page cache, marked clean
-      // (durability D-h).
+      // Write the chunk again although it reads back correctly. After a failed fsync it may exist
+      // only in the page cache, marked clean, so that no later fsync would write it (durability
+      // D-h).
       found.file.write(found.chunk.slice(0, length), found.offset);
       found.offset = end;
       end = found.end(found.file.read(found.chunk.clear(), end));
@@ -163,8 +164,8 @@ final class SnapshotReceiver {
   }
 
   /**
-   * A failed fsync is not retried, because the retry could succeed without writing (durability
-   * D-e).
+   * Fsyncs and closes the received file. A failed fsync is not retried, because the kernel may have
+   * dropped the data, and a retry could then succeed without writing it (durability D-e).
    */
   private synchronized void fsyncAndClose() throws IOException {
     Transfer all = transfer;
@@ -190,7 +191,10 @@ final class SnapshotReceiver {
     }
   }
 
-  /** Implements {@link SnapshotFiles#rest}. A file being published stays open for its fsync. */
+  /**
+   * Closes the file of an idle snapshot transfer, for {@link SnapshotFiles#rest}. A fully received
+   * file that is being finalized stays open, because it must still be fsynced.
+   */
   synchronized void suspend() {
     if (!publishing) {
       try {

@@ -135,7 +135,8 @@ public final class SnapshotWriter implements Closeable {
       chunk.put((byte) 0);
     }
     if (position % SPACE_CHECK_INTERVAL_BYTES + padded > SPACE_CHECK_INTERVAL_BYTES) {
-      // Recheck periodically, because this snapshot may be larger than the previous one.
+      // Check free disk space periodically. The initial check assumed the size of the previous
+      // snapshot, and this one may be larger.
       files.requireFreeSpace(padded);
     }
     file.write(chunk.slice(0, padded), position);

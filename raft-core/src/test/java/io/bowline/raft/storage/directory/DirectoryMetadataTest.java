@@ -29,7 +29,10 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Tests the storage of bootstrap state, boot IDs and fences (identity 1 to 12, durability F0). */
+/**
+ * Tests that a data directory durably stores its bootstrap progress, the starts of this replica and
+ * its peers, and the mark that bars a replica from running (identity 1 to 12, durability F0).
+ */
 class DirectoryMetadataTest {
   private static final Path IDENTITY = DIRECTORY.resolve(IdentityFile.NAME);
   private static final Path PEERS = DIRECTORY.resolve(PeersFile.NAME);
@@ -62,7 +65,7 @@ class DirectoryMetadataTest {
         step.run(storage);
         ended = true;
       } catch (CrashDisk.PowerCut e) {
-        // Expected; the resulting state is checked below.
+        // The simulated power cut is expected. The state that it leaves is checked below.
       }
       for (boolean survives : new boolean[] {true, false}) {
         String found = recoveredState(disk.afterPowerCut(survives));

@@ -115,7 +115,8 @@ class FailingDiskTest {
     disk.failFsync(1);
     tryAppend(storage, Entries.batch(2, 1, 1, 600));
 
-    // Block 2 is only in the page cache, marked clean, so a later fsync would not write it.
+    // After the failed fsync, the second write is only in the page cache and is marked clean. A
+    // later fsync would skip it, so recovery must write it again.
     CrashDisk restarted = disk.afterProcessCrash();
     RaftStorage again = resume(restarted);
     assertThat(recovered(again)).containsExactly("1@1:30", "2@1:600");
@@ -190,7 +191,8 @@ class FailingDiskTest {
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
-    append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
+    // half fills the log file, which triggers creation of the next
+    append(storage, Entries.batch(11, 1, 5, 3000));
     assertThat(spaceEvents).hasSize(1);
 
     storage.seekRoom();
@@ -205,8 +207,8 @@ class FailingDiskTest {
   }
 
   /**
-   * The failure must be reported as fatal, or a node that is waiting for disk space would never
-   * learn that it must halt.
+   * An fsync that fails while the storage retries after a full disk must be reported as fatal.
+   * Otherwise the node would keep waiting for disk space instead of stopping.
    */
   @Test
   void failedFsyncWhileRetryingAllocationIsFatal() throws Exception {
@@ -217,7 +219,8 @@ class FailingDiskTest {
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
-    append(storage, Entries.batch(11, 1, 5, 3000)); // half full, so the next segment is prepared
+    // half fills the log file, which triggers creation of the next
+    append(storage, Entries.batch(11, 1, 5, 3000));
     assertThat(spaceEvents).hasSize(1);
 
     disk.limitTo(Long.MAX_VALUE);
@@ -279,7 +282,8 @@ class FailingDiskTest {
     }
 
     append(storage, Entries.batch(601, 1, 1, 10)); // a small commit after the large ones
-    disk.limitTo(disk.used() + 1_000_000); // less than the required free space reserve
+    // less than the margin that large writes must leave free
+    disk.limitTo(disk.used() + 1_000_000);
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(602, 1, 100, 4000)), 0, done::add);
     assertThat(done).isEmpty();

@@ -49,7 +49,10 @@ class GoldenFilesTest {
               "segment-sealed", segment(1),
               "segment-open", segment(2)));
 
-  /** Writes append, overwrite and sync blocks, then restarts to seal the segment. */
+  /**
+   * Writes one log block of each kind (append, overwrite and empty sync marker), then restarts the
+   * storage so that the segment file also gets a footer.
+   */
   private static CrashDisk writeAndRestart() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RandomGenerator random = counter();

@@ -39,8 +39,9 @@ class NewerFileFormatTest {
   private final CrashDisk disk = new CrashDisk();
 
   /**
-   * Creates a sole voter with two snapshots and a complete log, which would tolerate some corrupt
-   * files.
+   * Creates the directory of a sole voter with two snapshots and a complete log. Such a node can
+   * start despite some corrupt files, so the tests would notice if a newer format were treated as
+   * corruption.
    */
   @BeforeEach
   void write() throws IOException {
@@ -63,8 +64,8 @@ class NewerFileFormatTest {
   }
 
   /**
-   * Checksum offset -1 means the end of the file; -2 means the end according to the size field at
-   * byte 12.
+   * Each row includes the offset of the file's checksum. The value -1 means that the checksum is at
+   * the end of the file, and -2 that it is at the end given by the size field at byte 12.
    */
   @ParameterizedTest
   @CsvSource({
@@ -116,8 +117,8 @@ class NewerFileFormatTest {
   }
 
   /**
-   * Appends a membership entry that raises the feature level, at index 7, and one more entry.
-   * Returns the disk as a crash would leave it.
+   * Appends, at index 7, a membership entry that requires a newer library version (feature level),
+   * and one more entry. Returns the disk as a crash would leave it.
    */
   private CrashDisk appendFeatureLevelRaise(long commitIndex) throws IOException {
     try (RaftStorage storage = StorageFixture.resume(disk, StorageFixture.SMALL)) {

@@ -298,7 +298,10 @@ class RecoveryTest {
     assertThat(fencedCount).isPositive();
   }
 
-  /** Returns the state that a start recovers, or its error message. */
+  /**
+   * Opens the storage as a starting node would, and returns a description of its state, or the
+   * error message if opening fails.
+   */
   private static String describeStart(CrashDisk on) {
     try (RaftStorage storage = resume(on, SMALL)) {
       return storage.identity().founding().id() + " " + storage.ballot() + " " + storage.log();

@@ -130,7 +130,10 @@ class RestorationTest {
     assertRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
   }
 
-  /** Raises the snapshot's feature level and recomputes the three checksums that cover it. */
+  /**
+   * Edits a backup so that it claims to need a newer library version, recomputes the three
+   * checksums that cover that field, and expects the restore to refuse it.
+   */
   @Test
   void rejectsBackupWithHigherFeatureLevel() {
     ByteBuffer newer = ByteBuffer.wrap(backup.clone()).order(ByteOrder.LITTLE_ENDIAN);

@@ -168,12 +168,14 @@ class SegmentedStorageTest {
     byte[] payload = INITIAL.encode();
     try (RaftStorage storage = bootstrap()) {
       ballot(storage, 1);
-      append(storage, Entries.batch(1, 1, 3, 10)); // the next block records this one as durable
+      // the next append records that this one was fsynced
+      append(storage, Entries.batch(1, 1, 3, 10));
       append(
           storage,
           EntryBatch.builder(new EntryId(4, 1), 1, payload.length, 4000)
               .add(EntryType.MEMBERSHIP, payload)
-              .build()); // unproven, so recovery copies it and must index its membership
+              // Recovery rewrites this last block, and must not lose track of its membership.
+              .build());
     }
 
     for (int start = 0; start < 2; start++) {

@@ -78,7 +78,7 @@ public final class StorageFixture {
     return storage;
   }
 
-  /** Returns a bootstrap record with this replica and {@link #OTHER}. */
+  /** Returns the initial membership of a group that consists of this replica and {@link #OTHER}. */
   public static Membership bootstrapRecord(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())

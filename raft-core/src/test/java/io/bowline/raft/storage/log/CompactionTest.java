@@ -249,7 +249,10 @@ class CompactionTest {
     assertThat(resume(disk, SMALL).log().last()).isEqualTo(new EntryId(10, 3));
   }
 
-  /** The compacted segment ends at 50, and the next one starts by overwriting 41 to 50. */
+  /**
+   * One segment file ends at index 50, and the next starts by overwriting entries 41 to 50. Those
+   * entries must be recovered after compaction has deleted the first file.
+   */
   @Test
   void recoversEntriesThatOverwroteTheEndOfASegmentSinceCompacted() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -295,8 +298,8 @@ class CompactionTest {
   }
 
   /**
-   * All entries remain readable, so only the corrupt footer makes recovery skip the segment
-   * (durability D-i).
+   * Corrupts only a segment's footer. Startup must fail at first, and must skip the segment once a
+   * snapshot covers its entries (durability D-i).
    */
   @Test
   void corruptFooterIsToleratedIfSnapshotCoversSegment() throws Exception {
@@ -306,7 +309,8 @@ class CompactionTest {
       StorageFixture.append(first, Entries.batch(1, 3, 5, 10));
       StorageFixture.idle(first);
     }
-    // writes the footer after the header, entry block and sync block
+    // Restarting writes the segment's footer, which follows three 512-byte parts: the header, the
+    // entries and an empty block.
     StorageFixture.resume(corrupt).close();
     LogBlockCorruptor.flip(corrupt, StorageFixture.segment(1), 3 * 512 + 30);
     assertThatThrownBy(() -> StorageFixture.resume(corrupt)).hasMessageContaining("no footer");

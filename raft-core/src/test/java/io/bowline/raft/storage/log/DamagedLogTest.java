@@ -159,8 +159,8 @@ class DamagedLogTest {
     CrashDisk cut = disk.afterPowerCut(false);
     LogBlockCorruptor.zero(cut, segment(1), 8192, 12288);
 
-    // The eight lost blocks may include an overwrite, so all indexes above the commit index are
-    // faulty (durability D-g).
+    // The eight lost blocks could have replaced any uncommitted entry, so no index above the
+    // commit index can be trusted (durability D-g).
     assertRefused(cut, "blocks 16 to 23 cannot be read at byte 8192", "indexes 6 to 23 are faulty");
   }
 
@@ -343,7 +343,9 @@ class DamagedLogTest {
     CrashDisk before = disk.afterPowerCut(false);
     LogBlockCorruptor.flip(before, segment(1), LogBlockCorruptor.of(before, 1).get(0).end() - 1);
     assertThat(recovered(resume(before)))
-        .isEmpty(); // indistinguishable from a torn write (durability D-c)
+        // The corrupt entry is dropped, because it looks like an interrupted write (durability
+        // D-c).
+        .isEmpty();
 
     idle(storage);
     int operations = disk.operations();

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.io.TempDir;
  * add a segment, so one descriptor per segment would eventually prevent startup.
  */
 class FileDescriptorLimitTest {
-  /** Both ballot files, the active segment, the next segment and one file being replaced. */
+  /**
+   * The most files that writing keeps open: the term and vote file and its mirror, the current and
+   * next log segments, and one file being replaced.
+   */
   private static final int MAX_WRITER_FILES = 5;
 
   private static final int SEGMENT_FILLING_BYTES = 45_000;

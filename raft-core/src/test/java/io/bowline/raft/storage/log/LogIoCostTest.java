@@ -75,7 +75,10 @@ class LogIoCostTest {
     StorageFixture.saveBallot(storage, 1);
   }
 
-  /** Appends a block of exactly this size; returns the bytes written in the foreground. */
+  /**
+   * Appends a log block of exactly this size. Returns the bytes that the append itself wrote to
+   * disk, excluding background preallocation.
+   */
   private long append(int kibibytes) {
     long before = files.written();
     StorageFixture.append(

@@ -69,7 +69,10 @@ class LogRecordsTest {
           20,
           new EntryId(19, 2));
 
-  /** Encodes a record into a dirty buffer that ends right after the checksum. */
+  /**
+   * Encodes a record into a buffer that is prefilled with garbage and ends right after the record's
+   * checksum.
+   */
   private static ByteBuffer bytes(Consumer<ByteBuffer> record) {
     byte[] used = new byte[AT + SegmentFooter.BYTES];
     Arrays.fill(used, (byte) -1);

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that the read-only view shows what a start would recover, and writes nothing. */
 class ReadOnlyLogTest {
   /**
-   * Entries 1 to 6 are followed by one group commit. Each number is the first index of a two-entry
-   * batch in it.
+   * Writes entries 1 to 6, and then several two-entry batches in one append. {@code firsts} lists
+   * the first index of each batch, so some cases overwrite earlier entries.
    */
   @ParameterizedTest
   @ValueSource(strings = {"7", "6", "3", "1", "7 8", "7 7", "7 4", "4 5 6", "7 9 9 8"})

@@ -20,7 +20,8 @@ class SegmentPreallocatorTest {
   private long freeBytes = -1;
 
   /**
-   * The offset up to which a simulated background task preallocates during the free space query.
+   * Simulates a race: while the preallocator asks the file for its free space, the test
+   * preallocates up to this offset, as a background task might.
    */
   private long concurrentAllocationEnd;
 

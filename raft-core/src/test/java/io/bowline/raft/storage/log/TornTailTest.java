@@ -154,8 +154,8 @@ class TornTailTest {
     CrashDisk cut = disk.afterPowerCut(false);
     cut.lose(segment(2));
 
-    // The lost segment held the copy of entry 4, and nothing records that it existed (durability
-    // D-h).
+    // An earlier recovery moved entry 4 into the segment file that is now lost. Nothing else
+    // records that this file existed, so only entries 1 to 3 are expected (durability D-h).
     assertThat(recovered(resume(cut))).startsWith("1@1:30", "2@1:30", "3@1:30");
   }
 

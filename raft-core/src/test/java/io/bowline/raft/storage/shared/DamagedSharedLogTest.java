@@ -26,8 +26,8 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   private static final int ENTRIES = 30;
 
   /**
-   * An intact log of three segments. Its last block, with the last entry, is not yet recorded as
-   * durable.
+   * The directory of an intact log with three segment files. No later write records that its last
+   * entry was fsynced, so damage to that entry looks like an interrupted write.
    */
   private Path intact = Path.of("");
 

@@ -161,7 +161,11 @@ class SharedLogTest extends SharedLogTestBase {
     assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new StartPair(2, 7)));
   }
 
-  /** Covers entries that the cleaner copies to positions after later entries and overwrites. */
+  /**
+   * Runs random operations and restarts, and compares each group with an in-memory model. This
+   * covers recovery of old entries that were copied to the end of the log, after newer ones, to
+   * free old files.
+   */
   @Test
   void randomOperationsOnThreeGroupsMatchModel() throws IOException {
     SharedLog log = open(directory());

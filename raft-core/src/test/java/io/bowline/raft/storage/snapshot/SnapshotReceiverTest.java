@@ -137,7 +137,10 @@ class SnapshotReceiverTest {
     assertThat(files.kept()).containsExactly(LAST);
   }
 
-  /** A power cut can persist a file's length without its content. */
+  /**
+   * Appends zeros to the received file, and expects the transfer to restart. A power cut can leave
+   * such a file, by persisting its length without its content.
+   */
   @Test
   void fileWithWrongLengthRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
