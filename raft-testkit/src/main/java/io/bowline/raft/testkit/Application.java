@@ -13,8 +13,8 @@ import io.bowline.raft.testkit.service.Served;
  */
 public interface Application<C, R> extends Served<C, R> {
   /**
-   * Checks the client outcomes and the replicas' final states after the cluster has healed and
-   * settled. Any unchecked exception fails the run.
+   * Checks the client outcomes and the replicas' final states at the end of a run, after faults
+   * have stopped and the replicas have caught up. Any unchecked exception fails the run.
    *
    * @throws AssertionError if the final state is wrong
    */

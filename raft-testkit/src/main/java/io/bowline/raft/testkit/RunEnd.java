@@ -37,7 +37,7 @@ public record RunEnd<C, R>(
     }
   }
 
-  /** The commands that were acknowledged. */
+  /** Returns the commands that their clients saw succeed. */
   public List<C> acknowledged() {
     return commands(ClientCall.Ending.ACKNOWLEDGED);
   }

@@ -67,14 +67,18 @@ public record RunPlan(
     areas = Collections.unmodifiableSet(copy);
   }
 
-  /** Returns a plan that enables all fault areas and leaves every choice to the seed. */
+  /**
+   * Returns a plan that enables all categories of fault and derives everything else, such as
+   * cluster size and run length, from the seed.
+   */
   public static RunPlan of(long seed) {
     return new RunPlan(seed, 0, 0, EnumSet.allOf(FaultArea.class), null, Long.MAX_VALUE, null);
   }
 
   /**
-   * Returns whether a multi-group simulation follows the run. This applies to one seed in 32,
-   * provided that the cluster size is random and all fault areas are enabled.
+   * Returns whether this plan also runs a second simulation, of hosts with many Raft groups, after
+   * the usual one. This applies to one seed in 32, provided that the cluster size is random and all
+   * fault categories are enabled.
    */
   boolean hasManyGroups() {
     return nodes == 0
@@ -97,7 +101,7 @@ public record RunPlan(
     return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length);
   }
 
-  /** Returns a copy that injects faults only from the given areas. */
+  /** Returns a copy that injects only faults of the given categories. */
   public RunPlan withAreas(Set<FaultArea> enabledAreas) {
     return new RunPlan(seed, nodes, clients, enabledAreas, schedule, maxOperations, length);
   }

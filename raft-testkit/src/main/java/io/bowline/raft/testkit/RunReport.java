@@ -40,7 +40,10 @@ public record RunReport(
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
   }
 
-  /** Returns how often the run exercised the service's snapshots and durable state. */
+  /**
+   * Returns how often the run called the state machine's persistence methods, such as {@code
+   * snapshot} and {@code restore}.
+   */
   public StateCalls stateCalls() {
     return StateCalls.of(marks);
   }

@@ -93,7 +93,10 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
     return this;
   }
 
-  /** Sets an invariant for every state of every replica. It must throw to report a violation. */
+  /**
+   * Sets an invariant that is checked on every replica's state machine after each command. The
+   * condition must throw to report a violation.
+   */
   public ServiceUnderTest<C, R, M> holding(Consumer<? super M> condition) {
     invariant = condition;
     return this;
@@ -144,8 +147,8 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   }
 
   /**
-   * Checks replies against a single-value model in which a reply may depend on the previous state,
-   * as in compare-and-set.
+   * Checks replies against a sequential model whose state is a single value. In this overload the
+   * expected reply may also depend on the state before the request, as in compare-and-set.
    */
   public <S> ServiceUnderTest<C, R, M> explainedBy(
       S initial,

@@ -85,8 +85,8 @@ public final class SimulatedCluster {
   }
 
   /**
-   * Adds spare machines, which stay idle until {@link #join} is called. They are numbered after the
-   * voters.
+   * Adds machines that are not initial members of the group and stay idle until {@link #join} is
+   * called. Their node numbers follow those of the voters.
    *
    * @throws IllegalStateException if the cluster has already started
    */
@@ -115,13 +115,15 @@ public final class SimulatedCluster {
    *
    * @throws IllegalStateException if the cluster has already started
    */
-  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this application.
+  // The cast is safe because the cluster was created with this application's types.
+  @SuppressWarnings("unchecked")
   public <C, R> SimulatedService<C, R> serve(Application<C, R> application) {
     if (running != null) {
       throw new IllegalStateException("the cluster already runs a service; create another cluster");
     }
     Cluster cluster = new Cluster(simulation, settings, application);
-    cluster.history().limit(0); // Disable the client's random workload.
+    // Stop the client from generating random requests, so that it sends only those of the test.
+    cluster.history().limit(0);
     running = cluster;
     cluster.start();
     return new SimulatedService<>(this, (ServiceRunContext<C, R>) cluster.service(), null);
@@ -174,9 +176,9 @@ public final class SimulatedCluster {
   }
 
   /**
-   * Requests a membership change and advances time until its outcome is known. The request is
-   * retried at each new leader with the same expected membership index. A node has ten seconds to
-   * respond and catch up.
+   * Requests a membership change and advances time until its outcome is known. If the leader
+   * changes, the request is sent again to the new leader, still conditional on the membership that
+   * it was based on. A node that is being added has ten seconds to respond and catch up.
    */
   public MembershipOutcome change(MemberChange... changes) {
     return awaitOutcome(beginChange(changes));
@@ -270,7 +272,10 @@ public final class SimulatedCluster {
     return outcome.join();
   }
 
-  /** Returns how often the service's snapshots and durable state have been exercised so far. */
+  /**
+   * Returns how often the state machine's persistence methods, such as {@code snapshot} and {@code
+   * restore}, have been called so far.
+   */
   public StateCalls stateCalls() {
     return StateCalls.of(simulation.marks().seen());
   }
@@ -282,7 +287,10 @@ public final class SimulatedCluster {
     return running;
   }
 
-  /** Advances time until the condition holds. Fails if the liveness bound expires first. */
+  /**
+   * Advances virtual time until the condition holds. Fails the test if that takes longer than a
+   * healthy cluster is allowed to need for recovery.
+   */
   void await(String goal, BooleanSupplier condition) {
     LivenessBound bound = LivenessBound.of(cluster(), settings);
     long limit = simulation.now() + bound.nanos();

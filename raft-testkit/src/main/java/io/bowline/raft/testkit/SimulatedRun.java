@@ -49,13 +49,22 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedRun {
   private static final long SECOND = 1_000_000_000L;
 
-  /** The number of new calls that must succeed after the cluster is healed. */
+  /**
+   * The number of new client calls that must succeed after faults have ended, to show that the
+   * cluster has recovered.
+   */
   private static final int CALLS_AFTER_HEALING = 3;
 
-  /** The maximum number of attempts at the final leadership transfer. */
+  /**
+   * Some runs end by checking that leadership can still be transferred. That check fails after this
+   * many attempts.
+   */
   private static final int MAX_TRANSFER_ATTEMPTS = 5;
 
-  /** One seed in this many also runs a black-box linearizability check on the client history. */
+  /**
+   * In one run out of this many, the client history is also checked for linearizability by a search
+   * that relies only on what clients observed.
+   */
   private static final int HISTORY_CHECK_ONE_IN = 10;
 
   /** The command size limit for a user's application; equal to a node's default. */
@@ -72,7 +81,8 @@ public final class SimulatedRun {
   private final ClusterSettings settings;
 
   /**
-   * The indexes of the nodes whose faults deliberately stay in place when the others are healed.
+   * The indexes of the nodes that are deliberately left faulty at the end of the run, to check that
+   * a quorum recovers without them.
    */
   private final List<Integer> broken = new ArrayList<>();
 
@@ -142,7 +152,10 @@ public final class SimulatedRun {
     return nemesis;
   }
 
-  /** Returns the machine indexes of the members that are healed and have undamaged disks. */
+  /**
+   * Returns the machine indexes of the members that were not deliberately left faulty and whose
+   * disks are undamaged.
+   */
   List<Integer> healthySlots() {
     ProtocolChecks protocol = cluster.protocol();
     return IntStream.range(0, cluster.size())
@@ -199,9 +212,13 @@ public final class SimulatedRun {
     new IdleResourceChecks(simulation, cluster).check(healthySlots());
   }
 
-  /** Runs the application's final check on the settled cluster. */
+  /**
+   * Runs the application's own end-of-run check, after all calls have completed and the replicas
+   * have caught up.
+   */
   private <C, R> void checkEnd(Application<C, R> application) {
-    @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this application.
+    // The cast is safe because the cluster was created with this application's types.
+    @SuppressWarnings("unchecked")
     ServiceRunContext<C, R> service = (ServiceRunContext<C, R>) cluster.service();
     RunEnd<C, R> end =
         new RunEnd<>(service.calls(), service.replicas(healthySlots()), nemesis.schedule());
@@ -219,17 +236,22 @@ public final class SimulatedRun {
         : Duration.ofNanos(simulation.random("length").nextLong(10, 40) * SECOND);
   }
 
-  /** Heals all nodes or, half of the time when that is safe, only a subset that forms a quorum. */
+  /**
+   * Ends the injected faults. If a quorum can recover on its own, half of the runs leave some of
+   * the other nodes faulty, to check that it does.
+   */
   private void heal(Prng random) {
     List<Integer> healthy = healthySlots();
-    // Bootstrap needs every initial member; a quorum is not enough.
+    // No node may be left faulty before the group has bootstrapped, because bootstrap needs every
+    // initial member, not just a quorum.
     boolean bootstrapped = cluster.protocol().bootstrap().isComplete();
-    // Heal all nodes if a snapshot was corrupted, because its owner needs a leader with an intact
-    // one.
+    // No node may be left faulty if a snapshot was corrupted, because the affected node can
+    // recover only from a leader that has an intact snapshot.
     boolean haveSnapshots =
         healthy.stream()
             .allMatch(slot -> cluster.node(slot).disk().counts().snapshotsCorrupted == 0);
-    // Heal all nodes if they host a second group, which may still need them all to bootstrap.
+    // No node may be left faulty if the machines host a second Raft group, because that group may
+    // still need all of them to bootstrap.
     boolean singleGroup = cluster.neighbour() == null;
     boolean allAreNeeded =
         !cluster.operators().areDone()
@@ -283,8 +305,8 @@ public final class SimulatedRun {
   }
 
   /**
-   * Checks that the healed cluster serves requests, completes all calls and catches up, each within
-   * the liveness bound.
+   * Checks that, after faults have ended, the cluster serves new requests, completes all pending
+   * calls and brings its replicas up to date. Each step has a time limit.
    */
   private void settle() {
     ServiceRunContext<?, ?> neighbour = cluster.neighbour();
@@ -323,7 +345,8 @@ public final class SimulatedRun {
         ReferenceQuorum.incoming(members).stream()
             .filter(
                 cluster.protocol().bootstrap()
-                    // Skip voters whose data is gone; their machine may now host a learner.
+                    // Do not choose a voter that has lost its disk as the next leader. Its machine
+                    // may now run a new replica that is only a learner.
                     ::replicaExists)
             .map(voter -> cluster.slot(voter.id()))
             .filter(healthySlots()::contains)
@@ -355,8 +378,8 @@ public final class SimulatedRun {
   }
 
   /**
-   * Returns whether all membership changes have finished and any leader that they removed or
-   * demoted has a successor.
+   * Returns whether all membership changes have finished and, if one removed or demoted the leader,
+   * a new leader has been elected.
    */
   private boolean membershipChangesFinished() {
     Membership now = cluster.protocol().members().committed();

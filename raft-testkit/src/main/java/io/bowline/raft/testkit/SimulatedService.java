@@ -160,7 +160,8 @@ public final class SimulatedService<C, R> {
     return result;
   }
 
-  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this service.
+  // The cast is safe because the client was created with this service's types.
+  @SuppressWarnings("unchecked")
   private Endpoint<C, R> client() {
     SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
     RaftClient<C, R> client = machine.client();
@@ -172,7 +173,8 @@ public final class SimulatedService<C, R> {
     return new Endpoint<>(machine.slot(), life, timeout, client::submit, client::query);
   }
 
-  @SuppressWarnings("unchecked") // The cast is safe: the cluster runs this service.
+  // The cast is safe because the node was created with this service's types.
+  @SuppressWarnings("unchecked")
   private Endpoint<C, R> node(NodeId id) {
     SimulatedNode machine = cluster.cluster().node(cluster.cluster().slot(id));
     RaftNode<C, R> node = (RaftNode<C, R>) machine.node();

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
  */
 class ArchitectureTest {
   /**
-   * Exempt classes: the zlib wrapper, and the real environments and disk that the simulator
-   * replaces.
+   * The classes that may use platform APIs directly: the zlib wrapper, and the real environments
+   * and disk that the simulator replaces.
    */
   private static final List<String> PLATFORM_ADAPTERS =
       List.of(
@@ -51,7 +51,10 @@ class ArchitectureTest {
           .importPackages("io.bowline.raft")
           .that(not(describe("the testkit", c -> c.getPackageName().contains(".testkit"))));
 
-  /** Forbidden methods, written as {@code Class.method}. */
+  /**
+   * The methods that library code must not call because they would make simulations
+   * nondeterministic, written as {@code Class.method}.
+   */
   private static final Set<String> FORBIDDEN_METHODS =
       Set.of(
           "java.lang.System.nanoTime",
@@ -181,8 +184,8 @@ class ArchitectureTest {
   }
 
   /**
-   * The iteration order of these collections can depend on identity hashes, a per-JVM salt or
-   * thread timing.
+   * The library must not use collections whose iteration order can depend on identity hashes, a
+   * per-JVM salt or thread timing, because simulations would not be repeatable.
    */
   @Test
   void collectionsHaveDeterministicIterationOrder() {

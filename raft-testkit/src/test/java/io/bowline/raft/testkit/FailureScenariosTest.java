@@ -182,7 +182,7 @@ class FailureScenariosTest {
   void leaderThatCannotSendIsReplaced() {
     NodeId old = cluster.leader();
     TreeSet<NodeId> alone = new TreeSet<>(List.of(old));
-    // Block outgoing messages only.
+    // Drop the leader's outgoing messages, but let it keep receiving.
     cluster.strike(new NetworkFault.Partition(alone, true, false));
 
     diary.write("rain");

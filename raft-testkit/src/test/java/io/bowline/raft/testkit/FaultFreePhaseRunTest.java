@@ -18,7 +18,8 @@ class FaultFreePhaseRunTest {
   private static final Duration LENGTH = Duration.ofSeconds(20);
 
   /**
-   * Records when each phase begins and ends, and whether the cluster was healthy at those times.
+   * Records when each period without faults begins and ends, and whether the cluster was healthy at
+   * those times.
    */
   private static final class PhaseRecorder implements FaultFreePhaseListener {
     private final List<Long> begun = new ArrayList<>();

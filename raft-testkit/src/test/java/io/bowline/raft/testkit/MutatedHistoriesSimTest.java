@@ -61,10 +61,16 @@ class MutatedHistoriesSimTest {
     }
   }
 
-  /** Shorter histories offer too few calls to mutate. */
+  /**
+   * Histories with fewer calls than this are skipped, because they offer too few places to
+   * introduce an error.
+   */
   private static final int MIN_HISTORY_SIZE = 60;
 
-  /** Large enough to reach a verdict, but too small to spend time minimizing counterexamples. */
+  /**
+   * A search limit that is large enough to decide whether a history is linearizable, but leaves
+   * little time for minimizing counterexamples, which this test does not need.
+   */
   private static final Budget VERDICTS_ONLY = new Budget(20_000, 64L << 20);
 
   private final Map<String, Integer> mutationCounts = new TreeMap<>();
@@ -76,14 +82,18 @@ class MutatedHistoriesSimTest {
     for (long seed = 0x700; rejected < 500; seed++) {
       List<ObservedCall> good = goodRun(seed);
       if (good.size() < MIN_HISTORY_SIZE) {
-        continue; // Skip this seed: an unanswered command left too few usable calls.
+        // Skip this seed. Its history is too short, because it was cut off at a command that got
+        // no reply.
+        continue;
       }
       assertThat(isAcceptedByIndex(good, good)).as("seed %x", seed).isTrue();
       assertThat(isAcceptedBySearch(good)).as("seed %x", seed).isTrue();
       for (int i = 0; i < 25; i++) {
         List<ObservedCall> bad = mutate(good, random);
         if (bad.isEmpty()) {
-          continue; // The chosen mutation fits no call in this history.
+          // The randomly chosen kind of error could not be introduced into any call of this
+          // history.
+          continue;
         }
         assertThat(isAcceptedByIndex(good, bad))
             .as("seed %x, %s, by index", seed, mutationCounts)
@@ -98,7 +108,10 @@ class MutatedHistoriesSimTest {
     assertThat(mutationCounts.values()).hasSize(5).allMatch(count -> count >= 40);
   }
 
-  /** Runs without faults, so that the log can be reconstructed from the replies. */
+  /**
+   * Returns a correct client history from a simulation. The run has no faults, so that the log can
+   * be reconstructed from the replies.
+   */
   private static List<ObservedCall> goodRun(long seed) {
     RunPlan plan =
         RunPlan.of(seed)
@@ -153,7 +166,7 @@ class MutatedHistoriesSimTest {
   private List<ObservedCall> mutate(List<ObservedCall> good, Prng random) {
     String[] kinds = {"doubled", "exchanged", "lost", "out of time", "stale"};
     String kind = kinds[random.nextInt(kinds.length)];
-    // Try several calls, because a mutation does not apply to every call.
+    // Try several calls, because not every kind of error can be introduced into every call.
     for (int tries = 0; tries < 20; tries++) {
       List<ObservedCall> bad = new ArrayList<>(good);
       int at = random.nextInt(bad.size());
@@ -260,7 +273,10 @@ class MutatedHistoriesSimTest {
     return place == 0 ? LedgerAnswer.EMPTY : order.get(place - 1).reply();
   }
 
-  /** Loads the real log into the reference state, then checks the given history against it. */
+  /**
+   * Returns whether the checker that uses log indexes accepts a history, given the log
+   * reconstructed from the unmodified history {@code truth}.
+   */
   private static boolean isAcceptedByIndex(List<ObservedCall> truth, List<ObservedCall> observed) {
     ServiceRunContext<LedgerOp, LedgerAnswer> service =
         new ServiceRunContext<>(new Simulation(1), new Ledger(), Names.GROUP);

@@ -38,7 +38,7 @@ public final class NestedTestRun implements TestExecutionListener {
     }
   }
 
-  /** Runs all tests of that class. */
+  /** Runs all tests of the given class through JUnit and returns the recorded results. */
   public static NestedTestRun run(Class<?> tests) {
     addPlatformModuleReads();
     LauncherDiscoveryRequest request =

@@ -165,7 +165,9 @@ class ReadScenariosTest {
     enableLeases();
     cluster.isolate(leader);
 
-    // Suspend the clock directly, so that the checkers do not excuse the stale read.
+    // Stop the leader's clock directly instead of injecting a fault. If the simulator's checks
+    // knew of the stopped clock, they would tolerate the stale lease read that this test expects
+    // them to report.
     cluster.cluster().node(slot(leader)).clock().suspend(20 * ELECTION_TIMEOUT.toNanos(), now());
     write("sun");
 

@@ -75,7 +75,8 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
   public void apply(CommittedBatch<String, String> batch) {
     while (batch.next()) {
       String command = batch.command();
-      batch.reply(query(key(command))); // Replying before the state changes is legal.
+      // A state machine may set a command's reply before it updates its state, as this one does.
+      batch.reply(query(key(command)));
       values.put(key(command), command);
     }
   }
@@ -110,7 +111,10 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
     }
   }
 
-  /** Commits every third batch, so a crash loses the batches since then. */
+  /**
+   * A store that persists its own state, but only after every third batch of commands, so a crash
+   * loses the batches since then.
+   */
   static final class Durable extends SampleStore implements DurableState {
     private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
     private Map<String, String> committedValues = Map.of();

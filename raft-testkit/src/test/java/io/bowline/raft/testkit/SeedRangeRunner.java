@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Runs a test's seeds. On failure, writes a trace and reports the replay command. {@code
- * -Dseed=0x5DEE} selects a single seed.
+ * Runs one simulation for each seed in a range. On failure, writes a trace file and reports the
+ * command that replays the run. {@code -Dseed=0x5DEE} selects a single seed.
  */
 final class SeedRangeRunner {
   private final String test;

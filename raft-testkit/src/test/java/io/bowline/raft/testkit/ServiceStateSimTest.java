@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The simulator exercises a user's snapshots and durable state. Add seeds with -Dbowline.seeds. */
+/**
+ * Tests that the simulator exercises the snapshot and persistence methods of a user's state
+ * machine. Use {@code -Dbowline.seeds} to run more seeds.
+ */
 class ServiceStateSimTest {
   @SimTest(seeds = 2)
   void simulationPassesForBugFreeStoreWithOneKey(SimCluster cluster) {
@@ -42,7 +45,10 @@ class ServiceStateSimTest {
     assertThat(report.stateCalls().roundTrips()).isPositive();
   }
 
-  /** Runs the plans of a default {@link SimTest} until one fails. */
+  /**
+   * Simulates the service with the seeds and settings of a default {@link SimTest}, and returns the
+   * name of the first check that fails.
+   */
   private static String firstFailedCheck(Application<?, ?> service) {
     for (long seed = 1; seed <= 20; seed++) {
       SimulationFailure failure =

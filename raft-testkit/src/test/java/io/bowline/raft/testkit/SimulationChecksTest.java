@@ -98,8 +98,8 @@ class SimulationChecksTest {
     DurableStateModel durable = cluster.protocol().node(1).durable();
     assertThat(durable.canCorruptBlock()).isTrue();
     cluster.powerCut(1, 0);
-    // Corrupt the log without informing the checkers, so that they treat the failed restart as a
-    // bug.
+    // Corrupt the log without recording it as an injected fault, so that the simulator's checks
+    // report the failed restart as a bug.
     durable.corruptBlock(1, new Prng(5));
 
     assertViolation("RECOVERY", () -> restart(cluster));
@@ -196,7 +196,8 @@ class SimulationChecksTest {
     RecordedCall<LedgerOp> late = query();
     RecordedCall<LedgerOp> later = query();
 
-    answer(early, 4, LedgerAnswer.EMPTY); // Legal: the query started before the write.
+    // This query may return the old state, because it started before the write.
+    answer(early, 4, LedgerAnswer.EMPTY);
     assertViolation("LINEARIZABLE", () -> answer(late, 4, LedgerAnswer.EMPTY));
     answer(later, 5, AFTER_FIRST);
   }

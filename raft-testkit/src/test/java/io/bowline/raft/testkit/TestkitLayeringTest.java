@@ -65,8 +65,8 @@ class TestkitLayeringTest {
   }
 
   /**
-   * Proves that the rule can fail, using a test helper in {@code checks} that depends on {@code
-   * cluster}.
+   * Proves that the layering rule detects violations, using a test helper in the package {@code
+   * checks} that depends on the higher package {@code cluster}.
    */
   @Test
   void detectsUpwardDependency() {

@@ -46,11 +46,12 @@ public final class Campaign {
   }
 
   /**
-   * Returns a random first seed for a campaign, which should print it. Tests should use fixed seeds
-   * instead.
+   * Returns a random seed at which to start a batch of runs. The caller should print it so that the
+   * runs can be repeated. Tests should use fixed seeds instead.
    */
   public static long freshSeed() {
-    // 44 bits are short enough to type, and make overlapping seed ranges unlikely.
+    // Use 44-bit seeds: short enough to type, but long enough that two campaigns are unlikely to
+    // run the same seeds.
     return new SecureRandom().nextLong(1L << 36) << 8;
   }
 
@@ -92,7 +93,7 @@ public final class Campaign {
       return this;
     }
 
-    /** Sets the enabled fault areas. By default, all are enabled. */
+    /** Sets the categories of fault to inject. By default, all are enabled. */
     public Builder areas(Set<FaultArea> enabledAreas) {
       areas = EnumSet.copyOf(enabledAreas);
       return this;
@@ -180,8 +181,8 @@ public final class Campaign {
   }
 
   /**
-   * Records a finished run. Keeps the failure with the lowest seed, which a single worker would
-   * have found first.
+   * Records a finished run. If several parallel runs fail, keeps the failure with the lowest seed,
+   * so that the result is the same as with a single worker.
    */
   private synchronized void recordResult(
       @Nullable RunReport report, @Nullable CampaignFailure found) {

@@ -15,8 +15,8 @@ import java.io.StringWriter;
  */
 public record CampaignFailure(RunPlan plan, String check, long step, String message) {
   /**
-   * The check name for an unexpected exception, which indicates a bug in the simulator or the
-   * library.
+   * The value of {@code check} when a run ended with an unexpected exception instead of a failed
+   * check. It indicates a bug in the simulator or the library.
    */
   public static final String UNCAUGHT = "UNCAUGHT";
 

@@ -35,7 +35,10 @@ public record CampaignReport(
     long hash,
     long wallNanos,
     @Nullable CampaignFailure failure) {
-  /** A campaign with at least this many runs must reach every required coverage point. */
+  /**
+   * A campaign with at least this many runs fails unless every required coverage point (a rare
+   * event that the simulations are meant to provoke) occurred at least once.
+   */
   public static final int COVERAGE_FROM_RUNS = 2_000;
 
   private static final double NANOS_PER_HOUR = 3_600e9;
@@ -46,14 +49,17 @@ public record CampaignReport(
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
   }
 
-  /** Returns whether all checks passed and no required coverage point is missing. */
+  /**
+   * Returns whether every run passed its checks and the runs together provoked all the rare events
+   * required of them.
+   */
   public boolean passed() {
     return failure == null && missing().isEmpty();
   }
 
   /**
-   * Returns the required coverage points that were not reached. Always empty below {@link
-   * #COVERAGE_FROM_RUNS} runs.
+   * Returns the names of the required coverage points (rare events) that no run reached. Always
+   * empty below {@link #COVERAGE_FROM_RUNS} runs, which are too few to expect every event.
    */
   public List<String> missing() {
     if (runs < COVERAGE_FROM_RUNS) {
@@ -66,7 +72,7 @@ public record CampaignReport(
     return marks.entrySet().stream().filter(m -> m.getValue() == 0).map(Map.Entry::getKey).toList();
   }
 
-  /** Returns the number of checked events per wall-clock second. */
+  /** Returns the simulation speed, in simulator events processed per wall-clock second. */
   public double eventsPerSecond() {
     return events * 1e9 / Math.max(1, wallNanos);
   }

@@ -22,7 +22,10 @@ final class CampaignTotals {
   private long faultCount;
   private long hash;
 
-  /** Starts each required coverage point at zero, so that it is reported if no run reaches it. */
+  /**
+   * Creates empty totals. Each rare event in {@code required} starts with a count of zero, so that
+   * it appears in the report even if no run reaches it.
+   */
   CampaignTotals(long first, Set<String> required) {
     required.forEach(name -> coverage.put(name, 0L));
     this.first = first;
@@ -38,7 +41,8 @@ final class CampaignTotals {
     sum(faults, report.faults());
     sum(coverage, report.marks());
     faultCount += report.faults().values().stream().mapToLong(Long::longValue).sum();
-    // Add the hashes, so that the total does not depend on the order in which runs finish.
+    // Combine the runs' trace hashes by addition, so that the result does not depend on the order
+    // in which runs finish.
     hash += mix(report.hash() ^ mix(report.seed()));
   }
 

@@ -34,7 +34,8 @@ public final class Drawing {
     try {
       RunReport unused = new SimulatedRun(plan, picture, application).run();
     } catch (RuntimeException | AssertionError thrown) {
-      // Still draw the events that preceded the exception.
+      // The replayed run is expected to fail. Ignore the exception and draw the events that led up
+      // to it.
     }
     picture.write(file, String.format(Locale.ROOT, "%s, seed 0x%X", name, plan.seed()));
     return file;

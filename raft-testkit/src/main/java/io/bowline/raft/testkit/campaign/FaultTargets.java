@@ -12,8 +12,8 @@ final class FaultTargets {
   private FaultTargets() {}
 
   /**
-   * Returns whether all targets exist in a cluster of this size. Nodes are numbered from 1, clients
-   * from 0.
+   * Returns whether every node and client that the fault names exists in a cluster of this size.
+   * Nodes are numbered from 1, clients from 0.
    */
   static boolean allWithin(Strike strike, int nodes, int clients) {
     String text = strike.toString();

@@ -19,7 +19,10 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Compiles sources patched with a seeded bug, inside the current JVM. Not thread-safe. */
+/**
+ * Compiles library sources into which a deliberate bug has been patched, to test that simulations
+ * detect it. The compiler runs inside the current JVM. Not thread-safe.
+ */
 public final class MutantCompiler implements AutoCloseable {
   private static final String SOURCES = "/src/main/java/";
 
@@ -62,7 +65,10 @@ public final class MutantCompiler implements AutoCloseable {
     return compile(texts, output);
   }
 
-  /** Excludes the module descriptor, because mutants run on the class path. */
+  /**
+   * Returns whether to compile this file. {@code module-info.java} is excluded, because the patched
+   * classes run on the class path.
+   */
   private static boolean isClassSource(Path file) {
     String name = file.getFileName().toString();
     return name.endsWith(".java") && !name.equals("module-info.java");

@@ -91,7 +91,8 @@ public final class PlanFile {
         case "operations" -> plan.withMaxOperations(Long.parseLong(value));
         case "length" -> plan.withLength(Duration.parse(value));
         case "areas" -> plan.withAreas(parseAreas(value));
-        default -> throw new IllegalArgumentException("unknown field " + name);
+        default ->
+            throw new IllegalArgumentException("unknown field " + name + " in the plan header");
       };
     } catch (IllegalArgumentException | DateTimeParseException e) {
       throw new IllegalArgumentException("'" + line + "': " + field + ": " + e.getMessage(), e);

@@ -31,7 +31,8 @@ public final class Repetition {
   }
 
   /**
-   * Identifies a run. {@code applied} hashes the replies and states, which the event hash omits.
+   * The values that must be equal for two runs to count as identical. {@code events} hashes the
+   * simulator's events, and {@code applied} the state machines' replies and states.
    */
   private record Fingerprint(String check, long step, long events, long applied) {}
 

@@ -49,8 +49,9 @@ final class RequiredCoverage {
   private RequiredCoverage() {}
 
   /**
-   * Returns the coverage points required of a campaign of at least 2,000 runs: those whose fault
-   * areas are enabled. None is required if the plan has a fixed schedule or fewer than three nodes.
+   * Returns the names of the rare events that 2,000 or more runs of this plan must provoke at least
+   * once. An event is required only if the fault categories that cause it are enabled. None is
+   * required if the plan has a fixed fault schedule or fewer than three nodes.
    */
   static SortedSet<String> of(RunPlan plan) {
     SortedSet<String> names = new TreeSet<>();

@@ -44,7 +44,8 @@ public record SeededBug(
       if (text == null) {
         Path file = root.resolve(edit.file());
         if (!Files.isRegularFile(file)) {
-          throw new SeededBugException(id + ": there is no file " + file);
+          throw new SeededBugException(
+              id + ": there is no file " + file + " for this seeded bug to patch");
         }
         text = Files.readString(file);
       }

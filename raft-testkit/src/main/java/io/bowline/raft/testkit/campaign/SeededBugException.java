@@ -1,6 +1,9 @@
 package io.bowline.raft.testkit.campaign;
 
-/** Thrown when a seeded bug is malformed or its patch no longer applies. */
+/**
+ * Thrown when the definition of a seeded bug (a deliberate defect that simulations must detect) is
+ * malformed, or its patch no longer matches the source.
+ */
 public final class SeededBugException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

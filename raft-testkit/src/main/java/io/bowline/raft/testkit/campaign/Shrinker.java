@@ -20,7 +20,7 @@ import java.util.function.Function;
  * thread-safe.
  */
 public final class Shrinker {
-  /** The maximum number of replays for one failure. */
+  /** The maximum number of simulation runs spent on minimizing one failure. */
   public static final int MOST_REPLAYS = 500;
 
   private static final int SEEDS_FOR_FEWER_NODES = 8;
@@ -133,8 +133,8 @@ public final class Shrinker {
   }
 
   /**
-   * Tries fewer nodes and clients. Each cluster size gets several seeds, because changing the size
-   * also changes the random delays and timeouts.
+   * Tries to reproduce the failure with fewer nodes and clients. Each size is tried with several
+   * seeds, because changing the size also changes the random delays and timeouts.
    */
   private void dropMachines() {
     for (int nodes = 1; nodes < smallest.nodes(); nodes++) {
@@ -253,7 +253,10 @@ public final class Shrinker {
     return withFaults(changed);
   }
 
-  /** Replays a candidate plan, and keeps it and returns true if it fails the original check. */
+  /**
+   * Runs a simplified plan. If it fails the same check as the original run, makes it the smallest
+   * known failing plan and returns true.
+   */
   private boolean tryCandidate(RunPlan plan, String description) {
     if (replays >= maxReplays || !tried.add(PlanFile.format(plan))) {
       return false;

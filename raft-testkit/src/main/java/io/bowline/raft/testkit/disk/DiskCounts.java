@@ -3,7 +3,10 @@ package io.bowline.raft.testkit.disk;
 import io.bowline.raft.testkit.simulation.Marks;
 import org.jspecify.annotations.Nullable;
 
-/** Counters of one disk's operations and faults, used for checks and coverage. */
+/**
+ * Counts one simulated disk's operations and faults. The simulator uses the counts in its checks
+ * and to report which rare events occurred.
+ */
 public final class DiskCounts {
   long directoryChangesLost;
   long sectorsLost;
@@ -15,7 +18,10 @@ public final class DiskCounts {
   public long diskFullErrors;
   public long fileHandleErrors;
 
-  /** Free-space queries that reported no space for a snapshot. */
+  /**
+   * Number of times a node asked for the free space before a snapshot and was told that the disk is
+   * full.
+   */
   long snapshotsPostponed;
 
   private long fullDuringSnapshotWrite;
@@ -30,13 +36,19 @@ public final class DiskCounts {
   /** Number of file and directory fsyncs. */
   public long fsyncs;
 
-  /** Number of asynchronous fsyncs of the main group's log. */
+  /**
+   * Number of asynchronous log fsyncs of the Raft group under test, excluding any second group on
+   * the machine.
+   */
   public long logFsyncs;
 
-  /** Number of snapshots published. */
+  /** Number of completed snapshots that were renamed to their final name. */
   public long snapshots;
 
-  /** Number of log segments created for the main group. */
+  /**
+   * Number of log segment files created for the Raft group under test, excluding any second group
+   * on the machine.
+   */
   public long logFiles;
 
   /** Counts a write that failed on a full disk during the given snapshot step. */

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for the simulated disk. */
+/** Rare disk events that a large batch of simulation runs must provoke at least once. */
 public enum DiskCoverage implements Mark {
   /** A power cut lost an unsynced directory change. */
   NAMES_LOST(FaultArea.NODE),
@@ -16,7 +16,10 @@ public enum DiskCoverage implements Mark {
   NEIGHBOUR_SPOILT(FaultArea.DISK),
   /** A power cut lost an increase in a file's length. */
   FILE_LENGTH_LOST(FaultArea.NODE),
-  /** The page cache was evicted after a disk error, exposing the old contents. */
+  /**
+   * The page cache was evicted after a disk error, so reads returned the older data on disk instead
+   * of the data last written.
+   */
   CACHE_EVICTED(FaultArea.DISK),
   /** A log segment was closed by writing its footer. */
   SEGMENT_SEALED(),
@@ -31,7 +34,8 @@ public enum DiskCoverage implements Mark {
   /** The disk was full while a node received a snapshot. */
   TRANSFER_WITHOUT_ROOM(FaultArea.DISK, FaultArea.NETWORK, FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+  // The field is immutable, although its type is not, because it comes from List.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final List<FaultArea> needs;
 
   DiskCoverage(FaultArea... needs) {

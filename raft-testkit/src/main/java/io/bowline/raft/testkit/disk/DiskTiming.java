@@ -28,7 +28,9 @@ public final class DiskTiming {
   public SimulatedDisk.Scheduler fsyncScheduler(Simulation simulation, int slot) {
     return (onDisk, onCaller) -> {
       StageExecutor caller = simulation.running();
-      if (caller == null) { // Startup runs outside the stages and syncs synchronously.
+      // The node is still starting, so there is no executor to call back on. Complete the fsync
+      // immediately.
+      if (caller == null) {
         onDisk.run();
         onCaller.run();
         return;

@@ -25,8 +25,8 @@ public record LastLogBlock(long number, boolean isSyncBlock, long last, long com
   private static final int HEADER_BYTES = 128;
 
   /**
-   * Offset in the segment header of the epoch, which distinguishes current blocks from leftovers in
-   * a recycled file.
+   * Byte offset of the epoch field in a log segment's header. Each block repeats the epoch, so
+   * blocks left over from an earlier use of the file can be recognized.
    */
   private static final int EPOCH_OFFSET = 24;
 
@@ -50,7 +50,8 @@ public record LastLogBlock(long number, boolean isSyncBlock, long last, long com
     for (int at = 0; at + HEADER_BYTES <= file.limit(); at += SimulatedFile.SECTOR) {
       boolean isHeader =
           file.getInt(at) == MAGIC
-              // Skip stale blocks in a recycled file.
+              // A block whose epoch differs from the file header's is left over from an earlier
+              // use of the file.
               && file.getLong(at + 8) == file.getLong(EPOCH_OFFSET)
               && file.getLong(at + 16) == at;
       if (isHeader && (newest == null || file.getLong(at + 24) > newest.number())) {

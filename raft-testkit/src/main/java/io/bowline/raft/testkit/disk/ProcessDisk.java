@@ -50,7 +50,10 @@ public final class ProcessDisk implements Disk {
     crashAction = null;
   }
 
-  /** Returns the tracker of this process's snapshot progress. */
+  /**
+   * Returns the tracker that infers from disk operations which snapshot step, such as writing or
+   * installing, this process is in.
+   */
   public SnapshotStepTracker steps() {
     return steps;
   }
@@ -153,8 +156,8 @@ public final class ProcessDisk implements Disk {
   }
 
   /**
-   * Reports a full disk only half of the time, to simulate a disk that fills up just after the
-   * query.
+   * Returns 0 or unlimited free space. A full disk reports 0 only half of the time, to simulate a
+   * disk that fills up between this query and the next write.
    */
   @Override
   public long usableBytes(Path directory) {
@@ -232,8 +235,8 @@ public final class ProcessDisk implements Disk {
     }
 
     /**
-     * Draws the length of a torn write. It ends at a sector boundary, as docs/design/durability.md
-     * assumes.
+     * Randomly chooses how many bytes of a write complete before a crash. The written part ends at
+     * a sector boundary, as docs/design/durability.md assumes.
      */
     private int tornWriteLength(ByteBuffer source, long position) {
       int sectors = source.remaining() / SimulatedFile.SECTOR + 1;

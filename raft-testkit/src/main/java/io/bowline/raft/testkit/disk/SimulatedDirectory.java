@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of one directory, in both their cached and their durable state (durability F7). */
+/**
+ * A directory on the simulated disk. It tracks both the file names that processes see and those
+ * that are certain to survive a power cut (durability F7).
+ */
 final class SimulatedDirectory {
   /** A creation, rename or deletion since the last directory fsync. */
   private record Change(@Nullable String removed, @Nullable String added, SimulatedFile file) {}

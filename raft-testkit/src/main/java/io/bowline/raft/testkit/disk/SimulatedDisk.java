@@ -61,8 +61,8 @@ public final class SimulatedDisk {
   /** Observes writes, except for zero-filled preallocation and segment footers. */
   public interface WriteListener {
     /**
-     * Reports new content in {@code [from, to)}. {@code bytes} is the length written, including
-     * padding.
+     * Called after data was written to the byte range {@code [from, to)} of the file. {@code bytes}
+     * is the size of the entire write, including padding.
      */
     void wrote(SimulatedFile file, long from, long to, long bytes);
   }
@@ -183,8 +183,8 @@ public final class SimulatedDisk {
   }
 
   /**
-   * Simulates a process crash: locks are released and unsynced data stays in the cache. Data left
-   * by a failed fsync may be evicted.
+   * Simulates a process crash: file locks are released and unsynced data stays in the page cache.
+   * Cached data that a failed fsync never wrote may be lost.
    */
   public void processCrash() {
     locks.clear();
@@ -373,7 +373,10 @@ public final class SimulatedDisk {
     }
   }
 
-  /** Returns the length without trailing zero padding, which the next write overwrites. */
+  /**
+   * Returns the length of a write without the all-zero sectors that pad it to a whole page. The
+   * padding is not content, because the next write overwrites it.
+   */
   private int contentLength(ByteBuffer added) {
     int end = added.remaining();
     while (writeUnit > 1

@@ -23,13 +23,16 @@ public final class SimulatedFile {
     private final byte[] cache = new byte[PAGE];
     private byte @Nullable [] disk;
 
-    /** Sectors whose durable contents are in {@link #disk} because they differ from the cache. */
+    /**
+     * Bit mask of the sectors whose cached contents differ from those on disk. Their on-disk
+     * contents are kept in {@link #disk}.
+     */
     private int differs;
 
-    /** The differing sectors that the next fsync will write. */
+    /** Bit mask of the modified sectors that the next fsync will write to disk. */
     private int dirty;
 
-    /** The differing sectors that an fsync in progress is writing. */
+    /** Bit mask of the modified sectors that an fsync in progress is writing to disk. */
     private int inFlight;
 
     Page(int number) {
@@ -70,7 +73,7 @@ public final class SimulatedFile {
       }
     }
 
-    /** Makes the covered sectors and the file length durable. */
+    /** Completes this fsync successfully, which makes its sectors and the file length durable. */
     void succeed() {
       for (int i = 0; i < sectors.length; i++) {
         Page page = pages.get(i);
@@ -81,8 +84,8 @@ public final class SimulatedFile {
     }
 
     /**
-     * Marks the sectors clean without writing them, so a later fsync skips them (Rebello et al.,
-     * ATC 2020).
+     * Fails this fsync as Linux does: its sectors are marked clean although they were not written,
+     * so a later fsync skips them (Rebello et al., ATC 2020).
      */
     void fail() {
       for (int i = 0; i < sectors.length; i++) {
@@ -164,8 +167,8 @@ public final class SimulatedFile {
   }
 
   /**
-   * Returns how many leading bytes, in whole sectors, equal the file's contents. A page-aligned
-   * write repeats the existing start of its first page.
+   * Returns how many leading bytes of a write, in whole sectors, equal what the file already holds.
+   * Such bytes occur because a page-aligned append rewrites the existing start of its first page.
    */
   int unchangedPrefixBytes(ByteBuffer source, long position) {
     if (position % SECTOR != 0) {
@@ -218,8 +221,8 @@ public final class SimulatedFile {
       boolean early = (page.dirty & bit) != 0 && random.nextInt(4) == 0;
       if (early || (page.inFlight & bit) != 0) {
         page.markDurable(
-            // The sector's previous contents reach the disk first, either by background write-back
-            // or because an fsync in progress covers them.
+            // Before the sector is overwritten, let its cached contents reach the disk. This
+            // simulates background write-back, or an fsync in progress that includes the sector.
             bit);
       }
       if ((page.differs & bit) == 0) {
@@ -269,7 +272,8 @@ public final class SimulatedFile {
       double survival, boolean atomicPages, double corruption, Prng random, DiskCounts counts) {
     long end = diskSize;
     if (size > diskSize && random.chance(survival)) {
-      end = size; // The length can become durable without the data.
+      // A file's increased length can survive a power cut even if the appended data does not.
+      end = size;
     }
     for (Page page : unsyncedPages) {
       int kept = drawSurvivingSectors(survival, atomicPages, random) & (page.dirty | page.inFlight);
@@ -329,8 +333,8 @@ public final class SimulatedFile {
   }
 
   /**
-   * Evicts clean sectors from the cache, so those left by a failed fsync revert to their durable
-   * contents.
+   * Simulates eviction of the page cache. Sectors that a failed fsync marked clean without writing
+   * them revert to their older contents on disk.
    */
   void evict() {
     for (Page page : unsyncedPages) {

@@ -12,8 +12,9 @@ public final class SnapshotStepTracker {
   private static final Path SNAPSHOTS = Path.of(SnapshotFiles.DIRECTORY);
 
   /**
-   * Disk modifications attributed to an install: syncing the snapshot's name, deleting older
-   * snapshots, creating a log segment and deleting the old ones.
+   * After a received snapshot is renamed into place, this many disk modifications count as
+   * installing it. They sync the directory, delete older snapshots, create a log segment and delete
+   * the old ones.
    */
   private static final int CHANGES_PER_INSTALL = 8;
 
@@ -25,7 +26,10 @@ public final class SnapshotStepTracker {
 
   SnapshotStepTracker() {}
 
-  /** Returns the step of the current modification, or null if it is unrelated to snapshots. */
+  /**
+   * Returns the snapshot step to which the disk modification in progress belongs, or null if it is
+   * unrelated to snapshots.
+   */
   public @Nullable SnapshotStep current() {
     return current;
   }
@@ -70,7 +74,10 @@ public final class SnapshotStepTracker {
     return installOr(removes && file.toString().endsWith(".log") ? SnapshotStep.COMPACT : null);
   }
 
-  /** Attributes the modifications that follow the rename of a received snapshot to its install. */
+  /**
+   * Returns {@code INSTALL} for the first few disk modifications after a received snapshot was
+   * renamed into place, and {@code otherwise} at all other times.
+   */
   private @Nullable SnapshotStep installOr(@Nullable SnapshotStep otherwise) {
     if (installChangesLeft == 0) {
       return otherwise;

@@ -13,9 +13,9 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
- * Faults that destroy, roll back or corrupt durable data. They are injected only within the damage
- * budget (docs/development.md): the intact disks must still form a quorum, and every quorum must
- * include a copy of the lost data.
+ * Faults that destroy, roll back or corrupt durable data. They are injected only if Raft can be
+ * expected to survive the damage (docs/development.md): the intact disks must still form a quorum,
+ * and every quorum must include a copy of the lost data.
  */
 sealed interface DamageFault extends Fault {
   @Override
@@ -122,8 +122,8 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * Corrupts a log block that a later block proves was durable. The node must not start with
-   * entries missing.
+   * Corrupts a block of the log that is known to have been fsynced, so recovery cannot dismiss the
+   * damage as an incomplete last write. The node must not start with entries missing.
    *
    * @param how 0 for flipped bits, 1 for zeros, 2 for a misdirected write
    * @param order the seed that selects the block
@@ -145,9 +145,9 @@ sealed interface DamageFault extends Fault {
   }
 
   /**
-   * Simulates a misdirected write on a running node: a durable block overwrites another block, and
-   * its own location is empty. The node must serve neither block, and must not restart with entries
-   * missing.
+   * Simulates a disk that wrote a log block at the wrong offset, on a running node. The block
+   * overwrites another one, and its intended location is empty. The node must use the contents of
+   * neither location, and must not restart with entries missing.
    *
    * @param order the seed that selects the blocks
    */
@@ -213,8 +213,8 @@ sealed interface DamageFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       if (!cluster.protocol().node(slot).durable().tryReserveBallotCorruption()) {
-        // Inject nothing: during a write the other copy of the term and vote may be torn, so both
-        // could be lost.
+        // Skip the fault. The term and vote are stored twice, and corrupting one copy while the
+        // other may be half written could destroy both.
         return () -> {};
       }
       cluster.powerCut(slot, 1);
@@ -222,7 +222,10 @@ sealed interface DamageFault extends Fault {
       return () -> cluster.restart(slot);
     }
 
-    /** Corrupts one byte in a random slot of the chosen term and vote file. */
+    /**
+     * Corrupts one random byte in one of the two files that store the term and vote. {@code copy}
+     * selects the file.
+     */
     private void corrupt(Cluster cluster, SimulatedDisk disk, Prng random) {
       String name = copy ? "ballot.copy" : "ballot";
       SimulatedFile file = disk.fileAt(Names.DIRECTORY.resolve(name));

@@ -94,7 +94,9 @@ public sealed interface DirectoryFault extends Fault {
         cluster.simulation().marks().hit(FaultMark.COPY_RETURNED);
         copy.installIn(cluster, slot);
         machine.markRestoredFromOldCopy();
-        // Restarts that no peer observes give the copy the higher restart counter (identity 12).
+        // Start and crash the restored copy repeatedly, unseen by its peers, so that its restart
+        // counter overtakes the original's. Peers must still detect that it is an old copy
+        // (identity 12).
         for (int hiddenRestarts = running ? 0 : machine.startCount() - before;
             hiddenRestarts > 0;
             hiddenRestarts--) {

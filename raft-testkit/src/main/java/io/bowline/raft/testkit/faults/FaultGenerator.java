@@ -19,7 +19,7 @@ final class FaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  /** A duration longer than any run, for faults that last until the final healing. */
+  /** A duration longer than any run, for faults that stay active until the run ends all faults. */
   static final long WHOLE_RUN = 3_600 * SECOND;
 
   private final Simulation simulation;
@@ -190,8 +190,8 @@ final class FaultGenerator {
   }
 
   /**
-   * If enabled, injects faults repeatedly. The mean interval is in nanoseconds; the bounds on each
-   * fault's duration are in seconds.
+   * If {@code enabled}, injects faults from the supplier at random intervals that average {@code
+   * meanNanos}. Each lasts between {@code minSeconds} and {@code maxSeconds}.
    */
   void injectRepeatedly(
       boolean enabled,
@@ -214,8 +214,8 @@ final class FaultGenerator {
           if (!nemesis.isStopped()) {
             if (!cluster
                 .faultFreePhases()
-                // Skip faults that are due in a fault-free phase. If deferred, they would all hit
-                // at once when it ends.
+                // Skip a fault that is due during a period without faults. Postponed faults would
+                // all hit at once when that period ends.
                 .faultsSuppressed()) {
               nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds));
             }
@@ -250,8 +250,8 @@ final class FaultGenerator {
   }
 
   /**
-   * Picks a target node. Chooses the leader half of the time, because a uniform choice rarely
-   * would.
+   * Picks the node for a fault to hit. Chooses the leader half of the time, because a uniform
+   * choice would hit it too rarely.
    */
   NodeId pickTarget() {
     int leader = cluster.leaderSlot();
@@ -276,7 +276,7 @@ final class FaultGenerator {
     }
     if (mode == 1) {
       addRandomNodes(side, cluster.size());
-    } else if (mode == 2) { // A minority that includes the chosen node.
+    } else if (mode == 2) { // Cut off a minority of the nodes, including the target picked above.
       addRandomNodes(side, Math.max(1, (cluster.size() - 1) / 2));
     }
     return new NetworkFault.Partition(side, !oneWay || outwards, !oneWay || !outwards);

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for individual faults and for combinations of faults. */
+/**
+ * Faults and combinations of faults that a large batch of simulation runs must produce at least
+ * once.
+ */
 public enum FaultMark implements Mark {
   /** A fault was injected while another was active. */
   FAULTS_OVERLAP(),
@@ -51,7 +54,8 @@ public enum FaultMark implements Mark {
   /** A data directory was erased before bootstrap completed. */
   WIPED_BEFORE_FOUNDING(FaultArea.DISK);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+  // The field is immutable, although its type is not, because it comes from List.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final List<FaultArea> needs;
 
   FaultMark(FaultArea... needs) {

@@ -29,7 +29,10 @@ final class FaultTextCodec {
     return text.toString();
   }
 
-  /** Returns whether all of the fault's targets exist. Shrinking may have removed some. */
+  /**
+   * Returns whether every node and client that the fault names exists. Minimizing a failed run may
+   * have made the cluster smaller than when the fault was recorded.
+   */
   static boolean targetsExist(Fault fault, Cluster cluster) {
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
       Object value = value(component, fault);

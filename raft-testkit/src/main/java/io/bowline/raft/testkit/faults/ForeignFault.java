@@ -70,8 +70,8 @@ public sealed interface ForeignFault extends Fault {
   }
 
   /**
-   * Blocks the next call to user code for the given nanoseconds, occupying one thread of its stage.
-   * The call takes effect when it unblocks.
+   * Blocks the node's next call to user code for the given nanoseconds, occupying the simulated
+   * thread that made it. The call takes effect when it unblocks.
    *
    * @param inCallback true to block a listener or callback, false to block the state machine
    */
@@ -85,7 +85,8 @@ public sealed interface ForeignFault extends Fault {
         return () -> {};
       }
       Marks marks = cluster.simulation().marks();
-      if (inCallback) { // A blocked callback must not prevent other calls from completing.
+      // Count long blocks, which test that other calls still complete while a callback is stuck.
+      if (inCallback) {
         marks.hitIf(nanos > machine.settings().electionTimeoutNanos(), FaultMark.CALLBACK_BLOCKED);
       } else {
         boolean late = nanos > ServedGroup.PROPOSAL_TIMEOUT.toNanos();

@@ -14,8 +14,8 @@ final class LaggingFollowerScenario {
   private static final long POLL_NANOS = 100_000_000;
 
   /**
-   * The time after which the scenario gives up, because a stalled group or a full disk prevents
-   * snapshots.
+   * How long the scenario waits for the leader to compact its log before giving up. A stalled group
+   * or a full disk can prevent compaction indefinitely.
    */
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -34,8 +34,8 @@ final class LaggingFollowerScenario {
   }
 
   /**
-   * Returns whether the group has a quorum without this member, and no node is already being made
-   * to lag.
+   * Returns whether the scenario can start: the node is a member, the running nodes form a quorum
+   * without it, and no other such scenario is in progress.
    */
   private static boolean isPossible(Cluster cluster, int slot) {
     return cluster.nodes().stream().noneMatch(node -> node.diskCrash().awaitsTransfer())
@@ -84,7 +84,8 @@ final class LaggingFollowerScenario {
   private void poll() {
     if (cluster.isHealed() || (isDown && cluster.node(slot).isUp())) {
       cluster.disarmCrash(slot);
-      return; // The node was healed or restarted elsewhere.
+      // Abandon the scenario, because all faults have ended or something else restarted the node.
+      return;
     }
     int leader = cluster.leaderSlot();
     long last = cluster.protocol().node(slot).durable().log().last();

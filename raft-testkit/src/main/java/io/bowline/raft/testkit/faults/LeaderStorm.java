@@ -219,7 +219,8 @@ sealed interface LeaderStorm extends Fault {
         this.first = first;
         this.fault = fault;
         this.random = new Prng(fault.order());
-        // With five or more nodes, a quorum remains after two are isolated.
+        // Two nodes may be cut off together only in a cluster of five or more, where the rest
+        // still form a quorum.
         this.canIsolateTwo = cluster.size() >= 5;
         this.side = new boolean[cluster.size()];
       }
@@ -233,7 +234,10 @@ sealed interface LeaderStorm extends Fault {
         cluster.network().observe(this);
       }
 
-      /** Detects a new leader by its first message, which must not reach every node. */
+      /**
+       * Detects each new leader by the first message that it sends, so that the second leader can
+       * be cut off before that message reaches every node.
+       */
       @Override
       public void sent(int from, int to, Message message) {
         if (side[from] || from == leading || cluster.leaderSlot() != from || leaders == 3) {

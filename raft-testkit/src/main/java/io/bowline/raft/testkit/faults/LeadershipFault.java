@@ -23,13 +23,13 @@ public sealed interface LeadershipFault extends Fault {
   enum Aim {
     /** Asks the leader to transfer leadership to another voter. */
     VOTER,
-    /** Lets the leader choose the best successor. */
+    /** Requests a transfer without naming a target, so the leader chooses its successor. */
     BEST,
     /** Targets a random machine, which may be the leader itself, a learner or a non-member. */
     ANY_MACHINE,
     /** Targets an unknown node ID. */
     NOBODY,
-    /** Sends the request to a random node, with a voter as the target. */
+    /** Asks a random node, which need not be the leader, to transfer leadership to a voter. */
     AT_ANY_NODE
   }
 
@@ -53,7 +53,7 @@ public sealed interface LeadershipFault extends Fault {
     REQUESTS_LATE
   }
 
-  /** The recurring fault of a node with a high leadership priority. */
+  /** The fault that repeatedly hits a node after it has been made the preferred leader. */
   enum Vice {
     /** The node stays healthy. */
     NONE,
@@ -120,9 +120,10 @@ public sealed interface LeadershipFault extends Fault {
   }
 
   /**
-   * Tests that a lease grant survives a restart. The given node is partitioned from the leader
-   * until it requests pre-votes. The other followers are then also partitioned from the leader and
-   * restarted, so only their earlier lease grants stop them from voting.
+   * Tests that a follower's lease promise (not to vote for another node while the leader's lease
+   * lasts) survives a restart. The given node is partitioned from the leader until it requests
+   * pre-votes. The other followers are then also partitioned from the leader and restarted, so only
+   * their earlier promises stop them from voting.
    */
   record StartInPromise(NodeId node) implements LeadershipFault {
     private static final int TIMEOUTS = 2;
@@ -160,8 +161,9 @@ public sealed interface LeadershipFault extends Fault {
   }
 
   /**
-   * A voter restarts during a lease without its snapshots, which were its only record that the
-   * group uses leases. Meanwhile another follower asks for its vote.
+   * Tests that a voter respects the leader's lease even after losing its snapshots, which were its
+   * only record that the group uses leases. The voter restarts during a lease while another
+   * follower asks for its vote.
    */
   record LostLeaseBound(NodeId node) implements LeadershipFault {
     @Override

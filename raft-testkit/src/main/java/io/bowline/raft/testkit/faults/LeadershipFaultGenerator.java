@@ -90,8 +90,8 @@ final class LeadershipFaultGenerator {
   }
 
   /**
-   * Falsely reports the leader's exit to a random subset of nodes, or to all so that they elect a
-   * new leader.
+   * Returns a fault that falsely tells nodes that the leader's process has exited. It tells either
+   * a random subset, or all nodes so that they elect a new leader.
    */
   private Fault falseHint() {
     TreeSet<NodeId> recipients = new TreeSet<>();

@@ -11,7 +11,10 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The steps of {@link LeadershipFault.Transfer}. */
+/**
+ * Runs a {@link LeadershipFault.Transfer}: requests a leadership transfer and injects a fault while
+ * it is in progress.
+ */
 final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
   private final Cluster cluster;
   private final LeadershipFault.Transfer fault;

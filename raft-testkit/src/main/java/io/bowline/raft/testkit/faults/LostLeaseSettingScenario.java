@@ -83,7 +83,8 @@ final class LostLeaseSettingScenario {
             .filter(slot -> slot != leader && slot != voter)
             .findFirst()
             .orElseThrow();
-    // Further writes would leave the candidate's log too short to win a vote.
+    // Block client writes. Otherwise the partitioned follower's log would fall behind, and it
+    // would be denied votes regardless of the lease.
     injector.blockWrites(true);
     injector.schedule(DRAIN_NANOS, () -> injector.setLinkBlocked(candidate, true));
     injector.schedule(

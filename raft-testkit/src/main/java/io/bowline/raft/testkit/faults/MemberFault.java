@@ -49,7 +49,7 @@ public sealed interface MemberFault extends Fault {
     OTHER_IS_AWAY,
     /** A removed node restarts from a backup taken while it was a member. */
     BACK_AS_COPY,
-    /** The operator cancels the change. */
+    /** The simulated operator cancels the membership change after requesting it. */
     CANCELLED,
     /** A second operator requests a different change based on the same membership. */
     RIVAL,
@@ -73,8 +73,8 @@ public sealed interface MemberFault extends Fault {
   }
 
   /**
-   * Disables pre-vote, check-quorum or both on nodes that start from now on. Removed nodes must
-   * still not disrupt the group.
+   * Disables pre-vote, check-quorum or both on nodes that start from now on. This tests that
+   * removed nodes cannot disrupt the group even without these protections.
    */
   record Unguarded(boolean preVote, boolean checkQuorum) implements MemberFault {
     @Override

@@ -46,8 +46,8 @@ final class MembershipChangeScenario {
   }
 
   /**
-   * Starts the scenario and returns the action that ends the fault. That action does not stop the
-   * operator's retries.
+   * Starts the scenario and returns an action that undoes the injected fault. The simulated
+   * operator keeps retrying the membership change even after that action has run.
    */
   static Runnable begin(Cluster cluster, MembershipChangeKind kind, Trouble trouble, Prng random) {
     MembershipChangeScenario change = new MembershipChangeScenario(cluster, random);
@@ -91,8 +91,8 @@ final class MembershipChangeScenario {
   }
 
   /**
-   * Generates a change, falling back to another kind if there is no learner to promote or machine
-   * to add.
+   * Generates a membership change of the requested kind, or of another kind if there is no learner
+   * to promote or machine to add.
    */
   private MembershipChangeGenerator generateChange(
       ReferenceMembershipHistory.Committed base, MembershipChangeKind kind) {
@@ -175,8 +175,9 @@ final class MembershipChangeScenario {
   }
 
   /**
-   * Runs the action at a randomly chosen one of the change's up to three membership entries, if
-   * that entry is ever appended.
+   * Runs the action just after the leader appends one of this change's log entries, chosen at
+   * random. A change has up to three: adding learners, entering joint consensus and leaving it. The
+   * action never runs if the chosen entry is not appended.
    */
   private void atAppend(OperatorRequest request, Consumer<MembershipAt> action) {
     RequestedMembershipChange change = request.change();
@@ -233,7 +234,8 @@ final class MembershipChangeScenario {
   }
 
   /**
-   * Isolates another voter and delays the request, so that the leader can notice the outage first.
+   * Cuts off a voter that the membership change does not concern, and requests the change only
+   * after the leader has had time to notice.
    */
   private void isolateAnotherVoter(
       ReferenceMembershipHistory.Committed base, OperatorRequest request, int node) {

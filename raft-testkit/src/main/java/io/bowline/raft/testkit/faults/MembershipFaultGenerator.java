@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 final class MembershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
-  /** The kinds to choose from. The main voter changes are listed twice to double their weight. */
+  /**
+   * The kinds of membership change to pick from at random. Add, promote, remove and replace are
+   * listed twice, which makes them twice as likely.
+   */
   private static final List<MembershipChangeKind> KINDS =
       Stream.concat(
               Stream.of(MembershipChangeKind.values()),
@@ -23,8 +26,8 @@ final class MembershipFaultGenerator {
           .toList();
 
   /**
-   * Faults with extra weight. {@code BACK_AS_COPY} needs it because it applies only to removals,
-   * and only if the data loss is tolerable.
+   * Faults that are picked more often than the others. {@code BACK_AS_COPY} would otherwise be too
+   * rare, because it applies only to removals, and only if the group can tolerate the data loss.
    */
   private static final List<Trouble> FREQUENT_FAULTS =
       List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);

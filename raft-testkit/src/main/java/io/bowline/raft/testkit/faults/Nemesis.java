@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Nemesis {
   /**
-   * Faults at least this long are permanent conditions of the run, and do not count as overlapping
-   * faults.
+   * A fault that lasts at least this many nanoseconds is treated as permanent. It is left out when
+   * counting how many faults are active at once.
    */
   private static final long WHOLE_RUN = 3_600_000_000_000L;
 
-  /** A run longer than this may have two fault-free phases. */
+  /** A run longer than this may have two periods without faults instead of one. */
   private static final long TWO_PHASE_THRESHOLD_NANOS = 25_000_000_000L;
 
   /**
-   * The minimum length of a fault-free phase, including settling, in multiples of the longest
-   * election timeout.
+   * The minimum length of a period without faults, in multiples of the longest election timeout. It
+   * includes the time in which the cluster recovers from earlier faults.
    */
   private static final long MIN_PHASE_TIMEOUTS = 5;
 
@@ -90,8 +90,8 @@ public final class Nemesis {
   }
 
   /**
-   * Schedules one fault-free phase, or up to two in a long run. Uses its own random stream, so that
-   * it does not disturb fault generation.
+   * Schedules one period without faults, or up to two in a long run. Uses a separate random
+   * generator, so that these choices do not change which faults the seed produces.
    */
   private void scheduleFaultFreePhases(long runNanos) {
     Prng random = simulation.random("calm");
@@ -134,8 +134,8 @@ public final class Nemesis {
   }
 
   /**
-   * Injects a fault if its area is enabled and its targets exist. During a fault-free phase, defers
-   * it until the phase ends.
+   * Injects a fault if its category is enabled and the nodes that it names exist. During a period
+   * without faults, postpones it until the period ends.
    */
   void inject(Fault fault, long length) {
     if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.targetsExist(fault, cluster)) {

@@ -221,7 +221,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Drops each message with the given probability. Applies only to unordered networks. */
+  /**
+   * Drops each message with the given probability. Has no effect in runs that simulate ordered,
+   * TCP-like connections.
+   */
   record Loss(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -231,8 +234,8 @@ public sealed interface NetworkFault extends Fault {
   }
 
   /**
-   * With the given probability, delivers a message again up to 30 s later. Applies only to
-   * unordered networks.
+   * With the given probability, delivers a message again up to 30 s later. Has no effect in runs
+   * that simulate ordered, TCP-like connections.
    */
   record Duplicates(double probability) implements NetworkFault {
     @Override
@@ -244,7 +247,7 @@ public sealed interface NetworkFault extends Fault {
 
   /**
    * With the given probability, delivers a message again up to 60 s later, even if its sender has
-   * crashed. Applies only to unordered networks.
+   * crashed. Has no effect in runs that simulate ordered, TCP-like connections.
    */
   record Stale(double probability) implements NetworkFault {
     @Override

@@ -76,8 +76,8 @@ public sealed interface NodeFault extends Fault {
   }
 
   /**
-   * Cuts the power of each machine in turn. Each stays down for 1.5 gaps, so consecutive outages
-   * overlap.
+   * Cuts the power of each machine in turn, {@code gapNanos} apart. Each stays down for 1.5 times
+   * that interval, so consecutive outages overlap.
    */
   record RollingPowerCuts(long gapNanos, double survival) implements NodeFault {
     @Override

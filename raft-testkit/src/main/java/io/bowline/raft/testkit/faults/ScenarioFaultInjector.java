@@ -22,7 +22,8 @@ final class ScenarioFaultInjector {
   }
 
   /**
-   * Blocks or unblocks both directions between the target and another node. Clients are unaffected.
+   * Blocks or unblocks traffic in both directions between the scenario's target node and another
+   * node. Clients are unaffected.
    */
   void setLinkBlocked(int other, boolean blocked) {
     if (other != target && blockedLinks[other] != blocked) {
@@ -50,7 +51,10 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** Holds or releases the target's messages to other nodes. */
+  /**
+   * Starts holding back all messages from the scenario's target node to other nodes, or releases
+   * them for delivery.
+   */
   void delayAll(boolean held) {
     for (int other = 0; other < blockedLinks.length; other++) {
       if (other != target) {

@@ -31,11 +31,14 @@ sealed interface SnapshotFault extends Fault {
     /** How the node is kept out of replication. */
     enum Absence {
       DOWN,
-      /** The node is partitioned in both directions, with its calls still pending. */
+      /**
+       * The node can neither send nor receive messages, while calls that it had accepted are still
+       * pending.
+       */
       ALONE,
       /**
-       * The leader can send but not receive. Its successor commits its last entries and compacts
-       * them into a snapshot before it learns their outcome.
+       * The leader can send but not receive. A new leader commits the old leader's last entries and
+       * compacts them into a snapshot before the old leader learns that they committed.
        */
       DEPOSED
     }
@@ -50,8 +53,8 @@ sealed interface SnapshotFault extends Fault {
       int leader = cluster.leaderSlot();
       int slot = absence == Absence.DEPOSED && leader >= 0 ? leader : cluster.slot(node);
       SimulatedNode machine = cluster.node(slot);
-      // Register an action that does nothing. While it is pending, other scenarios see that this
-      // node is being made to lag.
+      // Register an empty action for the coming snapshot transfer. It serves as a flag that stops
+      // other scenarios from making a second node lag at the same time.
       Runnable armed = () -> machine.diskCrash().atSnapshotStep(SnapshotStep.RECEIVE, 1, () -> {});
       return switch (absence) {
         case DOWN -> LaggingFollowerScenario.startByCrash(cluster, slot, armed);
@@ -216,7 +219,10 @@ sealed interface SnapshotFault extends Fault {
       return () -> cluster.restart(slot);
     }
 
-    /** Corrupts a byte near the start of a page, because the end of a page may be padding. */
+    /**
+     * Corrupts one byte of a snapshot file. The byte is near the start of a page, because the end
+     * of a page may be unused padding.
+     */
     private static void damage(SimulatedDisk disk, Path path, Prng random) {
       SimulatedFile file = disk.fileAt(path);
       if (file != null && file.size() > 0) {

@@ -19,18 +19,20 @@ final class TimingFaultGenerator {
   }
 
   void begin() {
-    if (oneIn(12)) { // Must be injected before any node starts.
+    // This fault targets the very first leader, so inject it before any node starts.
+    if (oneIn(12)) {
       nemesis.inject(new TimingStorm.FirstLeaderAlone(), 15 * SECOND);
     }
-    // Start the read-only scenario at once. Timers left by earlier writes would also expire reads,
-    // and so hide a missing read timer.
+    // Start the read-only scenario before any write. It tests that a read sets its own timeout
+    // timer, and a timer left by a write would expire the read too and hide a missing one.
     if (oneIn(16)) {
       long blockNanos = random.logUniform(7 * SECOND, 9 * SECOND);
       nemesis.inject(
           new TimingStorm.OnlyReads(blockNanos), random.nextLong(15 * SECOND, 25 * SECOND));
     }
     generator.injectRepeatedly(oneIn(8), randomNanos(3, 15), this::lateReadBack, 4, 8);
-    // The fault is long because the log first has to use up its preallocated space.
+    // Keep the disk full for 10 to 30 s, because log writes are affected only after they have used
+    // up the preallocated space.
     generator.injectOnce(
         oneIn(6),
         randomNanos(1, 8),

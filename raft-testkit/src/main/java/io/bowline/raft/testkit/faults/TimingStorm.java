@@ -59,8 +59,9 @@ sealed interface TimingStorm extends Fault {
     }
 
     /**
-     * Resets the connection whenever a background task is pending. Repeats because the task may not
-     * be a log read.
+     * Breaks the connection between leader and follower whenever the leader has a background task
+     * pending, in order to hit a log read for that follower. Does so repeatedly, because the task
+     * may be something else.
      */
     private void disconnectDuringReads(
         Cluster cluster,
@@ -78,8 +79,8 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * Stalls background preallocation and fills the disk. The log writer cannot allocate space itself
-   * either, so its writes wait until the fault ends (durability D-e).
+   * Fills the disk and stalls the background task that preallocates log files. Once the log runs
+   * out of allocated space, its writes must wait until the fault ends (durability D-e).
    */
   record HeldForRoom(NodeId node) implements TimingStorm {
     @Override
@@ -100,8 +101,9 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * Holds the leader's messages until another node requests votes. Each voter then receives the
-   * leader's messages just before the vote request (thesis §4.2.3).
+   * Tests that a node ignores a vote request right after hearing from a leader (thesis §4.2.3). The
+   * leader's messages are held until another node requests votes, and then delivered just before
+   * that request.
    *
    * @param lateNanos the delay of the vote request
    */
@@ -207,8 +209,8 @@ sealed interface TimingStorm extends Fault {
   }
 
   /**
-   * Stops all writes and repeatedly blocks the leader's state machine past the read timeout, so
-   * that only a read's own deadline can complete it.
+   * Tests that reads time out even when there are no writes. Stops all writes and repeatedly blocks
+   * the leader's state machine for longer than the read timeout.
    *
    * @param nanos how long the state machine blocks each time
    */
@@ -267,7 +269,10 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    /** Fails one AppendEntries send after each rejection by the old leader. */
+    /**
+     * Each time the former leader rejects an AppendEntries because its log conflicts, makes the
+     * next AppendEntries to it fail to send.
+     */
     private record RepairBlocker(ScenarioFaultInjector injector, int old)
         implements SimulatedNetwork.Observer {
       @Override

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The steps of {@link MemberFault.LastOfTwo}. */
+/**
+ * Runs {@link MemberFault.LastOfTwo}: shrinks the group to two voters, demotes the leader, and
+ * restarts it before it has replicated the final membership entry.
+ */
 final class TwoVoterRemovalScenario {
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -56,7 +59,10 @@ final class TwoVoterRemovalScenario {
     return steps::end;
   }
 
-  /** Builds a change for every follower except the one that remains a voter. */
+  /**
+   * Builds a membership change, such as a demotion, for every follower except the one that stays a
+   * voter throughout the scenario.
+   */
   private List<MemberChange> changesForExtraVoters(Function<NodeId, MemberChange> change) {
     return others.stream().skip(1).map(change).toList();
   }

@@ -34,8 +34,8 @@ final class UserCodeFaultGenerator {
   }
 
   /**
-   * Returns how many calls to affect. Usually one, because a state machine that keeps throwing
-   * keeps its node down.
+   * Returns how many consecutive calls to user code a fault affects. Usually one, because a state
+   * machine that keeps throwing would halt its node after every restart.
    */
   private int times() {
     return random.nextInt(3) > 0 ? 1 : 1 + random.nextInt(20);
@@ -53,8 +53,9 @@ final class UserCodeFaultGenerator {
     Thrown what = oneOf(Thrown.values());
     Seam seam = randomExtensionPoint();
     if (seam == Seam.ENCODE_REPLY) {
-      // A reply codec that throws on only one replica is nondeterministic, and would make the
-      // session tables diverge. Running out of memory is the only legitimate local failure.
+      // Inject only OutOfMemoryError into the reply codec. Any other exception on just one replica
+      // would mean that the codec is nondeterministic, and the replies that replicas cache for
+      // client sessions would diverge.
       what = Thrown.OUT_OF_MEMORY;
     }
     return new ForeignFault.ForeignThrows(generator.pickTarget(), seam, what, times());
@@ -71,7 +72,8 @@ final class UserCodeFaultGenerator {
 
   private Fault blocking() {
     boolean inCallback = random.nextInt(3) == 0;
-    boolean exceedsAllTimeouts = random.nextInt(4) == 0; // The longest client timeout is 10 s.
+    // One time in four, block for longer than the longest client timeout, which is 10 s.
+    boolean exceedsAllTimeouts = random.nextInt(4) == 0;
     long nanos =
         exceedsAllTimeouts
             ? random.nextLong(10 * SECOND, 16 * SECOND)

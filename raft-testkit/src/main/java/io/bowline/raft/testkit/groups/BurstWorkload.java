@@ -6,7 +6,10 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 
-/** Writes and reads in bursts, so that each group alternates between busy and quiesced. */
+/**
+ * Sends writes and reads in bursts, so that each group is alternately busy and idle for long enough
+ * to stop its heartbeats.
+ */
 final class BurstWorkload {
   private final MultiGroupCluster cluster;
   private final Prng random;

@@ -82,8 +82,9 @@ final class GroupOperator {
   }
 
   /**
-   * Usually starts a request whose messages are lost until the next step is done. The request would
-   * change nothing now, but would undo that step if it were obeyed afterwards.
+   * Three times in four, sends a create or destroy request that the network holds back until the
+   * operator's next step is done. The request is harmless now but would undo that step later, so
+   * the target must reject it as stale.
    */
   private void stall(
       int target,
@@ -93,7 +94,8 @@ final class GroupOperator {
       then.run();
       return;
     }
-    // Every other host sends it, because a request is forgotten when its sender crashes.
+    // Send the request from every host except the target, so that it is still retried if one
+    // sender crashes.
     for (SimulatedHost sender : cluster.hosts) {
       RaftNode<?, ?> node = sender.node(MultiGroupCluster.ALL_HOSTS_GROUP);
       if (node != null && sender.slot != target) {
@@ -102,8 +104,8 @@ final class GroupOperator {
             cluster.stalled.start(() -> request.apply(admin)).thenAccept(this::countRefusal);
       }
     }
-    // Wait before the next step. A host can tell which of two requests is newer only if the nonce
-    // that it issued for the first has expired.
+    // Wait before the next step. A request carries a short-lived token from the target host, which
+    // recognizes the held-back request as stale only after that token has expired.
     cluster.after(3 * SECOND, "the operator abandons a request", then);
   }
 
@@ -129,8 +131,9 @@ final class GroupOperator {
   }
 
   /**
-   * Replaces a member at an expected membership index. Without the index, retrying a change that
-   * had already succeeded would be refused as invalid.
+   * Replaces a member, on condition that the membership is still the one at a given log index.
+   * Without that condition, retrying a change that had already succeeded would be refused as
+   * invalid.
    */
   private void replace(ReferenceGroup group, int from, int to) {
     long[] read = {0};
@@ -217,7 +220,10 @@ final class GroupOperator {
         });
   }
 
-  /** Retries a request through random hosts until all its targets have completed it. */
+  /**
+   * Sends an administrative request from randomly chosen hosts until every host that it addresses
+   * has carried it out.
+   */
   private void retryUntilDone(
       Function<GroupAdmin, CompletableFuture<GroupsOutcome<NodeId>>> request, Runnable then) {
     this.<GroupsOutcome<NodeId>>repeat(
@@ -236,7 +242,8 @@ final class GroupOperator {
   }
 
   /**
-   * Retries every three seconds until done. {@code attempt} returns null if no node is available.
+   * Repeats an operator action every three seconds until it succeeds. {@code attempt} returns null
+   * if no node is available to take the request.
    */
   private <T> void repeat(
       Supplier<@Nullable CompletableFuture<T>> attempt, Predicate<T> isDone, Runnable then) {

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Checks each decision of the leader balancer as it is sent (protocol 38). */
+/**
+ * Checks each leadership transfer ordered by the balancer, which spreads the leaders of many groups
+ * evenly across hosts (protocol 38).
+ */
 final class LeaderBalanceChecks {
   private static final long SECOND = 1_000_000_000L;
 
@@ -18,14 +21,17 @@ final class LeaderBalanceChecks {
 
   private final MultiGroupCluster cluster;
 
-  /** The decisions of each host since its last start, by slot. */
+  /**
+   * The leadership transfers that each host has ordered since its last start, keyed by host index.
+   */
   private final Map<Integer, List<Decision>> decided = new TreeMap<>();
 
   private final Set<HostMessage.StartTransfer> ended = new LinkedHashSet<>();
   private int count;
 
   /**
-   * The time since which no host has been partitioned, so that all agree on which host balances.
+   * The simulated time since which the network has had no partition. Hosts can agree on which of
+   * them runs the balancer only while all are connected.
    */
   long connectedSince = Long.MAX_VALUE;
 
@@ -52,7 +58,8 @@ final class LeaderBalanceChecks {
     } else if (message instanceof HostMessage.StartTransfer move) {
       List<Decision> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
       Decision now = new Decision(move, cluster.simulation.now());
-      if (!own.contains(now)) { // A decision is broadcast; count it once.
+      // The same transfer order is sent to several hosts. Check and count only the first copy.
+      if (!own.contains(now)) {
         check(slot, now, own);
         own.add(now);
         count++;
@@ -74,8 +81,9 @@ final class LeaderBalanceChecks {
           "MOVED_GROUP_STAYS",
           what + " only " + ago / SECOND + " s after the group's last move");
     }
-    // The balancer treats a host as alive for 6 s and its view may be 2 s old. Allow extra time
-    // for delayed messages.
+    // Apply the next checks only after 10 s without a partition, when the balancer must know which
+    // hosts are up. It treats a silent host as alive for 6 s, its information may be 2 s old, and
+    // messages may be delayed.
     boolean isConnected = now.at() - 10 * SECOND > connectedSince;
     require(
         !isConnected || cluster.hosts.get(Names.slot(now.move().to())).downNanos() < 9 * SECOND,
@@ -95,8 +103,8 @@ final class LeaderBalanceChecks {
   }
 
   /**
-   * Returns a group whose leader's host leads at least two more groups than the host of another
-   * running member, or null if there is none.
+   * Returns a group whose leadership should still move, or null if there is none. That is the case
+   * if the leader's host leads at least two more groups than the host of another running member.
    */
   @Nullable ReferenceGroup findUnbalancedGroup() {
     int[] led = new int[cluster.hosts.size()];

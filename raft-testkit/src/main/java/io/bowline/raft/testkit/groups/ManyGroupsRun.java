@@ -16,11 +16,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one seed of the multi-group simulation.
+ * Simulates hosts that each run many Raft groups, for one seed.
  *
- * <p>The run starts with calls and faults. After healing, every group must serve writes, leaders
- * must be balanced and all groups must quiesce. A final fault then checks that quiesced groups
- * detect failures without any call to wake them.
+ * <p>The run starts with client calls and faults. After the faults end, every group must serve
+ * writes, leaders must spread evenly across hosts, and all groups must quiesce (stop their
+ * heartbeats while idle). A final fault then checks that quiesced groups detect failures without
+ * any call to wake them.
  */
 public final class ManyGroupsRun {
   private static final long SECOND = 1_000_000_000L;
@@ -31,7 +32,10 @@ public final class ManyGroupsRun {
   /** Time allowed for a failover, including split votes. */
   private static final long FAILOVER_NANOS = 12 * SECOND;
 
-  /** Time allowed for balancing, including two one-minute cooldowns. */
+  /**
+   * Time allowed for leaders to spread evenly across hosts. It includes two of the one-minute waits
+   * that the balancer observes before moving the same group again.
+   */
   private static final long BALANCE_NANOS = 200 * SECOND;
 
   private final Simulation simulation;
@@ -54,8 +58,8 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * Returns whether a campaign also runs this simulation for the seed, which is true for one seed
-   * in 32.
+   * Returns whether this multi-group simulation runs in addition to the ordinary simulation of the
+   * seed, which is true for one seed in 32.
    */
   public static boolean isSelectedFor(long seed) {
     return (Prng.mix(seed) & 31) == 0;
@@ -138,8 +142,8 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * Checks that balancing finishes, all groups quiesce and stay quiesced, and the shared logs stay
-   * bounded.
+   * Checks that leaders spread evenly across hosts, that all idle groups stop sending messages and
+   * stay silent, and that the log shared by each host's groups stays bounded in size.
    */
   private void settle() {
     await(
@@ -153,7 +157,7 @@ public final class ManyGroupsRun {
                       cluster.leaders(group).size() == 1
                           ? null
                           : group.id + " does not have exactly one leader")
-              : uneven.id + " is still unbalanced";
+              : uneven.id + " is still led by a host that leads too many groups";
         });
     await(
         "GROUPS_REST",
@@ -173,26 +177,31 @@ public final class ManyGroupsRun {
         require(
             directory.logBytes() <= 2 * directory.liveBytes() + 3 * SimulatedHost.SEGMENT_BYTES,
             "SHARED_LOG_BOUNDED",
-            Names.id(host.slot)
+            "the shared log is too large: "
+                + Names.id(host.slot)
                 + " has "
                 + directory.logBytes()
-                + " bytes of log for "
+                + " bytes of log, of which only "
                 + directory.liveBytes()
-                + " live bytes");
+                + " are still needed");
       }
     }
     await("REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
   }
 
   /**
-   * Describes a host with too many timers, or returns null. An idle host needs one per peer and one
-   * for the balancer; call and snapshot timers must expire.
+   * Returns a failure message if an idle host has too many timers, and null otherwise. An idle host
+   * needs only one per peer and one for leader balancing. Timers for calls and snapshots must have
+   * expired.
    */
   private @Nullable String excessTimers() {
     for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
       if (running != null && running.environment.timers() > cluster.hosts.size()) {
-        return Names.id(host.slot) + " has " + running.environment.timers() + " timers";
+        return Names.id(host.slot)
+            + " has "
+            + running.environment.timers()
+            + " timers, more than an idle host needs";
       }
     }
     return null;
@@ -233,7 +242,11 @@ public final class ManyGroupsRun {
         () ->
             cluster.leaders(group).size() == leaders
                 ? null
-                : group.id + " is led by slots " + cluster.leaders(group));
+                : group.id
+                    + " should have "
+                    + leaders
+                    + " leader(s), but is led by the hosts with indexes "
+                    + cluster.leaders(group));
     slots.forEach(slot -> simulation.run(cluster.hosts.get(slot)::openGroups));
     requireAllGroupsServe();
   }
@@ -286,8 +299,8 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * Checks that a restarting host deposes no leader, although it campaigns early for some groups.
-   * Only the balancer may move leaders (protocol 39).
+   * Checks that restarting a host deposes no healthy leader, even though a starting host begins
+   * elections early for some groups. Only the leader balancer may move leadership (protocol 39).
    */
   private void requireStartKeepsLeaders(SimulatedHost host) {
     long elections = elections();

@@ -28,7 +28,7 @@ final class MultiGroupCluster {
   final LeaderBalanceChecks balanceChecks = new LeaderBalanceChecks(this);
   final ReplicaRequestDropper stalled = new ReplicaRequestDropper();
 
-  /** When a group last sent a message. */
+  /** The simulated time, in nanoseconds, at which any group last sent a Raft message. */
   long lastMessageAt;
 
   MultiGroupCluster(Simulation simulation) {
@@ -59,7 +59,7 @@ final class MultiGroupCluster {
     return Objects.requireNonNull(groups.get(id));
   }
 
-  /** Returns the slots of the members that believe they lead the group. */
+  /** Returns the indexes of the hosts whose replicas believe that they lead the group. */
   List<Integer> leaders(ReferenceGroup group) {
     return group.slots.stream()
         .filter(

@@ -18,7 +18,10 @@ final class MultiGroupFaultInjector {
   private final Prng random;
   private boolean stopped;
 
-  /** Until this time, duplicates of old messages may arrive and wake a quiesced group. */
+  /**
+   * Until this simulated time, duplicates of old messages may still arrive and make an idle group
+   * resume its heartbeats.
+   */
   long duplicatesUntil;
 
   MultiGroupFaultInjector(MultiGroupCluster cluster, GroupOperator operator) {

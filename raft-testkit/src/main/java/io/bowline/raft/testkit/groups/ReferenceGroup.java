@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class ReferenceGroup {
   final GroupId id;
 
-  /** The members' slots. During a move, this includes both source and target. */
+  /**
+   * The indexes of the hosts that hold the group's replicas. While a replica is being moved, this
+   * includes both its old and its new host.
+   */
   final List<Integer> slots;
 
   /** The state hash after each command that any replica has applied. */
@@ -34,8 +37,8 @@ final class ReferenceGroup {
   boolean isBeingRecreated;
 
   /**
-   * The ID that distinguishes this bootstrap of the group from earlier ones, or null until a call
-   * has succeeded.
+   * The ID that distinguishes this group from destroyed groups of the same name. It is taken from a
+   * successful call's outcome, and is null until then.
    */
   @Nullable FoundingId bootstrapId;
 
@@ -91,14 +94,19 @@ final class ReferenceGroup {
   }
 
   /**
-   * Checks that a reply is at least {@code minCount}, the minimum implied by calls that completed
-   * before this one began.
+   * Checks that a reply, which is the number of commands applied, is not stale. {@code minCount} is
+   * the lowest count consistent with the calls that completed before this one began.
    */
   void checkReply(long minCount, Outcome.Committed<Long> outcome) {
     if (outcome.reply() < minCount) {
       throw simulation.failure(
           "GROUP_LINEARIZABLE",
-          id + " returned " + outcome.reply() + ", expected at least " + minCount);
+          "stale reply: "
+              + id
+              + " returned the command count "
+              + outcome.reply()
+              + ", expected at least "
+              + minCount);
     }
     bootstrapId = outcome.founding();
     acknowledged = Math.max(acknowledged, outcome.reply());

@@ -13,7 +13,10 @@ final class ReplicaRequestDropper {
   private final Set<Long> requestIds = new TreeSet<>();
   private boolean capturing;
 
-  /** Runs the call, and stalls the requests that it sends. */
+  /**
+   * Runs the call, and keeps dropping the create or destroy requests that it sends until they are
+   * released.
+   */
   <T> T start(Supplier<T> call) {
     capturing = true;
     try {
@@ -23,7 +26,7 @@ final class ReplicaRequestDropper {
     }
   }
 
-  /** Lets the next retry of each stalled request through. */
+  /** Stops dropping the selected requests, so that the next retry of each one is delivered. */
   void release() {
     requestIds.clear();
   }

@@ -53,7 +53,7 @@ public final class RestoredHostRun {
   private final SimulatedNetwork network;
   private final List<Machine> machines;
 
-  /** The highest counter value that a client has been told. */
+  /** The highest value of the replicated counter that any successful write has returned. */
   private long acknowledged;
 
   /** Prepares the run that {@code seed} determines. */
@@ -82,8 +82,8 @@ public final class RestoredHostRun {
     SimulatedDisk copy = restored.disk.cachedCopy(random.split("copy"));
     third.crash();
     restored.restart();
-    // This write needs both hosts, which ensures that the witness host records that the original
-    // restarted after it was copied.
+    // Commit a write that needs both running hosts. The other host thereby learns that this one
+    // restarted after its disk was copied, and can later recognize the copy as outdated.
     commitWrite();
     witness.crash();
     third.restart();
@@ -154,7 +154,10 @@ public final class RestoredHostRun {
       if (count <= acknowledgedBefore) {
         throw simulation.failure(
             "GROUP_LINEARIZABLE",
-            "restored host: an increment returned " + count + " after " + acknowledgedBefore);
+            "restored host: a write was lost: an increment returned "
+                + count
+                + " after an earlier one had returned "
+                + acknowledgedBefore);
       }
       acknowledged = Math.max(acknowledged, count);
     }
@@ -227,7 +230,10 @@ public final class RestoredHostRun {
       return Objects.requireNonNull(running);
     }
 
-    /** Replaces the process with a new one that has opened the directory, but no group. */
+    /**
+     * Restarts the machine's process. The new process opens its data directory but does not open
+     * any Raft group yet.
+     */
     void boot() {
       crash();
       Life life = new Life(slot, ++boots);

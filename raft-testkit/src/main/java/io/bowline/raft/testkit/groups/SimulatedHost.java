@@ -32,7 +32,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a host directory, on which successive multi-group host processes run. */
+/**
+ * A simulated machine whose process hosts many Raft groups in one data directory. The disk persists
+ * when the process crashes and restarts.
+ */
 final class SimulatedHost {
   static final long SEGMENT_BYTES = 64 << 10;
   private static final Path DIRECTORY = Path.of("/data/host");
@@ -67,7 +70,10 @@ final class SimulatedHost {
   private int startCount;
   private long diedAt;
 
-  /** Once true, later starts resume their groups and never bootstrap. */
+  /**
+   * Whether the host has created its initial groups. If so, a restart reopens them from disk and
+   * never bootstraps them again.
+   */
   boolean hasBootstrapped;
 
   /** Whether restarts are disabled. */
@@ -227,8 +233,8 @@ final class SimulatedHost {
   }
 
   /**
-   * Checks that a shared log failure halts every group, including quiesced groups that write
-   * nothing (host-directory O5).
+   * Checks that a failure of the log that the host's groups share halts all of them, even idle
+   * groups that write nothing (host-directory O5).
    */
   private void requireAllHalt(Running life) {
     simulation.marks().hit(MultiGroupCoverage.SHARED_LOG_POISONED);

@@ -33,8 +33,8 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     Store<FirstFailure> first =
         Store.getOrCreate(PictureHook.class, Lifespan.PROPERTY, () -> FirstFailure.NONE_YET);
     if (first.get() == FirstFailure.NOT_REPRODUCIBLE) {
-      // The failure is not reproducible, so disable shrinking: if every smaller sample passes,
-      // jqwik reports the original one.
+      // The first failure was not reproducible, so shrinking it is pointless. Report every smaller
+      // sample as passing, which makes jqwik report the original one.
       return TryExecutionResult.satisfied();
     }
     TryExecutionResult result = attempt.execute(parameters);

@@ -46,8 +46,8 @@ final class FailureReport {
   }
 
   /**
-   * Returns the error for a failed run. A reproducible failure is first shrunk and drawn as a
-   * diagram.
+   * Returns the error to report for a failed run. If the failure is reproducible, first minimizes
+   * the faults that cause it and writes a diagram of the run.
    */
   AssertionError of(
       RunPlan plan, Application<?, ?> application, String check, long step, Throwable error) {

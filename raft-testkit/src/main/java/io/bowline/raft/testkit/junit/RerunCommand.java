@@ -31,7 +31,8 @@ record RerunCommand(@Nullable Path root, Path module) {
     if (root == null) {
       return selector + " with";
     }
-    // -am also builds upstream modules, which must not fail for lacking this test.
+    // Maven's -am option also builds the modules that this one depends on. Tell Surefire not to
+    // fail when they do not contain the selected test.
     String moduleOptions =
         root.equals(module)
             ? ""

@@ -57,7 +57,8 @@ public final class SimCluster {
     }
     stateCalls.add(report.stateCalls());
     SimulationFailure violation = report.failure();
-    // Record the randomly chosen sizes in the plan. It still describes the same run.
+    // Put the randomly chosen numbers of nodes and clients into the plan for the failure report.
+    // Making them explicit does not change the run.
     if (violation != null) {
       RunPlan drawn = customPlan.withNodes(report.nodes()).withClients(report.clients());
       throw failure.of(drawn, application, violation.check(), violation.step(), violation);
@@ -65,7 +66,10 @@ public final class SimCluster {
     return report;
   }
 
-  /** Returns one element for each completed run. */
+  /**
+   * Returns, for each completed run, how often the state machine's snapshot and persistence methods
+   * were called.
+   */
   List<StateCalls> stateCalls() {
     return stateCalls;
   }

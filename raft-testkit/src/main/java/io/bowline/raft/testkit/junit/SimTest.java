@@ -68,6 +68,9 @@ public @interface SimTest {
    */
   int seconds() default 0;
 
-  /** The maximum number of replays used to shrink a failure, 0 to 500. Zero disables shrinking. */
+  /**
+   * The maximum number of extra runs spent on reducing a failure to the fewest faults that cause
+   * it, 0 to 500. Zero disables this shrinking.
+   */
   int shrinking() default 150;
 }

@@ -21,7 +21,10 @@ final class StateCallTotals {
     roundTrips += calls.roundTrips();
   }
 
-  /** Prints to standard output, because build tools do not show JUnit's report entries. */
+  /**
+   * Prints the totals for the named test. Uses standard output, because build tools do not show
+   * JUnit's report entries.
+   */
   synchronized void print(String test) {
     if (runs > 0) {
       System.out.printf(

@@ -43,8 +43,9 @@ final class AppendListModel implements Model<String, Call, String> {
   }
 
   /**
-   * Elements are never removed, so every valid state agrees with the longest list read on their
-   * common prefix.
+   * Returns a filter that rejects list states that contradict the observed reads. Elements are
+   * never removed, so a valid state is either a prefix or an extension of the longest list that was
+   * read.
    */
   @Override
   public Predicate<String> reachable(List<String> outputs) {

@@ -32,13 +32,18 @@ final class CounterexampleMinimizer<S, I, O> {
   Verdict<I, O> verdict(Object key, long searched) {
     trimToShortestPrefix();
     for (int size = Math.max(1, kept.size() / 2); size >= 1; size /= 2) {
-      minimal = true; // only the last pass, over single replies, decides minimality
+      // Reset the flag on each pass. Only the last pass, which tries to drop replies one at a
+      // time, determines whether the result is minimal.
+      minimal = true;
       dropChunks(size);
     }
     return new Verdict.Violated<>(searched + steps, key, List.copyOf(kept), others(), minimal);
   }
 
-  /** Finds the shortest contradictory prefix of the replies by binary search. */
+  /**
+   * Drops replies from the end of the history, using binary search to find the shortest prefix that
+   * is still not linearizable.
+   */
   private void trimToShortestPrefix() {
     int enough = kept.size();
     int tooFew = 0;
@@ -54,8 +59,9 @@ final class CounterexampleMinimizer<S, I, O> {
   }
 
   /**
-   * Tries to discard replies in chunks of the given size. One pass suffices because discarding a
-   * reply never creates a contradiction.
+   * Discards each chunk of {@code size} replies without which the history is still not
+   * linearizable. One pass suffices, because discarding other replies can never make a needed chunk
+   * unnecessary.
    */
   private void dropChunks(int size) {
     for (int from = 0; from < kept.size(); ) {
@@ -97,7 +103,10 @@ final class CounterexampleMinimizer<S, I, O> {
     return all;
   }
 
-  /** Compares by identity, because a history may contain equal operations. */
+  /**
+   * Returns whether the list contains this very object. {@code equals} would not do, because a
+   * history may contain distinct but equal operations.
+   */
   private static <T> boolean containsInstance(List<T> some, T one) {
     for (T each : some) {
       if (each == one) {

@@ -14,8 +14,9 @@ final class HintedOrderVerifier {
   private HintedOrderVerifier() {}
 
   /**
-   * Returns whether the order given by the operations' position hints is a valid linearization.
-   * Operations with neither an outcome nor a hint are assumed to have had no effect.
+   * Returns whether sorting the operations by their hints (presumed positions, such as log indexes)
+   * gives a valid linearization. Operations with neither a reply nor a hint are assumed to have had
+   * no effect.
    */
   static <S, I, O> boolean explains(Model<S, I, O> model, List<Operation<I, O>> operations) {
     List<Operation<I, O>> order = new ArrayList<>();
@@ -32,7 +33,8 @@ final class HintedOrderVerifier {
     S state = model.initial();
     long latestInvocation = Long.MIN_VALUE;
     for (Operation<I, O> operation : order) {
-      // An operation cannot take effect after another one that was invoked after it returned.
+      // Reject the order if it violates real time: this operation returned before one that is
+      // ordered ahead of it was invoked.
       if (operation.returned() < latestInvocation) {
         return false;
       }

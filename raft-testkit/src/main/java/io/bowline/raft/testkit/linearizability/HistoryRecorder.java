@@ -61,7 +61,8 @@ public final class HistoryRecorder<I, O> {
     Operation<I, O> done =
         Operation.completed(asked.client(), asked.input(), output, asked.invoked(), ++position);
     if (asked.isKnown()) {
-      throw new IllegalStateException("answered twice: " + asked + " and " + done);
+      throw new IllegalStateException(
+          "the same operation was answered twice: " + asked + " and " + done);
     }
     operations.set(index, done);
   }

@@ -24,7 +24,7 @@ public final class LinearizabilityChecker<S, I, O> {
   private final Model<S, I, O> model;
   private final Budget budget;
 
-  /** A checker with the default budget. */
+  /** Creates a checker with the default limits on search steps and memory. */
   public LinearizabilityChecker(Model<S, I, O> model) {
     this(model, Budget.DEFAULT);
   }

@@ -29,12 +29,15 @@ final class LinearizationSearch<S, I, O> {
   }
 
   /**
-   * A list node for a remaining operation. It is unlinked when chosen and relinked on backtracking.
+   * A linked-list node for an operation that the search has not yet placed in the order. It is
+   * unlinked when the operation is placed, and relinked on backtracking.
    */
   private static final class Node<I, O> {
     final @Nullable Operation<I, O> operation;
     final int index;
-    @Nullable Node<I, O> previousEqual; // the previous equal request with an unknown outcome
+    // The previous unanswered operation with an equal request. Such operations are
+    // interchangeable, so the search tries them only in invocation order.
+    @Nullable Node<I, O> previousEqual;
     Node<I, O> before = this;
     Node<I, O> after = this;
     Node<I, O> returnsBefore = this;
@@ -68,7 +71,8 @@ final class LinearizationSearch<S, I, O> {
   private final Predicate<S> reachable;
   // Sentinel head of the list of remaining operations, in the order in which to try them.
   private final Node<I, O> candidates = new Node<>(null, -1);
-  // Sentinel in the candidate list; the operations after it have no reply and no position hint.
+  // Marks the start of the last part of the candidate list, which holds the operations that have
+  // neither a reply nor a presumed position (hint).
   private final Node<I, O> unknownSection = new Node<>(null, -1);
   // Sentinel head of the list of remaining completed operations, ordered by return time.
   private final Node<I, O> returns = new Node<>(null, -1);
@@ -88,7 +92,8 @@ final class LinearizationSearch<S, I, O> {
         new ArrayList<>(
             operations.stream()
                 .filter(op -> !op.isKnown() && !model.isRead(op.input()))
-                // An operation invoked after the last return cannot affect any reply.
+                // Ignore operations that were invoked after the history's last reply, because they
+                // cannot have affected any reply.
                 .filter(op -> op.invoked() <= lastReturn)
                 .toList());
     openEnded.sort(Comparator.comparingLong(Operation::invoked));
@@ -128,8 +133,9 @@ final class LinearizationSearch<S, I, O> {
   }
 
   /**
-   * Links hinted operations in hint order, then completed and finally unknown operations in
-   * invocation order.
+   * Builds the list of operations in the order in which the search tries them. Those with a
+   * presumed position (hint) come first, sorted by it. Other answered operations follow, then
+   * unanswered ones, each in invocation order.
    */
   private void linkCandidates(List<Node<I, O>> nodes) {
     List<Node<I, O>> order = new ArrayList<>(nodes);
@@ -176,7 +182,10 @@ final class LinearizationSearch<S, I, O> {
     }
   }
 
-  /** Runs one pass, with a limit on consecutive operations of unknown outcome. */
+  /**
+   * Searches for a linearization that has at most {@code maxInRow} consecutive operations of
+   * unknown outcome.
+   */
   private Result run(int maxInRow) {
     VisitedStateCache<S> tried = new VisitedStateCache<>(completed, unknown);
     Deque<Choice<S, I, O>> path = new ArrayDeque<>();
@@ -209,14 +218,15 @@ final class LinearizationSearch<S, I, O> {
       }
     }
     while (!path.isEmpty()) {
-      path.pop().node().relink(); // restore the lists for the next pass
+      // Undo all choices, so that the next search pass starts with complete lists of operations.
+      path.pop().node().relink();
     }
     return result;
   }
 
   /**
-   * Returns the next candidate. If this one was invoked too late, so was the rest of its list
-   * section, which is skipped.
+   * Returns the operation to try after {@code node}. If {@code node} was invoked too late to come
+   * next, skips the rest of its part of the list, which is sorted by invocation time.
    */
   private Node<I, O> nextCandidate(Node<I, O> node) {
     Operation<I, O> op = node.operation;
@@ -231,8 +241,8 @@ final class LinearizationSearch<S, I, O> {
   }
 
   /**
-   * Returns the state after the operation, or null if it cannot come next or leads to a visited
-   * search state.
+   * Returns the model's state after the operation, or null if the operation cannot come next or the
+   * search has already explored the resulting position.
    */
   private @Nullable S tryApply(
       Node<I, O> node, S state, int inRow, int maxInRow, VisitedStateCache<S> tried) {
@@ -258,8 +268,9 @@ final class LinearizationSearch<S, I, O> {
   }
 
   /**
-   * Whether the replies of the other candidates are still possible. Hinted operations are tried in
-   * hint order and need no such pruning.
+   * Returns whether the other candidate operations could still produce their observed replies after
+   * {@code taken} is applied. If not, the search abandons this branch. Operations with a presumed
+   * position (hint) are tried in that order and need no such pruning.
    */
   private boolean allCanStillBeAnswered(Node<I, O> taken, S after) {
     long until = firstReturn();

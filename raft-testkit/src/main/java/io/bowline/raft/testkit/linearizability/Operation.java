@@ -32,7 +32,15 @@ public record Operation<I, O>(
   public Operation {
     if (returned < invoked || (output == null) != (returned == NEVER)) {
       throw new IllegalArgumentException(
-          input + " invoked at " + invoked + " cannot return " + output + " at " + returned);
+          input
+              + " invoked at "
+              + invoked
+              + " cannot return "
+              + output
+              + " at "
+              + returned
+              + ": the return must not precede the invocation, and a reply and a return "
+              + "time must be given together");
     }
   }
 
@@ -47,7 +55,7 @@ public record Operation<I, O>(
     return new Operation<>(client, input, null, invoked, NEVER, 0);
   }
 
-  /** Whether its outcome is known. */
+  /** Returns whether the client received a reply to this operation. */
   public boolean isKnown() {
     return output != null;
   }

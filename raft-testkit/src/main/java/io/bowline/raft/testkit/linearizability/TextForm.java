@@ -9,7 +9,7 @@ import java.util.List;
  * @param <T> the value type
  */
 public interface TextForm<T> {
-  /** The value as text; it may hold any character. */
+  /** Converts the value to text. The text may contain any character, including line breaks. */
   String format(T value);
 
   /**

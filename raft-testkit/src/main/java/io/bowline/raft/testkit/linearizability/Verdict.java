@@ -9,7 +9,9 @@ import java.util.List;
  * @param <O> the reply type
  */
 public sealed interface Verdict<I, O> {
-  /** Returns the number of model steps that the check used. */
+  /**
+   * Returns how many times the check applied an operation to the model, as a measure of its cost.
+   */
   long steps();
 
   /** The operations of every key are linearizable. */
@@ -54,7 +56,10 @@ public sealed interface Verdict<I, O> {
     }
   }
 
-  /** The search exhausted its budget without a result. Do not treat this as a pass. */
+  /**
+   * The search reached its step or memory limit before it could decide whether the history is
+   * linearizable. Do not treat this as a pass.
+   */
   record GaveUp<I, O>(long steps, Object key, int operations) implements Verdict<I, O> {
     @Override
     public String toString() {

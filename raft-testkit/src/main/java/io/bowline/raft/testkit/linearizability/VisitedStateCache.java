@@ -16,7 +16,9 @@ final class VisitedStateCache<S> {
   private static final int ENTRY_BYTES = 160;
 
   /**
-   * The model state and the bit set of linearized operations, without its leading all-ones words.
+   * Identifies a search position by the model's state and a bit set of the operations ordered so
+   * far. To save memory, {@code words} omits the first {@code skipped} 64-bit words, in which every
+   * bit is set.
    */
   private record CacheKey<S>(int skipped, List<Long> words, S state) {}
 
@@ -52,7 +54,10 @@ final class VisitedStateCache<S> {
     return (usedUnknown[index >> 6] >> index & 1) != 0;
   }
 
-  /** Records the current search state. Returns false if an earlier visit already covers it. */
+  /**
+   * Records the search's current position. Returns false if the search has been here before with at
+   * least the same options left, so that continuing would be pointless.
+   */
   boolean addIfNew(S state) {
     int end = done.length;
     while (end > fullWords && done[end - 1] == 0) {

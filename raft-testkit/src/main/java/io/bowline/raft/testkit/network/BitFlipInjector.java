@@ -14,8 +14,9 @@ final class BitFlipInjector {
   }
 
   /**
-   * Flips one to eight bits of one byte. If the message carries entries, the byte is within them,
-   * to test their checksums. The transport is assumed to protect all other data.
+   * Flips one to eight bits of one byte of an encoded message. If the message carries log entries,
+   * the byte is chosen within them, to test their checksums. A real transport is assumed to detect
+   * corruption elsewhere.
    */
   static void flipBits(byte[] bytes, int entryBytes, Prng random) {
     // Exclude the commit index, which is encoded after the entries and is not covered by their

@@ -6,7 +6,10 @@ import io.bowline.raft.model.NodeId;
 public final class FalsePeerExitInjector {
   private FalsePeerExitInjector() {}
 
-  /** Injects the report on a machine, unless its process is down or paused. */
+  /**
+   * Tells the node on the given machine that the peer's process has exited. Does nothing if that
+   * node is down or paused.
+   */
   public static void inject(SimulatedNetwork network, int slot, NodeId peer) {
     SimulatedTransport transport = network.endpoint(slot);
     if (transport != null

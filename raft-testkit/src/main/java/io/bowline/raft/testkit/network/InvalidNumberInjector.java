@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  * by reflection, including in nested records, so new message types need no changes here.
  */
 public final class InvalidNumberInjector {
-  /** A pending replacement in one machine's messages. */
+  /**
+   * A scheduled fault that will overwrite one numeric field in an upcoming message from a machine.
+   */
   private static final class Replacement {
     private final int fieldIndex;
     private final long value;
@@ -43,7 +45,7 @@ public final class InvalidNumberInjector {
     bySlot[slot] = new Replacement(skips, fieldIndex, value);
   }
 
-  /** Cancels all pending replacements. */
+  /** Cancels all scheduled message alterations that have not happened yet. */
   void clear() {
     Arrays.fill(bySlot, null);
   }
@@ -65,7 +67,8 @@ public final class InvalidNumberInjector {
     bySlot[sender.slot()] = null;
     try {
       return (Message) withField(message, pending.fieldIndex % numbers, pending.value);
-    } catch (IllegalArgumentException refused) { // The record's constructor rejects the value.
+      // The message's constructor rejects the invalid value, so deliver the original message.
+    } catch (IllegalArgumentException refused) {
       return null;
     }
   }

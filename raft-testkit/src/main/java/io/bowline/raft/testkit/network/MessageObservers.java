@@ -13,8 +13,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies observers of the main group's messages. The second group is checked only through the
- * results of its calls.
+ * Reports the messages of the Raft group under test to the simulator's observers. Some runs host a
+ * second group on the same machines. Its messages are not reported, and only the results of its
+ * calls are checked.
  */
 public final class MessageObservers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
@@ -22,8 +23,8 @@ public final class MessageObservers {
   private @Nullable IntFunction<@Nullable Peer> replicas;
 
   /**
-   * Sets the lookup of each machine's current replica. Messages addressed to an earlier data
-   * directory of the machine are not observed.
+   * Sets the function that returns the replica currently on each machine. It is used to hide from
+   * observers any message for a replica whose data directory has since been replaced.
    */
   public void setReplicaLookup(IntFunction<@Nullable Peer> known) {
     replicas = known;
@@ -59,7 +60,10 @@ public final class MessageObservers {
     }
   }
 
-  /** Reports the original message, and whether a fault altered it before delivery. */
+  /**
+   * Tells the observers that a message was delivered. They get the message as it was sent, and are
+   * also told if a fault altered it on the way.
+   */
   void received(GroupId group, Life sender, int to, Message original, boolean altered) {
     if (!group.equals(Names.GROUP)) {
       return;

@@ -2,7 +2,10 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.testkit.simulation.Marks;
 
-/** Counters of network traffic and faults, used for checks and coverage. */
+/**
+ * Counts simulated network traffic and faults. The simulator uses the counts in its checks and to
+ * report which rare events occurred.
+ */
 public final class NetworkCounts {
   long sent;
   long lost;

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for connections and messages in transit. */
+/** Rare network events that a large batch of simulation runs must provoke at least once. */
 public enum NetworkCoverage implements Mark {
   /** A connection broke. */
   CONNECTION_BROKE(FaultArea.NETWORK),
@@ -20,7 +20,7 @@ public enum NetworkCoverage implements Mark {
   MESSAGE_DUPLICATED(FaultArea.NETWORK),
   /** A message was replayed up to a minute later. */
   MESSAGE_STALE(FaultArea.NETWORK),
-  /** A message was held and released. */
+  /** A fault held a message back, and it was delivered when the fault ended. */
   MESSAGE_HELD(FaultArea.NETWORK),
   /** A message vanished in a half-open connection. */
   MESSAGE_HALF_OPEN(FaultArea.NETWORK),
@@ -33,7 +33,8 @@ public enum NetworkCoverage implements Mark {
   /** In one batch of client commands, one timed out and another succeeded. */
   CALLS_OF_APART_DEADLINES(FaultArea.NODE);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+  // The field is immutable, although its type is not, because it comes from List.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final List<FaultArea> needs;
 
   NetworkCoverage(FaultArea... needs) {

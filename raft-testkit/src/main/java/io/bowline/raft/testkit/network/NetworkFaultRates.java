@@ -4,15 +4,21 @@ import java.util.Arrays;
 
 /** Per-message fault probabilities, from 0 to 1. All are 0 until a fault sets them. */
 public final class NetworkFaultRates {
-  /** Probability that a message is lost. Applies only to unordered networks. */
+  /**
+   * Probability that a message is lost. Ignored in runs that simulate ordered, TCP-like
+   * connections.
+   */
   public double loss;
 
-  /** Probability that a duplicate arrives up to 30 s later. Applies only to unordered networks. */
+  /**
+   * Probability that a duplicate of a message arrives up to 30 s later. Ignored in runs that
+   * simulate ordered, TCP-like connections.
+   */
   public double duplicates;
 
   /**
    * Probability that a message is replayed up to 60 s later, even if its sender has crashed.
-   * Applies only to unordered networks.
+   * Ignored in runs that simulate ordered, TCP-like connections.
    */
   public double stale;
 
@@ -22,7 +28,10 @@ public final class NetworkFaultRates {
   /** Probability that bits of a message are flipped. */
   public double corruption;
 
-  /** Probability that a send fails on an open connection, by sender and receiver slot. */
+  /**
+   * Probability that a send fails on an open connection, indexed by the sending and then the
+   * receiving machine.
+   */
   public final double[][] failures;
 
   NetworkFaultRates(int machines) {

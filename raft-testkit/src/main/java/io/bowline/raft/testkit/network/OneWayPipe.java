@@ -8,8 +8,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of a connection. Ordered messages wait out a partition unless the connection
- * breaks. Unordered messages travel independently and may be lost or duplicated.
+ * One direction of a simulated connection. In ordered (TCP-like) mode, messages stay queued during
+ * a partition unless the connection breaks. In unordered mode, they travel independently and may be
+ * lost or duplicated.
  */
 final class OneWayPipe {
   /** An encoded message in transit. Subclasses define how it is delivered. */
@@ -39,7 +40,10 @@ final class OneWayPipe {
     abstract String describe();
   }
 
-  /** A delivery that takes longer than this counts as late. */
+  /**
+   * A message that is in transit for longer than this is counted as late in the network's
+   * statistics.
+   */
   private static final long LATE_NANOS = 500_000_000L;
 
   private final SimulatedNetwork network;
@@ -115,7 +119,10 @@ final class OneWayPipe {
     arriveAgain(packet, (long) (random.nextDouble() * (random.nextInt(10) == 0 ? 30e9 : 0.2e9)));
   }
 
-  /** Schedules a replay up to 60 s later, by which time the sender may have restarted. */
+  /**
+   * Schedules a second delivery of the message up to 60 s later, by which time the sender may have
+   * restarted.
+   */
   void sendStale(Packet packet) {
     network.counts().stale++;
     arriveAgain(packet, (long) (network.faultRandom().nextDouble() * 60e9));
@@ -141,7 +148,10 @@ final class OneWayPipe {
     inOrder.clear();
   }
 
-  /** The delivery of a specific unordered message, or of the head of the ordered queue. */
+  /**
+   * A scheduled event that delivers one message: the oldest queued message in ordered mode, or a
+   * specific message in unordered mode.
+   */
   final class Arrival extends Event {
     private final @Nullable Packet unordered;
     private final boolean first;
@@ -170,13 +180,15 @@ final class OneWayPipe {
       Packet packet = packet();
       boolean blocked = network.isBlocked(from, to);
       if (packet == null) {
-        return; // Already delivered, or the connection broke.
+        // Nothing is left to deliver: an earlier event delivered the message, or the connection
+        // broke.
+        return;
       }
       if (network.parkIfHeld(this)) {
         return;
       }
       if (blocked && unordered == null) {
-        return; // Stays queued until the partition ends.
+        return; // As with TCP, the message stays queued until the partition ends.
       }
       if (unordered == null) {
         inOrder.remove();

@@ -7,13 +7,16 @@ import io.bowline.raft.testkit.simulation.Marks;
 import java.util.List;
 import java.util.Map;
 
-/** Coverage points for the limits that can cause an overload refusal. */
+/**
+ * The limits at which a node or client rejects a call as overloaded. A large batch of simulation
+ * runs must reach each of them at least once.
+ */
 public enum OverloadLimitCoverage implements Mark {
   /** A node reached its limit on uncommitted bytes. */
   LIMIT_UNCOMMITTED_BYTES(FaultArea.NETWORK, FaultArea.NODE),
   /** A node reached its limit on pending proposals. */
   LIMIT_PENDING_PROPOSALS(),
-  /** A node reached its limit on calls queued for the Raft stage. */
+  /** A node reached its limit on calls that are queued for processing by its Raft logic. */
   LIMIT_MAILBOX_ITEMS(FaultArea.NODE),
   /** A node reached its limit on waiting reads. */
   LIMIT_WAITING_READS(),
@@ -23,7 +26,10 @@ public enum OverloadLimitCoverage implements Mark {
   LIMIT_CLIENT_BYTES(),
   /** A group reached its session limit. */
   LIMIT_SESSIONS(FaultArea.CLIENT),
-  /** Cached replies reached the per-session count limit or the total size limit. */
+  /**
+   * The replies kept for answering client retries reached their per-session count limit or their
+   * total size limit.
+   */
   LIMIT_SESSION_REPLIES(FaultArea.CLIENT);
 
   private static final Map<String, Mark> LIMITS =
@@ -38,7 +44,8 @@ public enum OverloadLimitCoverage implements Mark {
           "maxRepliesPerSession", LIMIT_SESSION_REPLIES,
           "maxReplyBytes", LIMIT_SESSION_REPLIES);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+  // The field is immutable, although its type is not, because it comes from List.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final List<FaultArea> needs;
 
   OverloadLimitCoverage(FaultArea... needs) {
@@ -50,11 +57,15 @@ public enum OverloadLimitCoverage implements Mark {
     return needs;
   }
 
-  /** Records the limit that caused a refusal, if any. */
+  /**
+   * If a call was rejected because of overload, counts that the responsible limit was reached in
+   * this run.
+   */
   public static void refused(Marks marks, Refusal refusal) {
     if (refusal instanceof Refusal.Overloaded over) {
       Mark limit = LIMITS.get(over.limit());
-      if (limit != null) { // Some causes, such as slow apply, have no coverage point.
+      // Some causes of overload, such as a slow state machine, are not counted here.
+      if (limit != null) {
         marks.hit(limit);
       }
     }

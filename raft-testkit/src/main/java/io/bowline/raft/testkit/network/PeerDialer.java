@@ -25,12 +25,15 @@ final class PeerDialer {
   private int attempts;
   private boolean closed;
 
-  /** The sequence number of the latest attempt to open the control connection. */
+  /**
+   * The sequence number of the latest attempt to open the connection for control messages, such as
+   * heartbeats and votes.
+   */
   private long lastDialNumber;
 
   /**
-   * Whether the peer reset or refused the control connection and the host has not been notified
-   * yet.
+   * True if the peer reset or refused the connection for control messages, which suggests that its
+   * process exited, and this has not yet been reported to the local node.
    */
   private boolean seemsGone;
 
@@ -48,7 +51,8 @@ final class PeerDialer {
   }
 
   /**
-   * Returns the slot to dial, or null if unknown. Each failed attempt moves on to the next address.
+   * Returns the index of the machine to connect to, or null if the address is unknown. After each
+   * failed attempt, the peer's next address is used.
    */
   private @Nullable Integer slotToDial() {
     List<String> addresses = peers.addressesOf(peer);
@@ -64,7 +68,8 @@ final class PeerDialer {
     network
         .simulation()
         .at(
-            // Cap the delay, because a slow path may recover in the meantime.
+            // Cap the network latency of the connection attempt, because the fault that slows the
+            // network may end while the attempt is waiting.
             network.simulation().now() + backoff + Math.min(delay, REDIAL_NANOS),
             new Event(Event.Kind.CONNECTION, transport.life()) {
               @Override
@@ -143,7 +148,10 @@ final class PeerDialer {
         && (network.endpoint(targetSlot) == null || network.refuses(targetSlot));
   }
 
-  /** Reports a suspected peer exit, unless a connection dialled by that peer is still open. */
+  /**
+   * Tells the local node that the peer's process seems to have exited, unless an open connection
+   * from that peer suggests otherwise.
+   */
   private void reportSuspectedExit() {
     if (seemsGone && !closed && !transport.isDialledBy(peer)) {
       seemsGone = false;

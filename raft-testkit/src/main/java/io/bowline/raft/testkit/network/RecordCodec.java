@@ -8,8 +8,8 @@ package io.bowline.raft.testkit.network;
  */
 final class RecordCodec<T> {
   /**
-   * Shared across runs: the codecs are stateless, and method handles created per run would never be
-   * JIT-compiled.
+   * The codec for each type, shared by all simulation runs. Sharing is safe because codecs are
+   * stateless, and faster because method handles created per run would never be JIT-compiled.
    */
   private static final ClassValue<TypeCodec> CODECS =
       new ClassValue<>() {

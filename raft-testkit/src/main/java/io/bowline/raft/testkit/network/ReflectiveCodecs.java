@@ -40,7 +40,9 @@ final class ReflectiveCodecs {
     if (found != null) {
       return found;
     }
-    ForwardReference placeholder = new ForwardReference(); // Placeholder for recursive types.
+    // Register a placeholder first, so that building the codec of a type that contains itself does
+    // not recurse forever.
+    ForwardReference placeholder = new ForwardReference();
     known.put(type, placeholder);
     TypeCodec made = make(type);
     placeholder.codec = made;
@@ -99,8 +101,8 @@ final class ReflectiveCodecs {
   }
 
   /**
-   * Writes nothing and reads null. Used for trace contexts, because enabling tracing must not
-   * change a run.
+   * A codec that writes nothing and decodes to null. It is used for distributed-tracing contexts,
+   * so that a simulation sends the same bytes with and without tracing.
    */
   private static final class OmittedCodec implements TypeCodec {
     @Override

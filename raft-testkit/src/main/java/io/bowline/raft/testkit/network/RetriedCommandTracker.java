@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tracks client batches whose commands have different deadlines, as happens after retries. Records
- * a coverage point when one command of such a batch times out and another succeeds.
+ * Detects a rare case that simulations must reach: in one batch of client commands, one times out
+ * and another succeeds. This can happen when retries put commands with different deadlines into the
+ * same batch.
  */
 public final class RetriedCommandTracker {
   /** Records whether any command of a batch had an unknown outcome. */

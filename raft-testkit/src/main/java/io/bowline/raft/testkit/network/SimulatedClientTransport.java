@@ -113,7 +113,9 @@ final class SimulatedClientTransport implements ClientTransport {
       if (closed) {
         return;
       }
-      if (cut) { // A partition gives no response, so the attempt times out.
+      // A partitioned node does not respond at all, so the connection attempt times out instead of
+      // being refused.
+      if (cut) {
         schedule(network.randomDelayUpToSeconds(3), () -> end(address + " does not answer"));
       } else if (reached == null || network.refuses(slot)) {
         end(address + " refused the connection");

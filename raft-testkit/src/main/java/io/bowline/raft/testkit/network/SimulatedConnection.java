@@ -30,7 +30,10 @@ final class SimulatedConnection {
   private final Map<GroupId, SimulatedLink> dialerLinks = new LinkedHashMap<>();
   private final Map<GroupId, SimulatedLink> acceptorLinks = new LinkedHashMap<>();
 
-  /** Handshake requests for groups that the acceptor has not opened yet. */
+  /**
+   * Handshake requests that are waiting because the node that accepted this connection has not
+   * opened their group yet.
+   */
   private final Map<GroupId, GroupWord> pendingHellos = new LinkedHashMap<>();
 
   private boolean broken;
@@ -65,7 +68,10 @@ final class SimulatedConnection {
     return broken;
   }
 
-  /** Returns whether the dialer saw a reset by the peer, as opposed to a local close or timeout. */
+  /**
+   * Returns whether the node that opened this connection saw the peer reset it, as opposed to a
+   * local close or a timeout.
+   */
   boolean wasReset() {
     return broken && !dialerGaveUp && !network.isBlocked(acceptor.slot(), dialer.slot());
   }
@@ -90,7 +96,7 @@ final class SimulatedConnection {
     return links.computeIfAbsent(group, g -> new SimulatedLink(this, g, dialled));
   }
 
-  /** Starts the dialer's handshake for a group. */
+  /** Starts a group's handshake from the node that opened this connection. */
   void open(GroupId group) {
     if (broken || dialer.isClosed() || !dialer.serves(group)) {
       return;
@@ -100,7 +106,10 @@ final class SimulatedConnection {
     dialer.opened(link);
   }
 
-  /** Delivers any pending handshake request for a group that the acceptor has just opened. */
+  /**
+   * Called when the node that accepted this connection opens a group. Delivers any handshake
+   * request that was waiting for that group.
+   */
   void onGroupOpened(GroupId group) {
     GroupWord early = pendingHellos.remove(group);
     if (early != null && !broken) {
@@ -220,7 +229,10 @@ final class SimulatedConnection {
     }
   }
 
-  /** Closes one end's link for a group and notifies the other end. The dialer retries later. */
+  /**
+   * Stops carrying a group's messages at one end of this connection and notifies the other end. The
+   * node that opened the connection retries the handshake later.
+   */
   void forget(SimulatedTransport endpoint, GroupId group) {
     SimulatedLink link = (endpoint == dialer ? dialerLinks : acceptorLinks).remove(group);
     if (link != null) {

@@ -8,7 +8,10 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import org.jspecify.annotations.Nullable;
 
-/** One group's view of one end of a connection. */
+/**
+ * One Raft group's endpoint on a simulated connection. Groups share the connection, but each
+ * performs its own handshake.
+ */
 final class SimulatedLink implements GroupLink {
   private final SimulatedConnection connection;
   private final GroupId group;

@@ -63,7 +63,7 @@ public final class SimulatedNetwork {
   /** A batch of replies to a client. */
   record ReplyBatch(List<ClientReply> batch) {}
 
-  /** Observes the main group's messages as running nodes send and receive them. */
+  /** Observes the messages of the Raft group under test as running nodes send and receive them. */
   public interface Observer {
     void sent(int from, int to, Message message);
 
@@ -76,7 +76,7 @@ public final class SimulatedNetwork {
     /** Called when a fault altered the message just reported as received. */
     default void altered(int from, int to) {}
 
-    /** Called when an overload refusal is sent to a client. */
+    /** Called when a node tells a client that its request was rejected because of overload. */
     default void overloaded(int client, Refusal.Overloaded over) {}
   }
 
@@ -160,8 +160,8 @@ public final class SimulatedNetwork {
   }
 
   /**
-   * Returns the random stream for per-message faults. It is separate so that fault decisions do not
-   * shift the delays.
+   * Returns the random generator that decides per-message faults. Message delays use a different
+   * one, so that enabling a fault does not change them.
    */
   Prng faultRandom() {
     return faultRandom;
@@ -171,7 +171,10 @@ public final class SimulatedNetwork {
     return counts;
   }
 
-  /** Returns the next message ID for the run's observer. */
+  /**
+   * Returns a new message ID, with which an observer of the run can match a send to its delivery or
+   * loss.
+   */
   long nextMessageId() {
     return ++messages;
   }
@@ -184,7 +187,10 @@ public final class SimulatedNetwork {
     return random;
   }
 
-  /** Returns the first address that a machine dials for each peer of the main group. */
+  /**
+   * Returns, for each peer in the Raft group under test, the first address that the given machine
+   * uses to connect to it.
+   */
   public Map<NodeId, String> dialledBy(int slot) {
     SimulatedTransport endpoint = endpoint(slot);
     return endpoint == null ? Map.of() : endpoint.addressBook().firstAddresses(Names.GROUP);
@@ -193,8 +199,8 @@ public final class SimulatedNetwork {
   // Methods that inject and remove faults.
 
   /**
-   * Adds or removes a one-way partition. Partitions are counted, so overlapping faults can share a
-   * path.
+   * Adds or removes a block on traffic from one machine to another. Blocks are counted, so traffic
+   * resumes only when every overlapping fault has removed its own.
    */
   public void block(int from, int to, boolean add) {
     if (healed && add) {
@@ -217,7 +223,10 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Blocks a path for the rest of the run. Call this after {@link #heal}. */
+  /**
+   * Blocks traffic from one machine to another for the rest of the run. Call this after {@link
+   * #heal}.
+   */
   public void blockPermanently(int from, int to) {
     healed = false;
     block(from, to, true);
@@ -231,8 +240,8 @@ public final class SimulatedNetwork {
   }
 
   /**
-   * Adds or removes a half-open fault, which drops messages without any keep-alive failure.
-   * Removing it resets the connections.
+   * Starts or stops silently dropping messages from one machine to another while their connections
+   * appear healthy. Stopping resets those connections.
    */
   public void halfOpen(int from, int to, boolean add) {
     if (healed && add) {
@@ -278,7 +287,9 @@ public final class SimulatedNetwork {
     releaseParked();
   }
 
-  /** Holds or releases the messages on one path. */
+  /**
+   * Starts holding back the messages from one machine to another, or releases them for delivery.
+   */
   public void delay(int from, int to, boolean held) {
     delaying[from][to] = held && !healed;
     releaseParked();
@@ -297,7 +308,10 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Defers a delivery if its path is held, and returns whether it did. */
+  /**
+   * Sets a message aside for later delivery if a fault is holding back traffic from its sender to
+   * its receiver. Returns whether it did.
+   */
   boolean parkIfHeld(OneWayPipe.Arrival arrival) {
     if (!isHeld(arrival)) {
       return false;
@@ -307,7 +321,7 @@ public final class SimulatedNetwork {
     return true;
   }
 
-  /** Returns the injector of invalid numeric fields. */
+  /** Returns the fault injector that overwrites numeric fields of messages with invalid values. */
   public InvalidNumberInjector invalidNumbers() {
     return invalidNumbers;
   }
@@ -332,7 +346,9 @@ public final class SimulatedNetwork {
           silent[from][to] = 1;
           halfOpen(from, to, false);
         }
-        pathChanged(from, to); // Reschedule messages sent while the path was slow.
+        // Reschedule queued messages, so that they do not keep the long delays of a fault that has
+        // ended.
+        pathChanged(from, to);
       }
     }
   }

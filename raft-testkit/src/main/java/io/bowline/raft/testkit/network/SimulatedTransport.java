@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedTransport implements Transport {
   static final long REDIAL_NANOS = 200_000_000;
 
-  /** The key that selects the link for an outgoing message. */
+  /** The key for looking up the connection on which to send a message. */
   private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
   private final SimulatedNetwork network;
@@ -165,8 +165,9 @@ final class SimulatedTransport implements Transport {
   }
 
   /**
-   * Returns a replica's slot, or null if the replica no longer exists. The recipient of a reply may
-   * be missing from the address book.
+   * Returns the index of the machine that holds a replica, or null if the replica no longer exists.
+   * Falls back to the node's default address, because a reply may go to a peer whose address was
+   * never configured.
    */
   private @Nullable Integer slotOf(GroupId group, Peer replica) {
     List<String> addresses = peers.addressesOf(replica.id());
@@ -175,7 +176,10 @@ final class SimulatedTransport implements Transport {
     return slot == null || network.observers().isGone(group, slot, replica) ? null : slot;
   }
 
-  /** Classifies by class name, so that new message types need no changes here. */
+  /**
+   * Returns whether the message is a reply. Decides by class name, so that new message types need
+   * no changes here.
+   */
   private static boolean isReply(Message message) {
     return message.getClass().getSimpleName().endsWith("Reply");
   }
@@ -221,14 +225,16 @@ final class SimulatedTransport implements Transport {
   @Override
   public void close() {
     closed = true;
-    network.crashed(life); // Closing resets connections just as a crash does.
+    // To its peers, a closed transport looks like a crashed process: its connections are reset.
+    network.crashed(life);
   }
 
   // Callbacks from connections.
 
   /**
-   * Routes a peer's messages over this link. An older connection for the same route is closed, so
-   * that its dialer reconnects.
+   * Called when a peer's handshake is accepted. Sends the group's messages to that peer over this
+   * link from now on. Any older connection for the same purpose is closed, so that the node that
+   * opened it reconnects.
    */
   void admitted(SimulatedLink link, Peer peer) {
     Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());

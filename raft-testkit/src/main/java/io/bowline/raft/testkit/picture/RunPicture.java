@@ -221,7 +221,10 @@ public final class RunPicture implements RunObserver {
     failure = violation;
   }
 
-  /** Returns the node's lane, or null for a client, for which only calls are recorded. */
+  /**
+   * Returns the node's timeline in the diagram. Returns null if the machine is a client, for which
+   * only calls are recorded.
+   */
   private @Nullable Lane lane(long atNanos, int slot) {
     extendTimeline(atNanos);
     return slot >= 0 && slot < nodes ? lanes.get(slot) : null;
@@ -243,7 +246,8 @@ public final class RunPicture implements RunObserver {
     for (String part : SCRIPTS) {
       script.append(resource(part)).append('\n');
     }
-    // Encode braces, so that a placeholder in the title is not expanded below.
+    // Escape braces in the title, so that the template substitution below cannot mistake part of
+    // it for a placeholder.
     return resource("picture.html")
         .replace("{{title}}", escaped(title).replace("{", "&#123;"))
         .replace("{{style}}", resource("picture.css"))

@@ -37,17 +37,17 @@ public record ClientCall<C, R>(
     UNKNOWN
   }
 
-  /** Whether it is a command that was acknowledged. */
+  /** Returns whether this call is a command that its client saw succeed. */
   public boolean isAcknowledgedCommand() {
     return !request.query() && ending == Ending.ACKNOWLEDGED;
   }
 
-  /** Whether it is a query that was answered. */
+  /** Returns whether this call is a read-only query that received a reply. */
   public boolean isAnsweredQuery() {
     return request.query() && ending == Ending.ACKNOWLEDGED;
   }
 
-  /** Whether it is a command that certainly never takes effect. */
+  /** Returns whether this call is a command that was rejected and will never take effect. */
   public boolean isRefusedCommand() {
     return !request.query() && ending == Ending.REFUSED;
   }

@@ -33,13 +33,14 @@ public final class ForeignCode {
     this.simulation = simulation;
   }
 
-  /** Makes the next {@code times} calls at the extension point throw. */
+  /** Makes the next {@code times} calls to the given kind of user code throw. */
   public void throwsNext(Seam seam, Thrown what, int times) {
     pendingFaults.put(seam, new PendingFault(what, times));
   }
 
   /**
-   * Makes the next {@code times} calls at the extension point set their thread's interrupt flag.
+   * Makes the next {@code times} calls to the given kind of user code set their thread's interrupt
+   * flag.
    */
   public void interruptsNext(Seam seam, int times) {
     pendingFaults.put(seam, new PendingFault(null, times));
@@ -61,21 +62,27 @@ public final class ForeignCode {
     return !pendingFaults.isEmpty() || rejections > 0;
   }
 
-  /** Records a restart. Exceptions from the previous process no longer justify a halt. */
+  /**
+   * Records that the node restarted. Exceptions injected before the restart are forgotten, so they
+   * are not accepted as the reason for a later halt.
+   */
   public void started() {
     mayEndTheNode = null;
     applying = 0;
   }
 
   /**
-   * Returns an injected failure that justifies halting the current process, or {@code null} if
-   * there is none.
+   * Returns the kind of exception that was injected into the current process and allows its node to
+   * halt, or {@code null} if there is none.
    */
   public @Nullable Thrown mayEndTheNode() {
     return mayEndTheNode;
   }
 
-  /** Records entry into {@code apply}, where any exception halts the node. */
+  /**
+   * Records that the node is calling the state machine's {@code apply}, during which any exception
+   * halts the node.
+   */
   public void appliesFrom() {
     applying++;
   }
@@ -84,7 +91,10 @@ public final class ForeignCode {
     applying--;
   }
 
-  /** Reports a call at the extension point and injects its pending fault, if any. */
+  /**
+   * Called whenever the node invokes the given kind of user code. Throws or interrupts the thread
+   * if such a fault is pending.
+   */
   public void called(Seam seam) {
     if (!pendingFaults.isEmpty()) {
       PendingFault fault = pendingFaults.get(seam);
@@ -124,7 +134,10 @@ public final class ForeignCode {
     fault.what.spring();
   }
 
-  /** Reports a task for the callback executor, and throws if a rejection is pending. */
+  /**
+   * Called whenever a task is submitted to the callback executor. Throws if a fault has scheduled
+   * the executor to reject it.
+   */
   public void executes() {
     if (rejections > 0) {
       rejections--;

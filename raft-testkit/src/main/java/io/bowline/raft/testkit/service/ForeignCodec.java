@@ -3,7 +3,10 @@ package io.bowline.raft.testkit.service;
 import io.bowline.raft.model.Codec;
 import java.nio.ByteBuffer;
 
-/** Wraps a codec to inject one machine's user-code faults into its calls. */
+/**
+ * Wraps a codec so that the simulator can make its calls on one machine throw or interrupt their
+ * thread.
+ */
 public record ForeignCodec<T>(Codec<T> codec, ForeignCode foreign, Seam encodes, Seam decodes)
     implements Codec<T> {
   public static <T> ForeignCodec<T> ofCommands(Codec<T> codec, ForeignCode foreign) {

@@ -4,7 +4,10 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
-/** Coverage points for faults in user code. */
+/**
+ * Failures of user code, such as state machines and codecs, that a large batch of simulation runs
+ * must provoke at least once.
+ */
 public enum ForeignMark implements Mark {
   /** A codec threw on a node. */
   CODEC_THREW(FaultArea.FOREIGN),
@@ -27,7 +30,8 @@ public enum ForeignMark implements Mark {
   /** User code left its thread interrupted. */
   FOREIGN_INTERRUPTED(FaultArea.FOREIGN);
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+  // The field is immutable, although its type is not, because it comes from List.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final List<FaultArea> needs;
 
   ForeignMark(FaultArea... needs) {

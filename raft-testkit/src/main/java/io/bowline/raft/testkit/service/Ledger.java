@@ -25,7 +25,10 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   private static final int MAX_COMMAND_PADDING = 4_000;
   private static final int MAX_SNAPSHOT_PADDING = 600_000;
 
-  /** Number of consecutive commands that share a size distribution. */
+  /**
+   * The workload is divided into phases of this many commands. Some phases generate larger commands
+   * than the others.
+   */
   private static final int COMMANDS_PER_PHASE = 64;
 
   /** Creates the service. All state is in its replicas. */
@@ -49,7 +52,8 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   @Override
   public LedgerOp command(RandomGenerator random, long serial) {
     boolean manyAreLarge =
-        // One phase in eight uses large commands, to fill send windows and log segments.
+        // Generate large commands during one eighth of the workload, so that replication reaches
+        // its in-flight limit and log files fill up.
         serial / COMMANDS_PER_PHASE % 8 == 4;
     int padding = manyAreLarge || random.nextInt(8) == 0 ? random.nextInt(MAX_COMMAND_PADDING) : 0;
     return new LedgerOp(serial, account(random), 1 + random.nextInt(100), padding);
@@ -60,7 +64,9 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return new LedgerOp(0, account(random), 0, 0);
   }
 
-  /** Sends half of all calls to account 0 to create contention. */
+  /**
+   * Picks the account for a request. Half of all requests go to account 0, to create contention.
+   */
   private static int account(RandomGenerator random) {
     return random.nextBoolean() ? 0 : random.nextInt(ACCOUNTS);
   }
@@ -119,7 +125,10 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       }
     }
 
-    /** Pads about one snapshot in eight, so that some span several chunks. */
+    /**
+     * Returns filler bytes for a snapshot. About one snapshot in eight gets some, so that not all
+     * snapshots fit into a single chunk.
+     */
     private static byte[] snapshotPadding(LedgerAnswer account) {
       long drawn = Prng.mix(account.chain());
       byte[] snapshotPadding =

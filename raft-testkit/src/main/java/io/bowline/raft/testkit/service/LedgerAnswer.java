@@ -35,7 +35,10 @@ public record LedgerAnswer(long sum, long chain) {
     return Prng.mix(chain + serial);
   }
 
-  /** Inverts {@link #chainAfter}, which is possible because the hash is a bijection. */
+  /**
+   * Returns an account's hash before the command with this serial number, given its hash after.
+   * {@link #chainAfter} can be inverted because it is a bijection.
+   */
   static long chainBefore(long chain, long serial) {
     return Prng.unmix(chain) - serial;
   }

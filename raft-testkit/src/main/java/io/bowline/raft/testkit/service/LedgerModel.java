@@ -52,15 +52,20 @@ public final class LedgerModel
     return output == null || output.equals(after.answer()) ? after : null;
   }
 
-  /** Reconstructs the command order from the hash chains in the replies. */
+  /**
+   * Returns a model that knows the order in which this history's commands were applied, which
+   * speeds up the search. The order is recovered from the running hash of commands that each reply
+   * contains.
+   */
   @Override
   public LedgerModel informed(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
     return new LedgerModel(new LedgerOrderReconstructor(history));
   }
 
   /**
-   * Accepts only states on or beyond the longest observed chain, and no state if two chains
-   * conflict.
+   * Returns a filter that accepts only states consistent with the command order that the hashes in
+   * the replies reveal. States after the last observed command are all accepted. If the replies
+   * imply conflicting orders, no state is.
    */
   @Override
   public Predicate<State> reachable(List<LedgerAnswer> outputs) {

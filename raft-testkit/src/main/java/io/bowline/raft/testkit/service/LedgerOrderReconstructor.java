@@ -13,20 +13,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconstructs one account's command order from the hash chains in its replies. Each command's
- * reply determines the preceding chain value, and commands with unknown outcomes are tried in the
- * gaps. The result is a tree, because contradictory replies give one value two successors.
+ * Works out the order in which one account's commands were applied. Each reply contains a running
+ * hash of all commands so far, the chain value. The hash is invertible, so a command's reply also
+ * reveals the value before it. Gaps are filled by trying the commands that got no reply. The result
+ * is a tree, because contradictory replies give one value two successors.
  */
 final class LedgerOrderReconstructor {
   private static final int MAX_TRIES = 200_000;
 
-  /** A chain value's predecessor, and the number of commands that the value covers. */
+  /**
+   * For one value of an account's running hash: the value before the last command, and the number
+   * of commands hashed so far.
+   */
   private record Link(long before, int length) {}
 
   private final Map<Long, Link> links = new LinkedHashMap<>();
   private final Map<Long, List<Long>> answered = new LinkedHashMap<>();
   private final Set<Long> wanted = new LinkedHashSet<>();
-  private final long[] candidates; // serials of commands with unknown outcomes
+  // The serial numbers of the commands that got no reply and may or may not have been applied.
+  private final long[] candidates;
   private final boolean[] taken;
   private final long[] path;
   private final Set<Long> serials = new LinkedHashSet<>();
@@ -59,7 +64,10 @@ final class LedgerOrderReconstructor {
     fillGaps();
   }
 
-  /** Links all chain values that replies connect to the given known values. */
+  /**
+   * Extends the known command order from the given hash values, by repeatedly adding the commands
+   * whose replies show that they came next.
+   */
   private void followReplies(List<Long> from) {
     Deque<Long> ends = new ArrayDeque<>(from);
     while (!ends.isEmpty()) {
@@ -78,8 +86,8 @@ final class LedgerOrderReconstructor {
   }
 
   /**
-   * Tries to bridge each gap with any single command, or with a sequence of commands of unknown
-   * outcome.
+   * Tries to connect hash values from replies that do not yet fit into the known command order. For
+   * each gap it guesses any single command, or a sequence of commands that got no reply.
    */
   private void fillGaps() {
     List<Long> ends = new ArrayList<>(links.keySet());
@@ -110,8 +118,8 @@ final class LedgerOrderReconstructor {
   }
 
   /**
-   * Tries all sequences of unused unknown-outcome commands from {@code chain}, with {@code depth}
-   * commands already chosen.
+   * Recursively extends the running hash {@code chain} with each unused command that got no reply,
+   * looking for a hash value known from a reply. {@code depth} commands have been guessed so far.
    */
   private void fillGaps(long end, long chain, int depth) {
     for (int i = 0; i < candidates.length; i++) {
@@ -145,9 +153,10 @@ final class LedgerOrderReconstructor {
   }
 
   /**
-   * Returns the path from the empty chain that passes through all given chain values.
+   * Returns the successive values of the account's running hash, starting from the empty account,
+   * in a command order that produces all the given values.
    *
-   * @return {@code null} if there is no such path
+   * @return {@code null} if there is no such order
    */
   @Nullable List<Long> pathThrough(Set<Long> chains) {
     long longest = 0;

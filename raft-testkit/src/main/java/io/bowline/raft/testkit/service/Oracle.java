@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * log index. Not thread-safe.
  */
 public final class Oracle<S, C, R> {
-  /** The state of a key from some entry on. */
+  /** The model's state for one key, valid from the given log index until the key next changes. */
   private record Version<S>(long index, S state) {}
 
   private final Model<S, Request<C>, R> model;
@@ -47,7 +47,9 @@ public final class Oracle<S, C, R> {
     return true;
   }
 
-  /** Whether the model allows this reply to the query at the index. */
+  /**
+   * Returns whether the reply is correct for a query that read the state at the given log index.
+   */
   public boolean mayAnswer(long index, Request<C> query, R reply) {
     return model.step(stateAt(model.key(query), index), query, reply) != null;
   }
@@ -61,7 +63,9 @@ public final class Oracle<S, C, R> {
         + (expected == null ? "" : " and answers " + expected);
   }
 
-  /** The state of a key after all entries up to that index. */
+  /**
+   * Returns the model's state for a key after all commands up to and including the given log index.
+   */
   S stateAt(Object key, long index) {
     List<Version<S>> versions = keys.getOrDefault(key, List.of());
     int low = 0;

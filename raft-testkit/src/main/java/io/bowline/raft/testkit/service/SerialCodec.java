@@ -33,7 +33,10 @@ public final class SerialCodec<C> implements Codec<C> {
     padding = bytes;
   }
 
-  /** Returns the size in bytes of the last encoded request. Local queries are not encoded. */
+  /**
+   * Returns the size in bytes of the last encoded request. Queries made directly on a node are
+   * never encoded, so they do not change it.
+   */
   public int lastLength() {
     return lastLength;
   }

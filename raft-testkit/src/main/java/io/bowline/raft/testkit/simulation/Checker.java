@@ -5,6 +5,6 @@ package io.bowline.raft.testkit.simulation;
  * proportional to what changed.
  */
 interface Checker {
-  /** Called after each event, with the slot of the machine on which it occurred. */
+  /** Called after each simulator event, with the index of the machine on which it occurred. */
   void afterEvent(int slot);
 }

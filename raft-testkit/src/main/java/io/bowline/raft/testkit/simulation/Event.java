@@ -4,7 +4,10 @@ import org.jspecify.annotations.Nullable;
 
 /** An action scheduled for one instant of simulated time. */
 public abstract class Event {
-  /** The kinds of event. Their numeric codes are part of the trace hash and must not change. */
+  /**
+   * The kinds of event. Their numeric codes must not change, because they enter the hash that is
+   * used to verify that two runs are identical.
+   */
   public enum Kind {
     TURN(1),
     TIMER(2),
@@ -55,12 +58,18 @@ public abstract class Event {
 
   public abstract void happen();
 
-  /** Returns a value to include in the trace hash in addition to time, slot and kind. */
+  /**
+   * Returns a digest of this event's content. Together with the event's time, machine and kind, it
+   * enters the hash that is used to verify that two runs are identical.
+   */
   public long fingerprint() {
     return 0;
   }
 
-  /** Describes the event for the text trace. The description does not affect the trace hash. */
+  /**
+   * Describes the event for the human-readable debugging trace. The text does not affect the hash
+   * by which runs are compared.
+   */
   public String describe() {
     return "";
   }

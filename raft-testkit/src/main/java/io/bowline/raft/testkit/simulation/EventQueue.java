@@ -79,7 +79,11 @@ final class EventQueue {
   private Event at(int i) {
     Event event = heap[i];
     if (event == null) {
-      throw new AssertionError("no event at " + i + " of " + size);
+      throw new AssertionError(
+          "the event queue is corrupt: no event at heap index "
+              + i
+              + ", although its size is "
+              + size);
     }
     return event;
   }

@@ -16,6 +16,9 @@ public enum FaultArea {
   OPERATOR,
   /** User code, such as a state machine, codec or listener, that throws or blocks. */
   FOREIGN,
-  /** Fault-free phases, in which stricter checks apply. */
+  /**
+   * Periods in which all faults are suspended, so that the stricter guarantees of a healthy cluster
+   * can be checked.
+   */
   CALM
 }

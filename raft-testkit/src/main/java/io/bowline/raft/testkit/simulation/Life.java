@@ -20,7 +20,9 @@ public final class Life {
     return slot;
   }
 
-  /** Returns this process's start number on its machine, counting from 1. */
+  /**
+   * Returns 1 for the first process started on its machine, 2 after the first restart, and so on.
+   */
   public int number() {
     return number;
   }

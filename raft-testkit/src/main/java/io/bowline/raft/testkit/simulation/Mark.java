@@ -12,7 +12,9 @@ public interface Mark {
   /** Returns the name of the enum constant. */
   String name();
 
-  /** Returns the fault areas that must be enabled for this event to be likely. */
+  /**
+   * Returns the categories of fault that a simulation must inject for this rare event to be likely.
+   */
   List<FaultArea> needs();
 
   /** Returns the name used in reports, in lower case with spaces. */

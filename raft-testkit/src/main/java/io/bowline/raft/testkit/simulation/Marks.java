@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Coverage counters: how often a run reached each {@link Mark}. Not thread-safe. */
+/**
+ * Counts how often each rare event of interest ({@link Mark}) occurred in one simulation run. Not
+ * thread-safe.
+ */
 public final class Marks {
   private final Map<Mark, long[]> counts = new HashMap<>();
 
@@ -34,7 +37,10 @@ public final class Marks {
     }
   }
 
-  /** Returns the count of each coverage point reached, keyed by {@link Mark#text}. */
+  /**
+   * Returns how often each rare event occurred, keyed by {@link Mark#text}. Events that never
+   * occurred are omitted.
+   */
   public SortedMap<String, Long> seen() {
     SortedMap<String, Long> seen = new TreeMap<>();
     counts.forEach((mark, count) -> seen.put(mark.text(), count[0]));

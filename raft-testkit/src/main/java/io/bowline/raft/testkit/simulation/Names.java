@@ -13,23 +13,25 @@ public final class Names {
   public static final ClusterId CLUSTER = ClusterId.of("sim");
   public static final GroupId GROUP = GroupId.of("group");
 
-  /** The second group of each host, in runs that have one. */
+  /**
+   * The ID of a second Raft group that some runs place on the same hosts as the group under test.
+   */
   public static final GroupId NEIGHBOUR = GroupId.of("neighbour");
 
-  /** The main group's data directory on each machine. */
+  /** The data directory of the Raft group under test, on each machine. */
   public static final Path DIRECTORY = Path.of("/data/group");
 
-  /** The second group's data directory on each machine. */
+  /** The data directory of the second Raft group that some runs add to each machine. */
   public static final Path NEIGHBOURS_DIRECTORY = Path.of("/data/neighbour");
 
   private Names() {}
 
-  /** Returns the node ID for a slot: {@code n1} for slot 0, and so on. */
+  /** Returns the node ID for a machine index: {@code n1} for 0, and so on. */
   public static NodeId id(int slot) {
     return NodeId.of("n" + (slot + 1));
   }
 
-  /** Returns the address of the node in a slot. */
+  /** Returns the address of the node on the machine with the given index. */
   public static String address(int slot) {
     return address(id(slot));
   }
@@ -44,7 +46,7 @@ public final class Names {
     return id(slot) + ".moved:7000";
   }
 
-  /** Returns the slot of a node. */
+  /** Returns the zero-based index of the node's machine: 0 for {@code n1}, and so on. */
   public static int slot(NodeId id) {
     return Integer.parseInt(id.value(), 1, id.value().length(), 10) - 1;
   }

@@ -5,7 +5,10 @@ package io.bowline.raft.testkit.simulation;
  * nothing but reschedule themselves.
  */
 public final class QueueAlone {
-  /** The typical queue length in a run with the default faults. */
+  /**
+   * The number of events that the benchmark keeps queued, which is typical of a simulation with the
+   * default faults.
+   */
   private static final int EVENTS = 256;
 
   private static final int STEPS_PER_CLOCK_READ = 1 << 16;

@@ -11,7 +11,10 @@ public interface RunObserver {
   /** An observer that ignores everything. With it, the simulator skips formatting descriptions. */
   RunObserver NONE = new RunObserver() {};
 
-  /** Called first, with the number of node machines, including spares. */
+  /**
+   * Called before any other method, with the number of machines that can run a node, including
+   * those that are not initial members.
+   */
   default void machines(int nodes) {}
 
   /**

@@ -29,7 +29,8 @@ public final class SimulatedClock {
   /** Returns the clock's reading at the given simulated time. */
   public long read(long time) {
     if (time < baseTime) {
-      return baseReading; // The clock is stopped.
+      // A fault has stopped the clock, so it keeps the reading at which it stopped.
+      return baseReading;
     }
     long passed = time - baseTime;
     // Split into seconds and a remainder so that multiplying by the drift does not overflow.

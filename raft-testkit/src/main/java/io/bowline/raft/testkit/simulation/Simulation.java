@@ -76,7 +76,7 @@ public final class Simulation {
     return now;
   }
 
-  /** Returns the coverage counters of this run. */
+  /** Returns the counters of the rare events that have occurred in this run. */
   public Marks marks() {
     return marks;
   }
@@ -127,8 +127,8 @@ public final class Simulation {
   }
 
   /**
-   * Schedules an action outside any process, so crashes and pauses do not affect it. {@code slot}
-   * (-1 for none) and {@code what} label it in the trace.
+   * Schedules an action that belongs to no simulated process, so crashes and pauses do not affect
+   * it. {@code slot} (a machine index, or -1 for none) and {@code what} label it in the trace.
    */
   public Event world(long time, int slot, String what, Runnable action) {
     Event event =
@@ -235,8 +235,8 @@ public final class Simulation {
   }
 
   /**
-   * Requires the thread's interrupt flag to be clear after this event. Called when user code has
-   * interrupted the thread.
+   * Makes the run fail unless the library has cleared the thread's interrupt flag by the end of the
+   * current event. Called when simulated user code has set the flag.
    */
   public void mustBeClean() {
     checkInterrupt = true;
@@ -279,7 +279,8 @@ public final class Simulation {
   }
 
   /**
-   * Returns the executor of the current task, or null outside any stage, such as during startup.
+   * Returns the simulated executor that is running the current code, or null if there is none, as
+   * during node startup.
    */
   public @Nullable StageExecutor running() {
     return running;

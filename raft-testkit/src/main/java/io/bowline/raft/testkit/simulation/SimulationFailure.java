@@ -7,7 +7,10 @@ import java.util.Locale;
  * reproduces the failure.
  */
 public final class SimulationFailure extends AssertionError {
-  /** The {@link #check()} of a run whose history could be shown neither correct nor incorrect. */
+  /**
+   * The value of {@link #check()} when the linearizability search gave up before it could decide
+   * whether the client history is correct.
+   */
   public static final String HISTORY_UNDECIDED = "HISTORY_UNDECIDED";
 
   private static final long serialVersionUID = 1L;

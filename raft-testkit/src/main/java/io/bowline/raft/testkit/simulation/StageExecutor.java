@@ -61,12 +61,18 @@ public final class StageExecutor extends Event implements Executor {
     return tasks.size() + blockedTasks.size();
   }
 
-  /** Returns whether a task is blocked or the next one will be. */
+  /**
+   * Returns whether an injected fault is blocking a task of this executor, or will block the next
+   * one.
+   */
   public boolean stands() {
     return !blockedTasks.isEmpty() || blockNextNanos > 0 || blockEachNanos > 0;
   }
 
-  /** Blocks the next task for {@code nanos}. Its effects appear afterwards. */
+  /**
+   * Makes the next task hang for {@code nanos} of simulated time before it runs, as if it were
+   * stuck in user code.
+   */
   public void nextStands(long nanos) {
     blockNextNanos = nanos;
   }
@@ -95,7 +101,8 @@ public final class StageExecutor extends Event implements Executor {
   }
 
   private void scheduleNextTask() {
-    // Usually add no delay: most interleavings come from the random order of simultaneous events.
+    // Delay only one task in four. The random order of simultaneous events already produces most
+    // thread interleavings.
     long delay = meanDelay > 0 && random.nextInt(4) == 0 ? random.exponential(meanDelay) : 0;
     long work = workNanos > 0 ? random.nextLong(2 * workNanos) : 0;
     simulation.at(simulation.now() + delay + work, this);

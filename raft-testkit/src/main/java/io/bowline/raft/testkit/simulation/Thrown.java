@@ -16,7 +16,10 @@ public enum Thrown {
   /** An {@link OutOfMemoryError}, after which the state of the calling code cannot be trusted. */
   OUT_OF_MEMORY;
 
-  /** The message that identifies an injected throwable, including within a halt reason. */
+  /**
+   * The message of every exception that the simulator injects. Checks look for it, for example in
+   * the reason why a node halted, to tell injected failures from real ones.
+   */
   public static final String TEXT = "thrown by foreign code in the simulation";
 
   private static final class Checked extends Exception {

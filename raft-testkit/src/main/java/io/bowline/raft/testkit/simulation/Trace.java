@@ -4,8 +4,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rolling 64-bit hash of each event's time, slot, kind and payload, used to verify determinism.
- * It can also write a text line per event.
+ * A running 64-bit hash of each simulator event's time, machine, kind and content. Comparing the
+ * hashes of two runs verifies that the simulation is deterministic. It can also write a text line
+ * per event.
  */
 public final class Trace {
   private long hash = 1;

@@ -7,7 +7,7 @@ public final class WorldCounts {
   /** One more than the number of event kinds, because their codes start at 1. */
   private static final int KINDS = Event.Kind.values().length + 1;
 
-  /** Event counts, indexed by {@code slot * KINDS + code}. */
+  /** The number of events per machine and kind, at {@code machineIndex * KINDS + kindCode}. */
   private long[] events = new long[8 * KINDS];
 
   private long[] requests = new long[8];

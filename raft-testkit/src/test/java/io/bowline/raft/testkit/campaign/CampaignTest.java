@@ -83,7 +83,9 @@ class CampaignTest {
 
     RunPlan plan = RunPlan.of(0x40).withAreas(areas);
     assertThat(report.marks().keySet()).containsAll(RequiredCoverage.of(plan));
-    assertThat(report.marks()).containsValue(0L); // One run cannot reach every coverage point.
+    // A single run cannot provoke every required rare event, so some must be reported with a count
+    // of zero.
+    assertThat(report.marks()).containsValue(0L);
   }
 
   @Test

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Keeps the seeded bugs in step with the sources: every patch must match exactly once and compile.
+ * Tests that the seeded bugs (patches that add deliberate defects for simulations to find) still
+ * fit the sources: every patch must match exactly once and compile.
  */
 class SeededBugsTest {
   private static final Path CATALOGUE = Path.of("src", "test", "resources", "seeded-bugs");
@@ -28,7 +29,10 @@ class SeededBugsTest {
     assertThat(SeededBugs.read(CATALOGUE)).hasSizeGreaterThanOrEqualTo(30);
   }
 
-  /** Compiles bugs that patch different files together, because compiler startup is slow. */
+  /**
+   * Applies and compiles every deliberate bug. Bugs that patch different files share one compiler
+   * run, because starting the compiler is slow.
+   */
   @Test
   @Tag("slow")
   void everyBugPatchMatchesTheSourceExactlyOnceAndCompiles() throws IOException {

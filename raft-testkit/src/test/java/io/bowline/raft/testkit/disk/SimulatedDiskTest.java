@@ -243,7 +243,9 @@ class SimulatedDiskTest {
     DiskFile after = disk.open(FILE);
     assertThat(read(after, 0, 4096)).matches("1{4096}");
     assertThat(read(after, 4096, 512)).doesNotMatch("1{512}");
-    assertThat(read(after, 4096 + 512, 512)).matches("21{511}"); // The written sector is intact.
+    // The sector that was being written is intact. Only the other sectors of its page are
+    // corrupted.
+    assertThat(read(after, 4096 + 512, 512)).matches("21{511}");
     assertThat(read(after, 4096 + 1024, 3072)).doesNotContain("1111");
     assertThat(read(after, 2 * 4096, 4096)).matches("1{4096}");
     assertThat(machine.counts().sectorsCorrupted).isEqualTo(7);

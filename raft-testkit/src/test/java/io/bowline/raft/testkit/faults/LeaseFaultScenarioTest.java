@@ -10,7 +10,10 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests that lease fault scenarios reach the coverage points that campaigns require. */
+/**
+ * Tests that the fault scenarios for leader leases produce the rare situations that they are
+ * designed to provoke.
+ */
 class LeaseFaultScenarioTest {
   private static final long SECOND = 1_000_000_000L;
 

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that each timing scenario reaches its coverage point without other faults, and that the
- * group then recovers.
+ * Tests that each timing fault scenario, on its own, produces the rare situation that it is
+ * designed to provoke, and that the group then recovers.
  */
 @Tag("slow")
 class TimingFaultScenarioTest {
@@ -36,7 +36,10 @@ class TimingFaultScenarioTest {
   private final Simulation simulation = new Simulation(7);
   private final Cluster cluster = new Cluster(simulation, settings(), new Ledger());
 
-  /** Disables the tail cache, so that entries for a lagging follower are read from disk. */
+  /**
+   * Returns settings without the in-memory cache of recent log entries, so that the leader must
+   * read entries for a lagging follower from disk.
+   */
   private static ClusterSettings settings() {
     ClusterSettings calm = ClusterSettings.faultFree(3, 6);
     return new ClusterSettings(
@@ -118,8 +121,8 @@ class TimingFaultScenarioTest {
   }
 
   /**
-   * Allows several attempts, because one reaches the coverage point in only three seeds out of
-   * five.
+   * Injects the fault several times, because a single attempt produces this situation with only
+   * three seeds out of five.
    */
   @Test
   void followerAcknowledgesAPrefixWhileItsLaterEntriesConflictWithTheLeader() {

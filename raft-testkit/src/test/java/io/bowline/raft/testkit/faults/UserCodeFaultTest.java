@@ -107,7 +107,9 @@ class UserCodeFaultTest {
     apply.execute(
         () -> {
           userCode.called(Seam.APPLY);
-          assertThat(Thread.interrupted()).isTrue(); // Clears the flag, as a correct caller does.
+          // Thread.interrupted() also clears the interrupt flag, as the library must after calling
+          // user code.
+          assertThat(Thread.interrupted()).isTrue();
         });
     simulation.runUntil(1);
 

@@ -56,8 +56,9 @@ class ReplicaLifecycleTest {
   private static final NodeId TARGET = Names.id(1);
 
   /**
-   * An arbitrary bootstrap ID for destroy requests. A replica that is still waiting to be added has
-   * no such ID, so it accepts any.
+   * An arbitrary value for the ID by which a destroy request says which creation of a group it
+   * means. A replica that has not yet been added to its group does not know that ID, so it accepts
+   * any.
    */
   private static final FoundingId ANY_ID = new FoundingId(1, 2);
 

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import org.junit.jupiter.api.Test;
 
-/** Use {@code -Drestored.seeds=COUNT} to run more seeds. */
+/**
+ * Tests in simulation that a host restored from an old backup is barred from its group. Use {@code
+ * -Drestored.seeds=COUNT} to run more seeds.
+ */
 class RestoredHostRunTest {
   @Test
   void hostRestoredFromAnOldCopyIsRejectedWhicheverGroupConnectsFirst() {

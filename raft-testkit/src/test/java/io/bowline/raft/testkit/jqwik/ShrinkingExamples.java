@@ -110,8 +110,9 @@ final class ShrinkingExamples {
   @Domain(DomainContext.Global.class)
   static class FailsOnRestart {
     /**
-     * Fails if any of the three nodes restarts, which creates a fourth state machine. The commands
-     * shrink first, because shorter runs leave more time for shrinking the faults.
+     * A property that fails if any of the three nodes restarts, which it detects by the creation of
+     * a fourth state machine. jqwik shrinks the commands first, because shorter runs leave more
+     * time for shrinking the faults.
      */
     @Property(seed = "1", tries = 20)
     void failsWhenAnyNodeRestarts(

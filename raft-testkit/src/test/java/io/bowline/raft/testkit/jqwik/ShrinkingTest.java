@@ -24,7 +24,8 @@ class ShrinkingTest {
   void failingRunShrinksToOneFaultAndOneCommand() {
     NestedTestRun failed = NestedTestRun.run(ShrinkingExamples.FailsOnRestart.class);
 
-    // A crash at 0 s is not enough, because a node creates its state machine only after bootstrap.
+    // The minimal crash is at 1 ms, not 0. At time 0 the node has no state machine yet, so its
+    // restart would not create the extra one that fails the property.
     assertThat(failed.message()).isEqualTo("0.001s for 0.1s Crash node=n1\ncommands [1]");
   }
 

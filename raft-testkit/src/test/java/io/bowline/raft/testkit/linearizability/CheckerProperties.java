@@ -30,8 +30,9 @@ class CheckerProperties {
   }
 
   /**
-   * Tries every order. An operation may come next if no other returned before its invocation.
-   * Unknown outcomes may be skipped.
+   * Decides by brute force whether the operations are linearizable, by trying every order. An
+   * operation may come next if no remaining one returned before its invocation. Operations without
+   * a reply may be left out.
    */
   private static boolean isLinearizable(String state, List<Operation<Call, String>> rest) {
     if (rest.stream().noneMatch(Operation::isKnown)) {

@@ -21,7 +21,10 @@ final class JepsenHistoryParser {
 
   private JepsenHistoryParser() {}
 
-  /** A process's open call and when it was made. */
+  /**
+   * A call that a Jepsen client has invoked but that has not returned yet, with its invocation
+   * time.
+   */
   private record PendingCall(Call call, long at) {}
 
   /** Pairs each process's invocations with their returns to build operations. */

@@ -44,8 +44,8 @@ class LinearizabilityCheckerTest {
   }
 
   /**
-   * Unanswered operations with a position hint must not count against the search's limit on
-   * consecutive unanswered operations, or it would first try every shorter sequence.
+   * The search normally tries short sequences of unanswered operations before long ones, which is
+   * slow. It must skip that for operations whose presumed position (hint) is given.
    */
   @Test
   void orderHintsKeepSearchShortForOperationsWithUnknownOutcome() {
@@ -55,7 +55,8 @@ class LinearizabilityCheckerTest {
       addUnknown(1, Call.of("write", "w" + i));
     }
     history.add(new Operation<>(0, Call.of("read"), "v40", 2, 3, 41));
-    // This read has no position hint, which forces a search instead of the one-pass check.
+    // Give this read no presumed position (hint). The checker then has to search, instead of just
+    // verifying the hinted order.
     addCompleted(4, 5, "v40", Call.of("read"));
 
     Verdict<Call, String> verdict = verdict(Models.register(""));
@@ -205,7 +206,10 @@ class LinearizabilityCheckerTest {
     assertLinearizable(Models.appendList());
   }
 
-  /** Unless equal requests are treated as interchangeable, the search tries 2^40 subsets. */
+  /**
+   * The search must treat identical unanswered increments as interchangeable. Otherwise it would
+   * try all 2^40 subsets of them in this history.
+   */
   @Test
   void searchTreatsIdenticalUnansweredIncrementsAsInterchangeable() {
     for (int i = 0; i < 40; i++) {
@@ -217,7 +221,10 @@ class LinearizabilityCheckerTest {
     assertThat(assertViolated(Models.counter()).part()).hasSize(1);
   }
 
-  /** As after a lost quorum: many calls wait at once, and some that got no answer took effect. */
+  /**
+   * Checks a history like those after a temporary loss of quorum. Many increments overlap, and the
+   * replies skip some counter values because increments that got no reply took effect.
+   */
   @Test
   void acceptsSkippedCounterValuesThatUnansweredIncrementsAccountFor() {
     for (int i = 0; i < 6; i++) {
@@ -234,7 +241,8 @@ class LinearizabilityCheckerTest {
   }
 
   /**
-   * Pruning for counters that only grow must be disabled when the history adds a negative amount.
+   * The checker speeds up its search by assuming that a counter only grows. It must drop that
+   * assumption when the history adds a negative amount.
    */
   @Test
   void counterAcceptsNegativeAmounts() {
@@ -276,8 +284,8 @@ class LinearizabilityCheckerTest {
       addUnknown(i, Call.of("add", Integer.toString(1 << i)));
     }
     addUnknown(
-        // A negative amount disables the counter model's pruning, which makes the search
-        // expensive.
+        // Add a negative amount to make the search expensive: the checker can then no longer rule
+        // out orders by assuming that the counter only grows.
         20, Call.of("add", Integer.toString(-(1 << 30))));
     addCompleted(50, 51, "-5", Call.of("get"));
     Path file = folder.resolve("kept").resolve("hard.history");

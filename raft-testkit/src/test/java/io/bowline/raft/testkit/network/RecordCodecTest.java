@@ -142,7 +142,10 @@ class RecordCodecTest {
 
   public record Ant() implements Unsorted {}
 
-  /** The compiler's order can differ between builds, which would change what a seed does. */
+  /**
+   * The subtypes of a sealed interface must get their type tags in name order. The order in which
+   * the compiler lists them can differ between builds, so the same seed would give different runs.
+   */
   @Test
   void sealedCasesAreNumberedByName() {
     RecordCodec<Unsorted> codec = RecordCodec.of(Unsorted.class);

@@ -391,7 +391,8 @@ class SimulatedNetworkTest {
 
     new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, flipped);
     new SimulatedConnection(network, from, to, true)
-        // A corrupt message without entries is dropped undecoded, so the run does not fail.
+        // Only log entries have checksums that must detect corruption. A corrupt message without
+        // entries is dropped without being decoded, so the run does not fail.
         .arrivedCorrupt(false, intact);
     CheckerFixture.assertViolation(
         "CORRUPT_FRAME",

@@ -9,11 +9,11 @@ import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulation's interface to one application process, regardless of which build the process
- * runs.
+ * A simulated application process that embeds Bowline. The upgrade test controls it through this
+ * interface, whichever version of the library it runs.
  */
 interface ApplicationProcess {
-  /** Receives the process's apply and halt events. */
+  /** Is notified when the process applies a command or its node halts. */
   interface Observer {
     /**
      * Called after a command is applied. {@code state} is a hash of all commands applied so far.

@@ -13,8 +13,8 @@ import java.util.TreeMap;
  */
 final class AppliedHistory {
   /**
-   * An applied command, the timestamp and application level passed with it, and the resulting state
-   * hash.
+   * The record of one applied command: the timestamp and the application's version number (level)
+   * that the state machine saw, and the resulting state hash.
    */
   record Effect(long command, long timeNanos, int applicationLevel, long state) {}
 
@@ -52,8 +52,9 @@ final class AppliedHistory {
   }
 
   /**
-   * Asserts that the newer release's behavior starts immediately after the log entries that raised
-   * the feature level and the application level.
+   * Asserts that the newer release's behavior starts exactly after the log entries that enabled it:
+   * {@code featureRaise} is the index for the library's features, and {@code applicationRaise} for
+   * the application's.
    */
   void requireChangedAt(long featureRaise, long applicationRaise) {
     assertThat(byIndex.firstKey()).isLessThan(Math.min(featureRaise, applicationRaise));

@@ -9,8 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a private copy of all Bowline classes, to represent one build. Other classes come from the
- * parent loader.
+ * Loads a private copy of all Bowline classes, so that two versions of the library can run in one
+ * JVM. Other classes come from the parent loader.
  */
 final class BuildClassLoader extends ClassLoader {
   static final String PROJECT_PACKAGE_PREFIX = "io.bowline.";

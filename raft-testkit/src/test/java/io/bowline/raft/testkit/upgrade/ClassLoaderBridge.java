@@ -59,7 +59,10 @@ final class ClassLoaderBridge {
         }
       };
 
-  /** Maps an object to its counterpart in the other build, to preserve identity across calls. */
+  /**
+   * Maps each object to its copy or proxy in the other class loader, so that passing the same
+   * object twice yields the same counterpart.
+   */
   private final IdentityHashMap<Object, Object> counterparts = new IdentityHashMap<>();
 
   private final Map<Method, Method> methods = new HashMap<>();
@@ -190,7 +193,8 @@ final class ClassLoaderBridge {
     } else if (type.getName().equals(Payload.class.getName())) {
       byte[] bytes = bytes(value.getClass().getMethod("view").invoke(value));
       return type.getMethod("of", byte[].class).invoke(null, (Object) bytes);
-      // Only its own host reads this handshake state, so the other build gets an empty placeholder.
+      // Greetings holds handshake state that only the host that created it reads. The other
+      // library version therefore gets an empty instance instead of a copy.
     } else if (type.getName().equals(Greetings.class.getName())) {
       counterparts.putIfAbsent(value, type.getConstructor().newInstance());
       return Objects.requireNonNull(counterparts.get(value));

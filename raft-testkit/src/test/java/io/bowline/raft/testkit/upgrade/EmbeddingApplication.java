@@ -128,8 +128,8 @@ final class EmbeddingApplication implements ApplicationProcess {
   }
 
   /**
-   * A state machine that hashes every command in order, together with its timestamp and application
-   * level.
+   * A state machine that hashes every command in order, together with the timestamp and the
+   * application's version number (level) under which it was applied.
    */
   private static final class HashChain implements StateMachine<Long, Long>, Snapshottable {
     private final Observer observer;

@@ -25,7 +25,10 @@ final class LevelTwo {
   static final String FIELD = "stamp";
   static final String SECTION = "section of level two";
 
-  /** The new formats, which a node may write only after feature level 2 is committed. */
+  /**
+   * The data formats that the hypothetical next release adds. A node may write them only after the
+   * group has committed the switch to that release's features (feature level 2).
+   */
   enum NewFormat {
     ENTRY,
     FIELD,
@@ -71,8 +74,8 @@ final class LevelTwo {
   private LevelTwo() {}
 
   /**
-   * Compiles the patched library into {@code classes}. The formats in {@code early} are
-   * deliberately written before the feature level is raised.
+   * Compiles the hypothetical next release into {@code classes}. As a deliberate bug, it writes the
+   * formats in {@code early} before the group has enabled them.
    */
   static BuildClassLoader build(Path classes, Set<NewFormat> early) throws IOException {
     List<SeededBug.Edit> edits =

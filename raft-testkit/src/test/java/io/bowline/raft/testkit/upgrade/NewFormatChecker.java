@@ -11,8 +11,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Watches messages and snapshots for the formats of feature level 2, and fails the simulation if
- * one appears too early.
+ * Watches messages and snapshots for data formats that only the newer release understands, and
+ * fails the simulation if one appears before the group has enabled them.
  */
 final class NewFormatChecker implements SimulatedNetwork.Observer {
   private final Simulation simulation;
@@ -25,8 +25,8 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Permits the newer release's formats. Call this just before requesting the feature level
-   * increase that is expected to commit.
+   * Stops treating the newer release's formats as errors. Call this just before the request that is
+   * expected to enable them by raising the group's feature level.
    */
   void allow() {
     allowed = true;
@@ -47,7 +47,8 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Reads the new heartbeat field by reflection, because this class is compiled against level 1.
+   * Returns whether a heartbeat uses the field that the newer release adds. Reads it by reflection,
+   * because this class is compiled against the current release, which lacks the field.
    */
   private static boolean isStamped(Message heartbeat) {
     try {

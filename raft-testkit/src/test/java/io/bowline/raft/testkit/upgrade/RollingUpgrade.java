@@ -12,15 +12,18 @@ import java.util.Objects;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Simulates the procedure in docs/operations/upgrade.md under load, with crashes, rollbacks and
- * operator mistakes. The level 2 build loads this class, so that the simulated network can carry
- * the messages of both builds.
+ * Simulates the rolling upgrade in docs/operations/upgrade.md under load, with crashes, rollbacks
+ * and operator mistakes. This class is loaded with the newer of the two library versions, so that
+ * the simulated network can carry the messages of both.
  */
 final class RollingUpgrade {
   private static final MemberChange FEATURE = new MemberChange.RaiseFeatureLevel(2);
   private static final MemberChange APPLICATION = new MemberChange.RaiseApplicationLevel(2);
 
-  /** Entry point for callers in another class loader. Takes the level 1 build and a seed. */
+  /**
+   * Runs the upgrade scenario for a caller in another class loader. Takes the class loader of the
+   * older library version and a seed.
+   */
   static final class EntryPoint implements ObjLongConsumer<ClassLoader> {
     @Override
     public void accept(ClassLoader levelOne, long seed) {
@@ -67,8 +70,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Starts three voters and a learner. One voter may begin on the new release, because a group
-   * bootstraps at the lowest level among its members.
+   * Starts three voters and a learner. One voter may already run the newer release, because a new
+   * group enables only the features that all its members support.
    */
   private void bootstrap() {
     cluster.members.addAll(cluster.machines.subList(0, UpgradableMachine.VOTERS));
@@ -104,8 +107,9 @@ final class RollingUpgrade {
   }
 
   /**
-   * Upgrades all members and raises the level, testing rollbacks before and after. Returns the
-   * index of the entry that raised the level.
+   * Installs the new release on all members, then enables its features by raising the group's level
+   * (version number). Tests rollbacks before and after that step. Returns the index of the log
+   * entry that raised the level.
    */
   private long upgrade(MemberChange raise, String level, Release from, Release to) {
     List<UpgradableMachine> order = cluster.shuffledMembers();
@@ -135,8 +139,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Checks that the old release runs on the new release's logs and snapshots while the level is
-   * unchanged.
+   * Checks that the old release can run on logs and snapshots that the new release wrote, as long
+   * as the group has not enabled the new features.
    */
   private void checkRollbackBeforeLevelIncrease(MemberChange raise, Release from, Release to) {
     cluster.run(3_000);
@@ -147,8 +151,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Checks that a leader can be rolled back while an uncommitted level increase exists only in its
-   * own log.
+   * Checks that a leader can return to the old release while the entry that enables the new
+   * features is uncommitted and exists only in its own log.
    */
   private void checkRollbackWithUncommittedIncrease(MemberChange raise, Release from, Release to) {
     UpgradableMachine leader = connectedLeader();
@@ -161,7 +165,8 @@ final class RollingUpgrade {
     long applied = cluster.applied.lastIndex();
     cluster.await(
         "the remaining members make progress", () -> cluster.applied.lastIndex() > applied + 10);
-    cluster.setAllOutboundStalled(leader, false); // Another leader has taken over by now.
+    // The old leader's messages can flow again, because another leader has taken over by now.
+    cluster.setAllOutboundStalled(leader, false);
     restart(leader, from);
     cluster.awaitProgress();
     assertThat(sumOfLevels(leader)).as("the level increase is overwritten").isEqualTo(before);
@@ -183,8 +188,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Rolls a member back after it has advertised the new level, but before it receives the committed
-   * level increase. Returns the index of the increase.
+   * Returns a member to the old release after it has announced support for the new features, but
+   * before it receives the committed entry that enables them. Returns that entry's index.
    */
   private long raiseLevelWhileMemberIsUnreachable(
       MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
@@ -200,8 +205,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Rolls a member back so that it reconnects while the level increase is still uncommitted.
-   * Returns the index of the increase.
+   * Returns a member to the old release so that it reconnects while the entry that enables the new
+   * features is still uncommitted. Returns that entry's index.
    */
   private long raiseLevelWhileMemberRollsBack(
       MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
@@ -218,8 +223,8 @@ final class RollingUpgrade {
   }
 
   /**
-   * Asserts that an outdated node fails to start or halts, applies nothing after the level
-   * increase, and recovers once it is upgraded.
+   * Asserts that a node on the old release fails to start or halts once the group has enabled the
+   * new features, applies no later entry, and recovers when it is upgraded.
    */
   private void assertStopsUntilUpgraded(
       UpgradableMachine machine, String level, long raise, Release supportedRelease) {

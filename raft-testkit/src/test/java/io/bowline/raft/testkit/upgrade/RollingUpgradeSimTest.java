@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs {@link RollingUpgrade} from the current build to {@link LevelTwo}. {@code -Dseed=N} runs a
- * single seed.
+ * Runs {@link RollingUpgrade} from the current code to a hypothetical next release, which {@link
+ * LevelTwo} builds. {@code -Dseed=N} runs a single seed.
  */
 @Tag("slow")
 class RollingUpgradeSimTest {
@@ -44,7 +44,8 @@ class RollingUpgradeSimTest {
 
   private static void runSeeds(BuildClassLoader levelTwo, long first, int count) {
     BuildClassLoader levelOne = new BuildClassLoader("level 1", null);
-    @SuppressWarnings("unchecked") // The class implements this interface in every build.
+    // The cast is safe because EntryPoint implements this JDK interface in every class loader.
+    @SuppressWarnings("unchecked")
     ObjLongConsumer<ClassLoader> scenario =
         (ObjLongConsumer<ClassLoader>)
             BuildClassLoader.instantiate(levelTwo, RollingUpgrade.EntryPoint.class);

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class UpgradableMachine implements ApplicationProcess.Observer {
   static final int VOTERS = 3;
 
-  /** A library build together with the application level of the program that embeds it. */
+  /**
+   * The software installed on a machine: a version of the library, and the version number (level)
+   * of the application that embeds it.
+   */
   record Release(ClassLoader build, int applicationLevel) {}
 
   private record Running(Life life, ProcessDisk disk, ApplicationProcess program) {}
@@ -84,7 +87,9 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
   }
 
   void start() {
-    network.resetDeadConnections(); // Make peers discard the previous process's handshake.
+    // Reset connections to this machine's previous process, so that peers forget what it announced
+    // in its handshake.
+    network.resetDeadConnections();
     Life life = new Life(slot, ++startCount);
     ProcessDisk mounted = disk.mount();
     Transport transport = network.transport(life, Names.address(slot));

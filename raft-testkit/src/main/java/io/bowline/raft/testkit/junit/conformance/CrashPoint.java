@@ -8,11 +8,11 @@ package io.bowline.raft.testkit.junit.conformance;
 record CrashPoint(Kind kind, int at) {
   /** The type of fault, which also determines which operations are counted. */
   enum Kind {
-    /** Kills the process before the mutation. Counts all disk mutations. */
+    /** Kills the process just before its n-th disk modification of any kind. */
     KILLS,
-    /** Kills the process after half of a write's sectors are written. Counts writes. */
+    /** Kills the process during its n-th write, after half of the sectors are written. */
     TEARS,
-    /** Fails the call with an I/O error. Counts writes and fsyncs. */
+    /** Fails the n-th write or fsync with an I/O error. */
     FAILS
   }
 

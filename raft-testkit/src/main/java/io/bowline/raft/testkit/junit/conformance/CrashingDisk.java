@@ -32,7 +32,10 @@ final class CrashingDisk implements Disk {
     this.process = disk.process();
   }
 
-  /** Sets the next crash point and restarts the operation count. */
+  /**
+   * Sets the disk operation at which to inject the next crash or I/O error, counting operations
+   * from now.
+   */
   void arm(CrashPoint next) {
     synchronized (disk) {
       crashPoint = next;
@@ -41,7 +44,7 @@ final class CrashingDisk implements Disk {
     }
   }
 
-  /** Returns whether the armed crash point has been reached. */
+  /** Returns whether the scheduled crash or I/O error has been injected. */
   boolean isTriggered() {
     synchronized (disk) {
       return triggered;

@@ -35,7 +35,9 @@ final class SimulatedDiskMedium implements StorageMedium {
     return process(CrashPoint.NEVER);
   }
 
-  /** Starts a simulated process with the given crash point armed. */
+  /**
+   * Starts a simulated process that will crash, or get an I/O error, at the given disk operation.
+   */
   StorageProvider process(CrashPoint crashPoint) {
     CrashingDisk process = new CrashingDisk(disk);
     process.arm(crashPoint);

@@ -53,8 +53,8 @@ public abstract class StorageConformance extends StorageCrashContract {
   }
 
   /**
-   * Runs appends, term and vote writes, overwrites and an idle call, with enough data to need a
-   * second segment. Returns false at the first failed write.
+   * Exercises the storage with appends, term and vote writes, overwrites and a call to {@code
+   * idle()}, using enough data to need a second log file. Returns false at the first failed write.
    */
   private static boolean runWorkload(StorageDriver storage) {
     return storage.trySave(new Ballot(1, StorageFixture.SELF)) == null
@@ -173,8 +173,8 @@ public abstract class StorageConformance extends StorageCrashContract {
   }
 
   /**
-   * Asserts that further writes fail. They bypass the model, because they must leave nothing on
-   * disk.
+   * Asserts that the storage rejects further writes after an I/O error. These writes are not added
+   * to the expected contents, because they must leave nothing on disk.
    */
   private void assertWritesFail(StorageFixture fixture, StorageDriver storage, String scenario) {
     StorageDriver.Pending ballot = new StorageDriver.Pending(() -> {});
@@ -226,8 +226,8 @@ public abstract class StorageConformance extends StorageCrashContract {
   }
 
   /**
-   * Opens the storage and checks it against the model. Returns false if the process crashes while
-   * doing so.
+   * Opens the storage and compares what it recovered with the expected contents. Returns false if
+   * the injected crash occurs while doing so.
    */
   private static boolean tryRecover(
       StorageFixture fixture, StorageProvider process, String scenario) throws StorageException {
@@ -280,7 +280,7 @@ public abstract class StorageConformance extends StorageCrashContract {
         try {
           fixture.bootstrap(medium.process(CrashPoint.kill(at)));
         } catch (SimulatedCrash killed) {
-          // Expected. The state left on disk is checked below.
+          // The injected fault is expected to cause this. The state left on disk is checked below.
         }
         triggered = medium.current().isTriggered();
         assertTrue(at < MAX_DISK_OPERATIONS, "bootstrap made too many disk mutations");

@@ -139,7 +139,7 @@ abstract class StorageCrashContract extends StorageIdentityContract {
       storage.append(TestEntries.commands(5, 1, 4, 900));
       triggered = false;
     } catch (SimulatedCrash killed) {
-      // Expected. Unsynced data now exists only in the page cache.
+      // This is the injected crash. Data that was not fsynced now exists only in the page cache.
     }
     fixture.medium().killProcess();
     fixture.recover("killed during an append at " + crashPoint);
@@ -148,7 +148,10 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     return triggered;
   }
 
-  /** Compares the storage with the model across random operations, crashes and restarts. */
+  /**
+   * Runs random operations, crashes and restarts, and compares the storage with an in-memory model
+   * of its expected contents.
+   */
   @Test
   final void randomOperationsAndRestartsMatchModel() throws StorageException {
     for (int seed = 1; seed <= RANDOM_RUNS; seed++) {

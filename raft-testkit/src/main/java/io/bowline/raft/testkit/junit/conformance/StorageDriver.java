@@ -106,8 +106,9 @@ final class StorageDriver {
   }
 
   /**
-   * Updates the model inside the completion callback, because the write counts as acknowledged even
-   * if the process crashes right afterwards.
+   * Marks the write as durable in the model of expected contents. This happens in the completion
+   * callback, because the write counts as acknowledged even if the process crashes right
+   * afterwards.
    */
   private void succeeded() {
     if (!dead.getAsBoolean()) {
@@ -158,7 +159,10 @@ final class StorageDriver {
     return found;
   }
 
-  /** Asserts that the storage holds exactly the entries in the model. */
+  /**
+   * Asserts that the storage holds exactly the entries that the writes so far should have left in
+   * it.
+   */
   void assertMatchesModel() throws StorageException {
     assertEquals(model.log(), readFrom(1, model.lastIndex()), "stored entries");
     assertEquals(

@@ -66,12 +66,15 @@ final class StorageFixture {
     return storage;
   }
 
-  /** Creates the storage without completing its bootstrap. */
+  /** Creates the storage in the state of a new node whose group has not formed yet. */
   StorageDriver createFresh(StorageProvider process) throws StorageException {
     return newDriver(process.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random));
   }
 
-  /** Marks the bootstrap as complete, unless it already is. */
+  /**
+   * Records in the storage that its group has formed, unless that is already recorded. A storage
+   * accepts no entries or votes before then.
+   */
   static void completeBootstrap(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
       storage.saveFounding(Founding.complete(bootstrapMembership(storage)));
@@ -105,8 +108,8 @@ final class StorageFixture {
   }
 
   /**
-   * Asserts that the model permits the recovered state, then makes that state the model's new
-   * baseline.
+   * Asserts that the recovered storage holds every completed write, plus at most some or all of the
+   * interrupted one. Later checks then expect the recovered contents.
    */
   void assertValidRecovery(StorageDriver storage, String scenario) throws StorageException {
     List<EncodedEntry> found = storage.readAll();
@@ -114,7 +117,7 @@ final class StorageFixture {
     model.adoptRecoveredState(found, storage.storage().ballot());
   }
 
-  /** Reopens the storage and checks the recovered state against the model. */
+  /** Reopens the storage and asserts that it recovered every completed write. */
   StorageDriver recover(String scenario) throws StorageException {
     StorageDriver storage = resume();
     assertValidRecovery(storage, scenario);

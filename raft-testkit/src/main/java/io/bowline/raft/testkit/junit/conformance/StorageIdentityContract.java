@@ -87,8 +87,8 @@ abstract class StorageIdentityContract extends StorageContract {
   }
 
   /**
-   * Each bootstrap step is durable when its call returns, and a completed bootstrap cannot be
-   * changed.
+   * A storage records its progress in forming a new group (bootstrap). Each step must be durable
+   * when its call returns, and the result cannot be changed once bootstrap is complete.
    */
   @Test
   final void bootstrapStateSurvivesRestart() throws StorageException {
@@ -154,7 +154,10 @@ abstract class StorageIdentityContract extends StorageContract {
       storage.close();
       storage = fixture.resume();
     }
-    assertEquals(4, starts.stream().map(StartPair::nonce).distinct().count(), "nonces " + starts);
+    assertEquals(
+        4,
+        starts.stream().map(StartPair::nonce).distinct().count(),
+        "each start must have a different nonce, but the starts were " + starts);
     assertNotEquals(starts.get(3), storage.storage().identity().current());
   }
 

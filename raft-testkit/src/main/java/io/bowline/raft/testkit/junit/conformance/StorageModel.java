@@ -114,8 +114,8 @@ final class StorageModel {
   }
 
   /**
-   * Adopts the recovered state, which must never be lost because recovery makes it durable
-   * (durability D-h).
+   * Makes the recovered log, term and vote the expected contents from now on. Recovery must make
+   * what it finds durable, so no later crash may lose it (durability D-h).
    */
   void adoptRecoveredState(List<EncodedEntry> found, Ballot foundBallot) {
     log = new ArrayList<>(found);

@@ -43,7 +43,7 @@ final class TestEntries {
         .build();
   }
 
-  /** Returns a replicated timestamp that increases with the term and index. */
+  /** Returns the timestamp to store in a test entry. It increases with the term and index. */
   private static long time(long index, long term) {
     return term * 1_000_000_000L + index * 1_000;
   }
@@ -88,7 +88,7 @@ final class TestEntries {
     return entries;
   }
 
-  /** Returns the concatenated frames of the batch. */
+  /** Returns the encoded bytes of all entries in the batch, including their headers. */
   static ByteBuffer bytes(EntryBatch batch) {
     ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(batch.byteLength()));
     batch.writeTo(all::put);

@@ -113,8 +113,8 @@ abstract class TransportDeliveryContract extends TransportTestBase {
   }
 
   /**
-   * A host's message size limit applies to the batches that it sends. It must still accept a single
-   * larger entry from a peer.
+   * The message size limit only controls how a sender splits entries into batches. A receiver must
+   * accept a single entry that is larger than its own limit.
    */
   @Test
   final void singleEntryAbovePeerBatchLimitIsDelivered() throws IOException {
@@ -159,8 +159,8 @@ abstract class TransportDeliveryContract extends TransportTestBase {
   }
 
   /**
-   * Returns the received heartbeat rounds except round 0, which connection setup may send several
-   * times.
+   * Returns the sequence numbers (rounds) of the heartbeats that the peer received. Omits round 0,
+   * which the test may send several times while waiting for the connection.
    */
   private static List<Long> roundsAfterSetup(TransportTestHost peer) {
     return peer.rounds().stream().filter(round -> round > 0).toList();
@@ -233,7 +233,8 @@ abstract class TransportDeliveryContract extends TransportTestBase {
     assumeReal();
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
-    n1.setPeers(n2); // n2 has no address for n1.
+    // Only n1 is given its peer's address, so n2 cannot open a connection of its own.
+    n1.setPeers(n2);
     awaitConnected(n1, n2);
 
     awaitUntil(

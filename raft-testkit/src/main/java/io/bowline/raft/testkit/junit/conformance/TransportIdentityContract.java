@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that each stream is bound to one replica (identity 5, 12, 15). Handshake messages arrive in
- * order, no Raft message is delivered before the peer is admitted, and a message never reaches
- * another incarnation of the same node ID.
+ * order, no Raft message is delivered before the host has accepted the peer's handshake, and a
+ * message never reaches a replica with the same node ID but a different data directory.
  */
 abstract class TransportIdentityContract extends TransportDeliveryContract {
   private static final long SECOND_INCARNATION = 2;
@@ -75,7 +75,10 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     }
   }
 
-  /** Returns the first event that is a peer admission or a received Raft message. */
+  /**
+   * Returns the first event in which the host either accepted a peer's handshake or received a Raft
+   * message.
+   */
   private static TransportTestHost.Event firstAdmissionOrMessage(TransportTestHost host) {
     return host.events().stream()
         .filter(
@@ -90,7 +93,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
   final void noMessagesFlowBeforePeerIsAdmitted() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
-    n1.admitsAt = GroupWord.Answer.class; // n1 admits n2 early, while n2 never admits n1.
+    // n1 accepts n2 partway through the handshake and starts sending, while n2 never accepts n1.
+    n1.admitsAt = GroupWord.Answer.class;
     n2.admitsAt = null;
 
     n1.setPeers(n2);
@@ -169,7 +173,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     older.setPeers(n2);
     n2.setPeers(older);
     awaitConnected(older, n2);
-    // Simulates a reconnect before n2 notices the disconnect.
+    // Start a second transport with n1's identity. To n2, this looks like n1 reconnecting while
+    // its old connection still seems open.
     TransportTestHost newer = start("n1").openGroup();
 
     newer.setPeers(n2);

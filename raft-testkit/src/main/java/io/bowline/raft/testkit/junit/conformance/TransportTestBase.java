@@ -127,7 +127,10 @@ abstract class TransportTestBase {
     return peer;
   }
 
-  /** Waits until both the control stream and the replication stream deliver messages. */
+  /**
+   * Waits until both streams between the hosts deliver messages: the one for control messages such
+   * as heartbeats, and the one for log entries.
+   */
   final void awaitConnected(TransportTestHost from, TransportTestHost to) {
     awaitUntil(
         from.id + " reaches " + to.id,

@@ -36,27 +36,30 @@ final class TransportTestHost implements TransportHandler {
   static final GroupId GROUP = GroupId.of("kit");
   static final int MAX_MESSAGE_BYTES = 1 << 20;
 
-  /** A recorded transport callback or peer admission. */
+  /**
+   * A recorded event: a callback from the transport, or this host's acceptance of a peer's
+   * handshake.
+   */
   sealed interface Event {
-    /** An outbound link opened and is ready for the handshake. */
+    /** A connection dialled by this host is ready for a group's handshake. */
     record Opened(GroupLink link) implements Event {}
 
     /** A handshake message arrived. */
     record HandshakeReceived(GroupLink link, GroupWord message) implements Event {}
 
-    /** This host admitted the peer replica on the link. */
+    /** This host accepted the peer replica's handshake, so Raft messages may now flow. */
     record Admitted(GroupLink link, Peer peer) implements Event {}
 
     /** The peer rejected the handshake. */
     record Refused(GroupLink link, String reason) implements Event {}
 
-    /** The group's link closed. */
+    /** A group's channel to a peer was closed. */
     record Closed(GroupLink link) implements Event {}
 
     /** A Raft message arrived. */
     record Received(GroupId group, Peer from, Message message) implements Event {}
 
-    /** A host message arrived. */
+    /** A host-to-host message, which belongs to no Raft group, arrived. */
     record HostMessageReceived(NodeId from, Payload message) implements Event {}
   }
 
@@ -73,12 +76,13 @@ final class TransportTestHost implements TransportHandler {
   volatile Function<DirectoryState, @Nullable String> rejectionPolicy = directory -> null;
 
   /**
-   * The handshake message type on which this host admits a peer. {@code GroupWord.class} means the
-   * normal behavior (on Confirm or Confirmed), and {@code null} means never.
+   * This host accepts a peer when it receives a handshake message of this type. {@code
+   * GroupWord.class} selects the normal behavior, which is to accept at the end of the handshake.
+   * With {@code null}, no peer is ever accepted.
    */
   volatile @Nullable Class<? extends GroupWord> admitsAt = GroupWord.class;
 
-  /** Runs in the callback, on the transport's thread. */
+  /** A hook that is called for each received Raft message, on the transport's thread. */
   volatile BiConsumer<Peer, Message> onReceived = (peer, message) -> {};
 
   private TransportTestHost(NodeId id, Transport transport) {
@@ -111,7 +115,7 @@ final class TransportTestHost implements TransportHandler {
     return this;
   }
 
-  /** Opens the default test group with incarnation 1. */
+  /** Opens the default test group, with 1 as the replica's data directory ID (incarnation). */
   TransportTestHost openGroup() {
     return openGroup(GROUP, 1);
   }
@@ -126,7 +130,8 @@ final class TransportTestHost implements TransportHandler {
   }
 
   /**
-   * Returns this host's replica of the group, assuming incarnation 1 if the group was never opened.
+   * Returns the identity of this host's replica of the group. If the group was never opened, its
+   * data directory ID (incarnation) is taken to be 1.
    */
   Peer peer(GroupId group) {
     DirectoryState own = replicas.getOrDefault(group, replicaState(id, 1));
@@ -254,7 +259,10 @@ final class TransportTestHost implements TransportHandler {
     return events().stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
-  /** Returns the peer of each admission on an outbound replication link, including reconnects. */
+  /**
+   * Returns the peers to which this host has established a stream for sending log entries. A peer
+   * appears again for each reconnect.
+   */
   List<Peer> connected() {
     return events(Event.Admitted.class).stream()
         .filter(one -> one.link().isDialled() && one.link().isForEntries())

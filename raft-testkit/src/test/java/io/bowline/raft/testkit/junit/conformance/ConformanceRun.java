@@ -45,8 +45,8 @@ final class ConformanceRun {
   }
 
   /**
-   * A separate class, so that the JVM links it only after the JUnit platform module has been made
-   * readable.
+   * Launches JUnit and records the results. This is a separate class so that the JVM links it only
+   * after the JUnit platform module has been made readable.
    */
   private static final class Launch implements TestExecutionListener {
     private final ConformanceRun run;

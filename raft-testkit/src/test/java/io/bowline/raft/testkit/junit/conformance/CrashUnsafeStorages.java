@@ -46,7 +46,10 @@ final class CrashUnsafeStorages {
 
   private CrashUnsafeStorages() {}
 
-  /** A medium whose contents can be replaced to simulate lost or restored entries. */
+  /**
+   * An in-memory stand-in for a disk, whose contents a subclass can replace to simulate entries
+   * that vanish or reappear after a crash.
+   */
   private abstract static class RebuildableMedium extends MemoryMedium {
     /** Replaces the storage with a new one that holds the given log, term and vote. */
     void rebuild(List<EntryBatch> log, Ballot ballot) {

@@ -162,8 +162,8 @@ final class FaultyConnectionTransports {
   }
 
   /**
-   * Ignores Hello messages on connections whose peers tried to send before this transport opened
-   * its first group.
+   * A faulty transport that never answers a peer that connected too early. It ignores handshake
+   * requests on connections whose peers tried to send before this transport opened its first group.
    */
   static final class ForgetsHellos extends LoopbackTransport {
     private final long sendsAtStart = net.sends.get();

@@ -36,7 +36,8 @@ final class FaultyDiskStorages {
               "acknowledges before it writes",
               () -> StorageMedium.onDisk(disk -> wrappedStorage(disk, AcknowledgesEarly::new)),
               "crashAtAnyDiskMutationKeepsCompletedWrites",
-              // The remaining tests also crash during an append, so they detect this defect too.
+              // The tests listed below also crash the storage during an append, so they are
+              // expected to detect this defect too.
               "recoveredDataSurvivesPowerCut",
               "tornWriteNeverExposesPartialEntry",
               "allWritesFailAfterWriteOrFsyncFailure",
@@ -177,8 +178,8 @@ final class FaultyDiskStorages {
   }
 
   /**
-   * Retries a failed fsync. The retry succeeds without writing anything, because the failure marked
-   * the pages clean.
+   * A faulty disk that retries a failed fsync and so loses data. The retry succeeds without writing
+   * anything, because the failure marked the pages clean.
    */
   private static final class RetriesFsync extends FsyncInterceptingDisk {
     RetriesFsync(Disk disk) {

@@ -4,7 +4,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty transports that each violate a rule about host messages. */
+/**
+ * Faulty transports that each violate a rule about host-to-host messages, which belong to no Raft
+ * group.
+ */
 @SuppressWarnings("deprecation") // Uses the deprecated methods to prove that they still work.
 final class FaultyHostMessageTransports {
   private FaultyHostMessageTransports() {}

@@ -22,8 +22,9 @@ class FaultyStoragesTest {
   private static Supplier<StorageMedium> underTest = MemoryMedium::new;
 
   /**
-   * Run only through {@link ConformanceRun}. The class name keeps the build from running it
-   * directly.
+   * The storage conformance tests, applied to a deliberately faulty storage. They are meant to
+   * fail, so only {@link ConformanceRun} runs them; the class name does not match the build's test
+   * pattern.
    */
   static class Kit extends StorageConformance {
     @Override

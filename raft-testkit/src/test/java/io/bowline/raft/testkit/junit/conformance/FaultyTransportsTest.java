@@ -26,15 +26,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 class FaultyTransportsTest {
-  private static final int PARALLEL_RUNS = 4; // The runs mostly wait, so they need little CPU.
+  // Several conformance suites can run at once, because they mostly wait and need little CPU.
+  private static final int PARALLEL_RUNS = 4;
 
   private static final ThreadLocal<FaultyTransports.Factory> UNDER_TEST =
       ThreadLocal.withInitial(() -> LoopbackTransport::new);
   private static final Map<FaultyTransport, ConformanceRun> RUNS = new ConcurrentHashMap<>();
 
   /**
-   * Run only through {@link ConformanceRun}. The class name keeps the build from running it
-   * directly.
+   * The transport conformance tests, applied to a deliberately faulty transport. They are meant to
+   * fail, so only {@link ConformanceRun} runs them; the class name does not match the build's test
+   * pattern.
    */
   static class Kit extends TransportConformance {
     private final LoopbackNet net = new LoopbackNet();

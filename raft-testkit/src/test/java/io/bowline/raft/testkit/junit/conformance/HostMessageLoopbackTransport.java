@@ -4,7 +4,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
-/** A loopback transport that also supports host messages. */
+/**
+ * An in-process test transport that also carries host-to-host messages, which belong to no Raft
+ * group.
+ */
 @SuppressWarnings("deprecation") // Uses the deprecated methods to prove that they still work.
 class HostMessageLoopbackTransport extends LoopbackTransport {
   HostMessageLoopbackTransport(LoopbackNet net, @Nullable String address) {

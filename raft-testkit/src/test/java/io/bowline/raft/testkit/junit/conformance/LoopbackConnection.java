@@ -22,8 +22,8 @@ final class LoopbackConnection {
   private record Item(GroupId group, Object content, long bytes) {}
 
   /**
-   * Rejects a group's link. {@code notServed} means that the group is not open, and the dialer
-   * should retry later.
+   * Tells the other end that a group's handshake was rejected. {@code notServed} means that the
+   * group is not open here, so the connecting side should retry later.
    */
   record Refusal(String reason, boolean notServed) {}
 
@@ -72,7 +72,10 @@ final class LoopbackConnection {
     return linksOf(isDialled).get(group);
   }
 
-  /** Returns the group's link at one end, creating it if necessary. */
+  /**
+   * Returns the group's endpoint on the connecting side if {@code isDialled}, or else on the
+   * accepting side. Creates it if necessary.
+   */
   LoopbackLink getOrCreateLink(boolean isDialled, GroupId group) {
     return linksOf(isDialled).computeIfAbsent(group, g -> new LoopbackLink(this, isDialled, g));
   }
@@ -81,7 +84,10 @@ final class LoopbackConnection {
     return linksOf(isDialled).remove(group);
   }
 
-  /** Removes and returns all links at one end. */
+  /**
+   * Removes and returns the endpoints of all groups on the connecting side if {@code isDialled}, or
+   * else on the accepting side.
+   */
   List<LoopbackLink> takeLinks(boolean isDialled) {
     List<LoopbackLink> links = new ArrayList<>(linksOf(isDialled).values());
     linksOf(isDialled).clear();
@@ -130,7 +136,10 @@ final class LoopbackConnection {
     }
   }
 
-  /** Resumes delivery after the proxy's stall limit has changed. */
+  /**
+   * Resumes delivering queued messages after the test has changed how many bytes its
+   * fault-injecting proxy lets through.
+   */
   void resumeDelivery() {
     out.run();
     back.run();

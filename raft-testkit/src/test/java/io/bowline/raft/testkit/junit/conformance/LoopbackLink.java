@@ -13,13 +13,19 @@ final class LoopbackLink implements GroupLink {
   private final boolean isDialled;
   private final GroupId group;
 
-  /** The latest Hello from the dialer. Set only at the accepting end. */
+  /**
+   * The latest handshake request from the side that opened the connection. Set only on the
+   * accepting side.
+   */
   volatile GroupWord.@Nullable Hello hello;
 
   /** Whether the transport handler has been notified of this link. */
   volatile boolean handlerNotified;
 
-  /** The tick at which the link was rejected, or 0 if no retry is pending. */
+  /**
+   * The iteration of the transport's connect loop in which the handshake was rejected, used to time
+   * the retry. It is 0 if no retry is pending.
+   */
   volatile int refusedAtTick;
 
   private volatile @Nullable Peer admitted;

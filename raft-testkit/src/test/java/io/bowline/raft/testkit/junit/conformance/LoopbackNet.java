@@ -69,7 +69,10 @@ final class LoopbackNet {
     return cable;
   }
 
-  /** Logs the rejection once for each side. */
+  /**
+   * Records that a connection was rejected, once for each of the two transports, as both would log
+   * it.
+   */
   void logRefusal(LoopbackTransport one, LoopbackTransport other, String reason) {
     for (LoopbackTransport side : List.of(one, other)) {
       String line = side.address() + " logged: " + reason;

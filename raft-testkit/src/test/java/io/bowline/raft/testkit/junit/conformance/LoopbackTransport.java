@@ -67,7 +67,7 @@ class LoopbackTransport implements Transport {
     return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
   }
 
-  /** Returns whether to replace the closed connection. */
+  /** Returns whether to reconnect after the given connection has closed. */
   boolean redials(LoopbackConnection ended) {
     return true;
   }
@@ -93,7 +93,10 @@ class LoopbackTransport implements Transport {
     return false;
   }
 
-  /** Returns whether incoming messages are dropped until the link's peer is admitted. */
+  /**
+   * Returns whether incoming Raft messages are dropped until the sender's handshake has been
+   * accepted.
+   */
   boolean requiresAdmission() {
     return true;
   }
@@ -103,7 +106,10 @@ class LoopbackTransport implements Transport {
     return to.equals(link.admitted());
   }
 
-  /** Closes the newly admitted replica's older connections of the same kind. */
+  /**
+   * Called when a replica's handshake is accepted. Closes the older connections to that replica
+   * that the new one replaces.
+   */
   void admitted(LoopbackLink link, Peer peer) {
     for (LoopbackConnection one : link.isDialled() ? dialed : accepted) {
       LoopbackLink older = one.link(link.isDialled(), link.group());
@@ -116,12 +122,18 @@ class LoopbackTransport implements Transport {
     }
   }
 
-  /** Returns whether a Hello on this connection is passed to the handler once its group is open. */
+  /**
+   * Returns whether a handshake request on this connection is passed to the handler once the group
+   * that it names is open.
+   */
   boolean deliversHello(LoopbackConnection connection) {
     return true;
   }
 
-  /** Returns whether to retry a link that was rejected, or whose group was not open at the peer. */
+  /**
+   * Returns whether to retry a handshake that the peer rejected. {@code notServed} is true if the
+   * reason was that the peer had not opened the group.
+   */
   boolean retriesRefusedLink(boolean notServed) {
     return true;
   }

@@ -19,8 +19,8 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs the conformance tests on one group of a shared log, with small segments to exercise
- * rollover.
+ * Runs the storage conformance tests on one group's part of a log that several Raft groups can
+ * share. Log files are small, so that the tests span several.
  */
 class SharedLogConformanceTest extends StorageConformance {
   private static final Path DIRECTORY = Path.of("/data/host");
