@@ -9,8 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One host's view of leader placement, built from reports and announced transfers. The live host
- * with the lowest ID is the coordinator and chooses the next transfer (protocol 38).
+ * One host's view of which host leads each group, used to spread leaders evenly across hosts. The
+ * view is built from the hosts' periodic reports and from the leadership transfers that they
+ * announce. The live host with the lowest ID is the coordinator and chooses the next transfer
+ * (protocol 38).
  *
  * <p>Performs no I/O and reads no clock. Guarded by the lock of {@link LeaderBalanceAgent}.
  */
@@ -31,8 +33,9 @@ final class BalanceCoordinator {
   private long transferDeadline;
 
   /**
-   * When this host may start coordinating. The delay lets it collect all reports and learn of a
-   * transfer started by the previous coordinator.
+   * The earliest time at which this host may order leadership transfers. A new coordinator waits
+   * until then, so that it can hear from every host and learn of any transfer that the previous
+   * coordinator started.
    */
   private long coordinateFrom;
 
@@ -44,14 +47,18 @@ final class BalanceCoordinator {
     this.coordinateFrom = nowNanos + LIVENESS_TIMEOUT_NANOS;
   }
 
-  /** Expires old reports and returns the current coordinator. Called once per period. */
+  /**
+   * Forgets the hosts and groups that have not been reported recently, and returns the host that
+   * now coordinates leader balancing. Called each time this host sends its own periodic report.
+   */
   NodeId tick(long now) {
     lastSeenAt.put(self, now);
     lastSeenAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
     reportedAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
     groups.values().removeIf(known -> now - known.atNanos() > LIVENESS_TIMEOUT_NANOS);
     movedAt.values().removeIf(at -> now - at > GROUP_COOLDOWN_NANOS);
-    // The count changes while groups are opening or electing leaders, so balancing must wait.
+    // Balance leaders only while the number of groups with a known leader is stable. A changing
+    // number means that groups are still opening or electing leaders.
     isSteady = groups.size() == groupsBefore;
     groupsBefore = groups.size();
     if (!isCoordinator(self)) {
@@ -77,7 +84,10 @@ final class BalanceCoordinator {
     }
   }
 
-  /** Keeps the report with the higher term, because a delayed report may predate a transfer. */
+  /**
+   * Stores a leader's report on its group, unless a report from a higher term is already stored. A
+   * delayed report may come from a host that has since given up leadership.
+   */
   private void recordReport(LeaderReport report, long now) {
     groups.merge(
         report.group(),
@@ -106,7 +116,10 @@ final class BalanceCoordinator {
     return ran;
   }
 
-  /** Chooses the next transfer, if any, and records it as started. */
+  /**
+   * Chooses the next leadership transfer that would improve the balance, if any, and records it as
+   * in progress.
+   */
   Optional<HostMessage.StartTransfer> next(long now) {
     if (!isCoordinator(self)
         || now - coordinateFrom < 0

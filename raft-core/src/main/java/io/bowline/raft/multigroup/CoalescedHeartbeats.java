@@ -20,14 +20,15 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Replaces the heartbeats of all quiesced groups with one liveness probe per peer host (protocol
- * 37).
+ * Replaces the heartbeats of all quiesced (idle) groups with one periodic probe to each other host
+ * (protocol 37).
  *
- * <p>Each quiesced leader-follower pair has a fingerprint computed from the group, both
- * incarnations, the term and the round. A probe carries the sum of the fingerprints that the two
- * hosts share. If the sums differ, the reply lists the peer's fingerprints, and groups missing from
- * the list wake up. A live host is therefore never mistaken for a live leader of a particular
- * group. Groups also wake if probes go unanswered.
+ * <p>A reply must prove more than that the other host is alive: its replica of each group must also
+ * still be idle in the same term. Both hosts therefore compute a fingerprint for each idle
+ * leader-follower pair, from the group, the two replicas' incarnations (data directory IDs), the
+ * term and the heartbeat round. A probe carries the sum of the sender's fingerprints. If the
+ * receiver's sum differs, it replies with all of its fingerprints, and the groups missing from that
+ * list resume their own heartbeats and timers. Groups also resume if probes go unanswered.
  *
  * <p>Thread-safe.
  */
@@ -48,7 +49,9 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     this.bootId = environment.random("roll calls").nextLong();
   }
 
-  /** The quiesced groups shared with one other host. */
+  /**
+   * Another host, and the quiesced (idle) groups that have a member on both that host and this one.
+   */
   private static final class PeerHost {
     final NodeId other;
     final Map<Long, MemberWatch> watches = new LinkedHashMap<>();
@@ -74,7 +77,9 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     final Runnable wake;
 
     /**
-     * Initially the registration time. Frozen at the last contact once the registration expires.
+     * The time at which this watch began. When the watch expires, this becomes the time of the last
+     * contact with the member's host, so that later replies from that host no longer count for the
+     * member.
      */
     long lastContactNanos;
 
@@ -200,7 +205,10 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     return wakeups;
   }
 
-  /** Replies to another host's probe. */
+  /**
+   * Replies to another host's probe, which asks whether both hosts still agree on which groups are
+   * idle.
+   */
   public void onProbe(NodeId from, HostMessage.Probe probe) {
     boolean isSame;
     List<Long> fingerprints;
@@ -217,8 +225,9 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   }
 
   /**
-   * Handles a probe reply and wakes the groups that the peer no longer lists. Skips groups that
-   * quiesced so recently that the peer may not know yet.
+   * Handles the reply to a liveness probe. Groups that are idle here but that the other host no
+   * longer lists as idle resume their heartbeats and timers. Groups that became idle very recently
+   * are left alone, because the other host may not know of that yet.
    */
   public void onProbeReply(NodeId from, HostMessage.ProbeReply answer) {
     Set<Long> theirs = new LinkedHashSet<>(answer.fingerprints());

@@ -29,8 +29,8 @@ public final class DestroyJournal {
   private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{32}-(.+)\\.pending");
 
   /**
-   * A journal file. It is {@code inDoubt} until the replica is known to be durably erased from the
-   * shared log.
+   * The journal file for one replica that is being destroyed. {@code inDoubt} is true until the
+   * replica is known to be durably erased from the log that the host's groups share.
    */
   private record Entry(Path file, boolean inDoubt) {}
 
@@ -39,7 +39,10 @@ public final class DestroyJournal {
   private final Map<GroupId, Entry> entries = new ConcurrentSkipListMap<>();
   private volatile boolean everUsed;
 
-  /** Reads the journal of a host directory whose log has been recovered. */
+  /**
+   * Reads the pending entries from the host's data directory. Crash recovery of the log in that
+   * directory must already have finished.
+   */
   public DestroyJournal(Disk disk, Path hostDirectory) throws StorageException {
     this.disk = disk;
     this.directory = hostDirectory.resolve("destroyed");

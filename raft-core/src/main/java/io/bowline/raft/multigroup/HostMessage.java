@@ -14,23 +14,26 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface HostMessage {
   /**
-   * A coalesced heartbeat, which checks that both hosts agree on their quiesced groups (protocol
-   * 37).
+   * One heartbeat that stands in for those of all quiesced (idle) groups that two hosts share. It
+   * also checks that both hosts agree on which groups are idle (protocol 37).
    *
    * @param bootId a random ID of the sending process; the reply echoes it and the send time
-   * @param digest the sum of the sender's fingerprints
+   * @param digest the sum of the sender's fingerprints, which are hashes that each identify one
+   *     idle leader-follower pair
    */
   record Probe(long bootId, long sentNanos, long digest) implements HostMessage {}
 
   /**
-   * The reply to {@link Probe}. It lists the replying host's fingerprints only if the sums differ.
+   * The reply to {@link Probe}. If the two hosts disagree on which groups are idle, it lists a
+   * fingerprint (hash) for each group that is idle on the replying host.
    */
   record ProbeReply(long bootId, long sentNanos, boolean isSame, List<Long> fingerprints)
       implements HostMessage {}
 
   /**
-   * Announces that the sender is alive. The copy for the balancing coordinator also lists the
-   * groups that it leads (protocol 38).
+   * A periodic message that tells other hosts that the sender is alive. When it goes to the host
+   * that coordinates leader balancing, it also lists the groups that the sender leads (protocol
+   * 38).
    */
   record LeadershipReport(boolean isForCoordinator, List<LeaderReport> groups)
       implements HostMessage {}
@@ -54,35 +57,43 @@ public sealed interface HostMessage {
   }
 
   /**
-   * Creates a replica that bootstraps with {@code initial}, or joins an existing group if that is
-   * null.
+   * Asks the receiving host to create a replica of the group. The replica starts a new group with
+   * the members in {@code initial}, or joins an existing group if that is null.
    */
   record CreateReplica(long requestId, GroupId group, @Nullable Membership initial)
       implements Request {}
 
-  /** Destroys the receiver's replica of the group, unless it has a different bootstrap ID. */
+  /**
+   * Asks the receiving host to destroy its replica of the group. The bootstrap ID must match, which
+   * protects a different group that was created under the same name.
+   */
   record DestroyReplica(long requestId, GroupId group, FoundingId bootstrapId) implements Request {}
 
   /**
-   * A request, together with the evidence by which the receiver decides whether it is stale.
+   * Wraps a request to create or destroy a replica with the data that the receiver needs to
+   * recognize a delayed or outdated request.
    *
    * @param ageNanos for how long the sender has been trying
-   * @param nonce from the latest {@link Challenge}; null asks for a challenge
-   * @param incarnation the replica that the first challenge named, if any
+   * @param nonce the token from the receiver's latest {@link Challenge}; null asks for a challenge
+   * @param incarnation identifies the replica that the receiver had at its first challenge, if any
    */
   record Guarded(
       long ageNanos, @Nullable Nonce nonce, @Nullable Incarnation incarnation, Request request)
       implements HostMessage {}
 
   /**
-   * The reply to a {@link Guarded} request that has no valid nonce.
+   * The reply to a {@link Guarded} request that has no valid nonce. The sender must repeat the
+   * request with this nonce, to prove that the request is not an old, delayed message.
    *
-   * @param incarnation the receiver's replica of the group; null if it has none
+   * @param incarnation identifies the receiver's replica of the group; null if it has none
    */
   record Challenge(long requestId, Nonce nonce, @Nullable Incarnation incarnation)
       implements HostMessage {}
 
-  /** Proves that a message is recent. Only the host that issued it interprets its components. */
+  /**
+   * A short-lived token that a host issues and that a sender repeats to prove that its message is
+   * recent. Only the issuing host interprets the components.
+   */
   record Nonce(long bootId, long issuedNanos) {}
 
   /** The result of a {@link Request}. {@code problem} is empty on success. */

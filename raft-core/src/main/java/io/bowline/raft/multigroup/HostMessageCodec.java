@@ -88,7 +88,7 @@ public final class HostMessageCodec {
           challenge.nonce().issuedNanos());
       writeIncarnation(out, challenge.incarnation());
     } else {
-      throw new AssertionError("no encoding for " + message);
+      throw new AssertionError("the codec has no encoding for the host message " + message);
     }
   }
 
@@ -177,7 +177,9 @@ public final class HostMessageCodec {
               in.readLong(),
               GroupId.of(in.readUTF()),
               new FoundingId(in.readLong(), in.readLong()));
-      default -> throw new IOException("message kind " + kind + " is not a request");
+      default ->
+          throw new IOException(
+              "message kind " + kind + " is not a request to create or destroy a replica");
     };
   }
 

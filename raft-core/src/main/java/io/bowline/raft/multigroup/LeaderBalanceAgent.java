@@ -21,7 +21,7 @@ public final class LeaderBalanceAgent {
   /** The delay between consecutive transfers. */
   private static final long PAUSE_NANOS = 100_000_000L;
 
-  /** The groups of this host. */
+  /** Gives the leader balancer access to the Raft groups that run on this host. */
   public interface Groups {
     /** Returns the other hosts that share a group with this one. */
     Set<NodeId> hosts();
@@ -48,7 +48,7 @@ public final class LeaderBalanceAgent {
   private Runnable cancelMove = () -> {};
   private boolean stopped;
 
-  /** Creates the agent and schedules its first report. */
+  /** Creates the agent and schedules the first of its periodic reports to the other hosts. */
   public LeaderBalanceAgent(
       NodeId self, NodeEnvironment environment, HostMessageSender sender, Groups groups) {
     this.self = self;
@@ -82,7 +82,8 @@ public final class LeaderBalanceAgent {
         sender.send(host, new HostMessage.LeadershipReport(false, List.of()));
       }
     }
-    // stay within the host message size limit
+    // Send at most 1,000 group reports per message, to stay within the transport's message size
+    // limit.
     for (int from = 0; from <= reports.size(); from += 1_000) {
       sender.send(
           coordinatorId,

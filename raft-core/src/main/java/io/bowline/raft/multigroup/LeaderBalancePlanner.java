@@ -16,13 +16,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pure function that chooses the next leadership transfer (protocol 38). It first evens out
- * leader counts, until no host leads two more groups than an eligible successor. It then evens out
- * load while keeping the counts balanced.
+ * Chooses the next leadership transfer to spread leaders evenly across hosts (protocol 38). It has
+ * no state or side effects. It first evens out the number of groups that each host leads, until no
+ * host leads two more than a host that could take one over. It then evens out load while keeping
+ * those numbers balanced.
  *
- * <p>Balancing terminates. A transfer for count lowers the sum of squared counts. A transfer for
- * load, together with any compensating transfer, preserves that sum and lowers the sum of squared
- * loads.
+ * <p>Balancing always terminates, because each step lowers a quantity that cannot fall forever. A
+ * transfer of the first kind lowers the sum of the squares of the hosts' leader counts. A transfer
+ * of the second kind, together with any transfer back that restores the counts, preserves that sum
+ * and lowers the sum of the squares of the hosts' loads.
  */
 public final class LeaderBalancePlanner {
   /** The smallest load difference, in entries per second, that justifies a transfer. */
@@ -36,7 +38,10 @@ public final class LeaderBalancePlanner {
 
   private record Direction(NodeId from, NodeId to) {}
 
-  /** A possible transfer, with the differences between its source and target hosts. */
+  /**
+   * A candidate leadership transfer, with how many more groups and how much more load its source
+   * host leads than its target host.
+   */
   private record Option(LeaderReport report, NodeId to, int countGap, long loadGap) {
     /**
      * Scores how much this transfer evens out load: half of the reduction in the sum of the hosts'
@@ -126,8 +131,9 @@ public final class LeaderBalancePlanner {
   }
 
   /**
-   * Whether the transfer narrows the load gap enough. With equal counts another group must move
-   * back; this assumes the lightest eligible one.
+   * Whether the transfer closes at least a tenth of the load difference between its two hosts. If
+   * both lead equally many groups, the target must give one back to keep the counts even, so the
+   * load of its lightest eligible group ({@code returningLoad}) is subtracted from the load moved.
    */
   private static boolean narrowsLoadGap(Option option, @Nullable Integer returningLoad) {
     long moved;

@@ -17,7 +17,8 @@ public record LeaderReport(
   public LeaderReport {
     successors = List.copyOf(successors);
     if (load < 0) {
-      throw new IllegalArgumentException("load=" + load + " is below 0");
+      throw new IllegalArgumentException(
+          "a leader report's load must not be negative, but is " + load);
     }
   }
 }

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
   /**
-   * The cached leadership report of a group. It can be reused until the group wakes from
-   * quiescence, because an idle group does not change.
+   * The most recent report on a group that this host leads. While the group stays quiescent (idle),
+   * its state cannot change, so the report is reused instead of being collected again.
    */
   private record Sample(
       Replica node, long quiescencePeriod, long commitIndex, long atNanos, LeaderReport report) {}
@@ -72,8 +72,9 @@ final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
   }
 
   /**
-   * Samples the groups one at a time, so that client requests never queue behind all of the
-   * samples.
+   * Reads the status of the next group for the leadership report, and then continues with the
+   * remaining groups. Reading one at a time keeps client requests from queuing behind a status task
+   * for every group.
    */
   private void sampleNext(
       Iterator<Replica> remaining,

@@ -88,7 +88,10 @@ public final class MultiGroupServices implements HostMessageSender {
             self, environment, this, new LocalLeadershipReporter(self, environment, openGroups));
   }
 
-  /** Returns the idle time after which a group quiesces, or 0 if it never does. */
+  /**
+   * Returns how long a group must be idle before it quiesces (stops its heartbeats and timers), or
+   * 0 if groups never quiesce.
+   */
   public long quiesceAfterNanos(Duration electionTimeout, boolean usesSharedLog) {
     if (quiesceAfter == null && !usesSharedLog) {
       return 0;

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A live, thread-safe view of the groups that are open on a host. */
 public interface OpenGroups {
-  /** A running replica. Reopening its group creates a new runtime, and so an unequal value. */
+  /**
+   * A replica that is running on this host. If its group is closed and reopened, the new record
+   * does not equal the old one, because it has a new runtime.
+   */
   record Replica(GroupId group, NodeRuntime runtime, long electionTimeoutNanos) {}
 
   /** Returns the group's replica, or null if the group is not open. */

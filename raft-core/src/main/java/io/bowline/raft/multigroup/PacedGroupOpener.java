@@ -46,7 +46,10 @@ public final class PacedGroupOpener {
   private final StartupElectionTracker elections;
   private int started;
 
-  /** {@code opening} opens one group. Its result is an error message, or empty on success. */
+  /**
+   * Creates an opener. The {@code opening} function opens one group, and its result is an error
+   * message, or an empty string on success.
+   */
   public PacedGroupOpener(
       NodeId self,
       NodeEnvironment environment,
@@ -105,7 +108,10 @@ public final class PacedGroupOpener {
     return 2 * voters.stream().filter(one -> isResponding(one.id(), node)).count() > voters.size();
   }
 
-  /** Returns whether the host is responding, even if it has not opened the group yet. */
+  /**
+   * Returns whether the other host is responding to this one, even if it has not opened the given
+   * replica's group yet.
+   */
   private boolean isResponding(NodeId other, Replica node) {
     try {
       return other.equals(self) || transport.isAnsweredBy(other);

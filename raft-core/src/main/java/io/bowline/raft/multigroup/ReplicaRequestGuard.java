@@ -35,17 +35,26 @@ public final class ReplicaRequestGuard {
   public enum Verdict {
     UNCHANGED,
     CHANGED,
-    /** The request is older than this process, or than the changes that it still remembers. */
+    /**
+     * This host cannot tell whether the request was superseded, because the request began before
+     * this process started or before the oldest change that the process still remembers.
+     */
     UNKNOWN
   }
 
   private final LongSupplier clock;
   private final long bootId;
 
-  /** When each group's replica was last created, destroyed or confirmed, in order of recording. */
+  /**
+   * For each group, the last time that this host created or destroyed its replica, or handled such
+   * a request and found nothing to do. Ordered by when the times were recorded.
+   */
   private final Map<GroupId, Long> changedAt = new LinkedHashMap<>();
 
-  /** Invariant: {@link #changedAt} has every group that changed after this instant. */
+  /**
+   * The time since which no change has been forgotten: {@link #changedAt} contains every group
+   * whose replica was created or destroyed after it.
+   */
   private long completeSince;
 
   /**
@@ -66,8 +75,9 @@ public final class ReplicaRequestGuard {
   }
 
   /**
-   * Records a request that found the replica already present or already absent. The request counts
-   * from its start, so that its retries cannot supersede a newer request.
+   * Records a create request whose replica already existed, or a destroy request whose replica was
+   * already gone. The recorded time is that of the sender's first attempt, because otherwise a late
+   * retry would appear to supersede a newer request.
    */
   public synchronized void recordNoOp(HostMessage.Guarded request) {
     long now = clock.getAsLong();
@@ -85,14 +95,19 @@ public final class ReplicaRequestGuard {
     if (changedAt.size() > MAX_GROUPS) {
       Iterator<Long> oldest = changedAt.values().iterator();
       long evicted = oldest.next();
-      if (evicted - completeSince > 0) { // no-ops are backdated, so the instants are not sorted
+      // The times are not sorted, because a request that changed nothing is recorded with the time
+      // of its first attempt.
+      if (evicted - completeSince > 0) {
         completeSince = evicted;
       }
       oldest.remove();
     }
   }
 
-  /** Returns a nonce for the sender to repeat. The guard keeps no state for it. */
+  /**
+   * Returns a short-lived token that a sender must repeat in its request to prove that the request
+   * is recent. Issued tokens are not stored.
+   */
   public HostMessage.Nonce issueNonce() {
     return new HostMessage.Nonce(bootId, clock.getAsLong());
   }
@@ -107,7 +122,10 @@ public final class ReplicaRequestGuard {
     return age >= 0 && age <= NONCE_LIFETIME_NANOS;
   }
 
-  /** Compares the start of the request with the latest change of its group on this host. */
+  /**
+   * Decides whether the request is outdated, by comparing the time of its first attempt with the
+   * last time that this host created or destroyed a replica of the group.
+   */
   public synchronized Verdict check(HostMessage.Guarded request) {
     long now = clock.getAsLong();
     long age = age(request, now);

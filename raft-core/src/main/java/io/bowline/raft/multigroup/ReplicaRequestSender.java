@@ -27,9 +27,9 @@ public final class ReplicaRequestSender {
   private static final long RETRY_NANOS = 500_000_000L;
 
   /**
-   * The upper half of every request ID. It tells the receiver that the sender supports the
-   * challenge exchange. Older releases start their IDs at 64 random bits, so they are very unlikely
-   * to match it.
+   * A marker in the upper 32 bits of every request ID. It tells the receiver that the sender also
+   * sends the request in the newer format that detects outdated requests. Older releases start
+   * their IDs at 64 random bits, so they are very unlikely to match the marker.
    */
   private static final long GUARDED_TAG = 0x4752_4431L;
 
@@ -42,14 +42,14 @@ public final class ReplicaRequestSender {
     final CompletableFuture<String> problem = new CompletableFuture<>();
 
     /**
-     * The nonce in the receiver's latest challenge, which retries repeat to prove that they are
-     * recent. Null before the first challenge.
+     * The short-lived token that the receiving host last issued for this request. Retries include
+     * it to prove that they are not old, delayed messages. Null until the first token arrives.
      */
     HostMessage.@Nullable Nonce nonce;
 
     /**
-     * The replica that the receiver named in its first challenge. It is never updated, so a retry
-     * cannot affect a replica that was created later.
+     * Identifies the replica that the receiving host had when it first responded to this request.
+     * It is never updated, so a retry cannot affect a replica that was created later.
      */
     @Nullable Incarnation incarnation;
 
@@ -125,7 +125,10 @@ public final class ReplicaRequestSender {
     return new HostMessage.Guarded(age, pending.nonce, pending.incarnation, pending.request);
   }
 
-  /** Repeats a pending request with the receiver's nonce. */
+  /**
+   * Handles the receiving host's demand for proof that a pending request is recent, by repeating
+   * the request with the nonce that the host supplied.
+   */
   public void onChallenge(NodeId from, HostMessage.Challenge challenge) {
     Pending pending;
     synchronized (this) {
@@ -136,7 +139,8 @@ public final class ReplicaRequestSender {
       boolean isFirst = pending.nonce == null;
       pending.nonce = challenge.nonce();
       if (!isFirst) {
-        // Wait for the next retry. Otherwise expired nonces would multiply messages on a slow link.
+        // Leave the new nonce for the next scheduled retry. On a slow network every nonce may
+        // expire in transit, so resending at once would cause an endless exchange of messages.
         return;
       }
       pending.incarnation = challenge.incarnation();

@@ -18,19 +18,20 @@ final class StartupElectionTracker {
   static final long SETTLED_NANOS = 2_000_000_000L;
 
   /**
-   * If no group finds a first leader or reaches a quorum of hosts for this long, the peers are
-   * presumed down.
+   * How long to wait for any recently opened group to find its first leader when no quorum of hosts
+   * responds. After that, the other hosts are presumed down and more groups are opened anyway.
    */
   static final long DEFAULT_TIMEOUT_NANOS = 4_000_000_000L;
 
   /**
-   * The shorter timeout that applies while peers are presumed down, until a group finds a leader.
+   * How long to wait for a leader before opening more groups, once the other hosts are presumed
+   * down. This shorter timeout applies until some group finds a leader.
    */
   static final long PEERS_DOWN_TIMEOUT_NANOS = 1_600_000_000L;
 
   /**
-   * The longer timeout that applies if a quorum of hosts responds. They are busy or have not opened
-   * these groups.
+   * How long to wait for a leader before opening more groups, if a quorum of hosts responds. The
+   * wait is longer because those hosts are only busy or have not opened these groups yet.
    */
   static final long PEERS_BUSY_TIMEOUT_NANOS = 20_000_000_000L;
 

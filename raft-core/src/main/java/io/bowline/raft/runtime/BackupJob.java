@@ -58,7 +58,7 @@ public final class BackupJob {
             Reason.TIMED_OUT,
             "the backup was not written within "
                 + nanos / 1_000_000
-                + " ms: set a longer timeout with within()");
+                + " ms: set a longer timeout with the within() method");
     cancelDeadline =
         environment.schedule(
             environment.nanoTime() + nanos,
@@ -89,7 +89,7 @@ public final class BackupJob {
     private static final long serialVersionUID = 1L;
 
     SinkFailed(Throwable cause) {
-      super("the sink threw " + cause, cause);
+      super("the backup's output stream threw " + cause, cause);
     }
   }
 

@@ -12,8 +12,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Steps the Raft core and runs the resulting effects. Effects run only after the step has returned,
- * so the core is never re-entered.
+ * Passes inputs to the Raft core, which does no I/O itself, and executes the effects (such as
+ * writes and sends) that it returns. Effects run only after the core has returned, so it is never
+ * re-entered.
  *
  * <p>Owned by the Raft stage.
  */
@@ -42,7 +43,10 @@ final class CoreDriver {
     return core.status();
   }
 
-  /** Passes the applied index to the core, which needs it for heartbeat replies and watches. */
+  /**
+   * Passes the applied index to the Raft core, which includes it in heartbeat replies and completes
+   * the requests that wait for an index to be applied.
+   */
   void reportAppliedIndex(long now) {
     long index = applied.getAsLong();
     if (index != reportedAppliedIndex) {
@@ -61,8 +65,8 @@ final class CoreDriver {
   }
 
   /**
-   * Steps the core with the input, runs the effects, and steps any inputs that they produce
-   * synchronously.
+   * Passes one input to the Raft core and executes the resulting effects. If an effect has an
+   * immediate result, that result is passed to the core too.
    *
    * @return why the proposals in the payload were refused, or null if they were not
    */
@@ -82,8 +86,8 @@ final class CoreDriver {
   }
 
   /**
-   * Tells a quiescent core, which exchanges no heartbeats of its own, when the host last heard from
-   * each peer (protocol 37).
+   * Tells the Raft core of a quiescent (idle) group when this host last heard from each peer. The
+   * core cannot know that itself, because an idle group exchanges no heartbeats (protocol 37).
    */
   private void reportPeerContacts(long now) {
     if (runner.quiescence.isQuiescent()) {

@@ -6,21 +6,26 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.List;
 
 /**
- * The data that accompanies a core input. The core decides what to store without reading the bytes.
+ * The proposals, log entries or snapshot chunk that belong to an input of the Raft core. They are
+ * kept outside the input, because the core decides what to store without reading the bytes.
  */
 sealed interface CoreInputPayload {
   /** The payload of an input that carries no data. */
   CoreInputPayload NOTHING = new Nothing();
 
-  /** Proposals to append, with the ticket of their {@code Propose} input. */
+  /**
+   * Proposals to append. {@code ticket} is the request ID of the {@code Propose} input that
+   * announces them to the Raft core.
+   */
   record Proposed(long ticket, List<? extends Proposal> proposals) implements CoreInputPayload {}
 
   /** Entries received from a leader. */
   record Received(EntryBatch entries) implements CoreInputPayload {
     /**
-     * Returns the last {@code count} entries, which are the ones missing locally. A partial range
-     * is copied so that it does not retain the whole message: a follower with a stalled disk
-     * receives the same entries repeatedly.
+     * Returns the last {@code count} entries, which are the ones missing from the local log. If
+     * they are only part of the message, they are copied so that the message can be garbage
+     * collected. Otherwise a follower with a stalled disk would retain many overlapping
+     * retransmissions.
      */
     EntryBatch last(int count) {
       boolean allAreNew = count == entries.count();

@@ -43,7 +43,10 @@ final class EffectRunner {
   private final HaltHandler node;
   private final ArrayDeque<Input> immediateResults = new ArrayDeque<>();
 
-  /** {@code wakeTimer} must step the core with {@link Input.Wake} when it fires. */
+  /**
+   * Creates the runner. When {@code wakeTimer} fires, it must pass {@link Input.Wake} to the Raft
+   * core.
+   */
   EffectRunner(
       Outbox outbox,
       SnapshotTransfer transfer,
@@ -72,9 +75,9 @@ final class EffectRunner {
   }
 
   /**
-   * Runs the effects of one step.
+   * Executes the effects that the Raft core returned for one input.
    *
-   * @param payload the payload of the step's input
+   * @param payload the proposals, entries or snapshot chunk that came with that input
    * @return why the proposals in the payload were refused, or null if they were not
    */
   @Nullable Refusal run(List<Effect> effects, CoreInputPayload payload) {
@@ -160,7 +163,7 @@ final class EffectRunner {
     if (!(payload instanceof CoreInputPayload.Proposed proposed)
         || proposed.proposals().size() != append.count()) {
       throw new IllegalStateException(
-          "the input's payload does not contain the entries required by " + append);
+          "the Raft core asked to append entries that did not come with its input: " + append);
     }
     EntryBatch batch =
         EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());
@@ -184,7 +187,10 @@ final class EffectRunner {
     outbox.onDurable(write);
   }
 
-  /** Sends the data that was read in the background, and returns the core's input, if any. */
+  /**
+   * Handles a finished background disk operation: sends any entries or snapshot chunk that were
+   * read for a peer. Returns the input that reports the result to the Raft core, if any.
+   */
   @Nullable Input complete(ReplicationIoResult result) {
     if (result instanceof ReplicationIoResult.CoreInput ready) {
       return ready.input();

@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates {@link HealthState} after each loop iteration and reports changes. A timer forces an
- * iteration when a stall timeout is due.
+ * Updates {@link HealthState} after each iteration of the node's event loop, and reports changes. A
+ * timer wakes the loop when a log write or the state machine would count as stalled, so that an
+ * otherwise idle node notices too.
  *
  * <p>Owned by the Raft stage.
  */
@@ -80,7 +81,9 @@ final class HealthMonitor {
 
   /** Re-evaluates health. Called after each loop iteration. */
   void check(long nowNanos, long applicable) {
-    awaitsApply = true; // set before reading apply progress, so that no wakeup is lost
+    // Ask to be woken before reading the applied index. Otherwise progress just after the read
+    // could go unnoticed.
+    awaitsApply = true;
     health.recordWriteProgress(writer.isWriting(), writer.lastCallSequence(), nowNanos);
     health.recordApplyProgress(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
     HealthState.Problem problem = health.problem(nowNanos);
@@ -102,7 +105,10 @@ final class HealthMonitor {
     }
   }
 
-  /** Whether the apply stage must wake the Raft stage when it makes progress. Thread-safe. */
+  /**
+   * Whether the node is unhealthy until the state machine makes progress. If so, the apply stage
+   * must wake the event loop after applying entries, so that health is checked again. Thread-safe.
+   */
   boolean awaitsApply() {
     return awaitsApply;
   }

@@ -40,9 +40,11 @@ final class LogProgressPublisher {
   }
 
   /**
-   * Publishes the indexes. The log stage is woken first, because its write is on the commit path.
+   * Passes the commit and durable indexes to the components that use them. Queued log writes are
+   * started before entries are applied, because commit latency depends on those writes.
    *
-   * @param isLeader whether this node is the leader, so that clients also wait for its apply stage
+   * @param isLeader whether this node is the leader. Clients wait for a leader's state machine, so
+   *     a leader never postpones applying in favour of a log write
    * @return the highest index that may be applied
    */
   long publish(boolean isLeader) {

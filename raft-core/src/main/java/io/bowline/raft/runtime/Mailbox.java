@@ -22,11 +22,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft stage's input queue, and the sink for the results of all other stages.
+ * The input queue of the node's event loop (the Raft stage).
  *
- * <p>Client requests and peer messages enter through {@code offer}, which enforces the limits and
- * leaves waking the loop to the caller. Results are never rejected, because the work that the Raft
- * stage hands out bounds them, and adding one wakes the loop.
+ * <p>Client requests and peer messages enter through {@code offer}, which enforces the limits; the
+ * caller must then wake the loop. Results of the node's own work, such as completed log writes,
+ * wake the loop themselves. They are never rejected, because there can be no more of them than the
+ * tasks that the loop started.
  *
  * <p>Any thread may add items. Only the Raft stage removes them.
  */
@@ -50,7 +51,10 @@ public final class Mailbox implements LogWriter.Listener {
     }
   }
 
-  /** An input from another stage that goes to the core unchanged. */
+  /**
+   * An event from another part of this node, such as a completed log write, that is passed to the
+   * Raft core unchanged.
+   */
   record CoreInput(Input input) implements Item {}
 
   /** The result of background I/O for replication. */
@@ -155,7 +159,8 @@ public final class Mailbox implements LogWriter.Listener {
       return false;
     }
     long bytes = received.entryBytes();
-    if (bytes > 0) { // heartbeats are exempt, so a slow node keeps its leader
+    // The byte limit does not apply to heartbeats, so a slow follower still hears from its leader.
+    if (bytes > 0) {
       long waiting = messageBytes.addAndGet(bytes) - bytes + undurableBytes.getAsLong();
       if (waiting > 0 && waiting + bytes > config.maxReceivedBytes()) {
         messageBytes.addAndGet(-bytes);
@@ -195,7 +200,9 @@ public final class Mailbox implements LogWriter.Listener {
   @Override
   public void onDurable(long write) {
     items.add(new CoreInput(new Input.Durable(write)));
-    wakeInline.run(); // saves a thread switch on the commit path
+    // Run the event loop on this thread if possible, because a thread switch would add to commit
+    // latency.
+    wakeInline.run();
   }
 
   @Override

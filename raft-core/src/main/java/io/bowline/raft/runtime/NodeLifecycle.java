@@ -81,15 +81,22 @@ public final class NodeLifecycle {
   /** Set once, before the state becomes {@code STOPPING}. */
   private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
 
-  /** Null until bootstrap completes. Cached because it is a hash and every request reads it. */
+  /**
+   * The ID that the group received when its initial members formed it, or null until then. Cached
+   * because computing it needs a hash and every request reads it.
+   */
   private volatile @Nullable FoundingId bootstrapId;
 
   /**
-   * Index of the entry that removed this replica, or 0. Not durable: peers repeat it on restart.
+   * The index of the membership entry that removed this replica, or 0. It is not stored on disk,
+   * because peers report the removal again after a restart.
    */
   private volatile long removedAt;
 
-  /** {@code stopStages} is called once, on the thread that stops the node. */
+  /**
+   * Creates the lifecycle. {@code stopStages} shuts down the node's components; it is called once,
+   * on the thread that stops the node.
+   */
   NodeLifecycle(
       GroupId group,
       CoreConfig config,
@@ -172,7 +179,10 @@ public final class NodeLifecycle {
 
   // ---- graceful close
 
-  /** Stops the node within {@code transferNanos}. A second call can only shorten the wait. */
+  /**
+   * Closes the node, allowing a leader up to {@code transferNanos} to transfer leadership first. A
+   * second call can only shorten that time.
+   */
   CompletableFuture<@Nullable Void> close(long transferNanos) {
     if (transferNanos > 0 && (isClosingGracefully() || leadsOtherVoters())) {
       state.compareAndSet(State.OPEN, State.CLOSE_REQUESTED);
@@ -207,7 +217,8 @@ public final class NodeLifecycle {
     closeTimer.fireBy(deadlineNanos);
     boolean first = state.compareAndSet(State.CLOSE_REQUESTED, State.TRANSFERRING);
     if (first) {
-      health.stop(); // so that load balancers send no new clients
+      // Report the node as not serving, so that load balancers send it no new clients.
+      health.stop();
     }
     return first;
   }

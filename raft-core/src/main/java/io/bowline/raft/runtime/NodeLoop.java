@@ -46,10 +46,13 @@ final class NodeLoop extends Actor {
   private final Runnable publishMetrics;
   private final Executor callbacks;
 
-  /** Inputs from other stages that arrived before the core existed. */
+  /** Inputs for the Raft core that arrived before it was created. They are held until it starts. */
   private final List<Input> early = new ArrayList<>();
 
-  /** Null until bootstrap completes, because the core must not run before that (identity 6). */
+  /**
+   * Drives the Raft core. Null until the initial members have agreed on the first membership
+   * (bootstrap), because the node must not vote or append before that (identity 6).
+   */
   private @Nullable CoreDriver core;
 
   private long now;
@@ -83,7 +86,7 @@ final class NodeLoop extends Actor {
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
-  /** Starts stepping the core. Called once. */
+  /** Starts passing inputs to the Raft core. Called once. */
   void start(CoreDriver started) {
     if (stoppedBecause == null) {
       core = started;
@@ -146,7 +149,10 @@ final class NodeLoop extends Actor {
     publishMetrics.run();
   }
 
-  /** Handles or collects one item, and returns its payload size in bytes. */
+  /**
+   * Handles one mailbox item and returns its payload size in bytes. Proposals and reads are only
+   * collected here, and are submitted together at the end of the iteration.
+   */
   private long dispatch(Mailbox.Item item) {
     if (item instanceof Mailbox.Proposals batch) {
       proposals.add(batch.proposals());
@@ -178,8 +184,9 @@ final class NodeLoop extends Actor {
       payload = new CoreInputPayload.Chunk(chunk);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       if (heartbeat.leaseNanos() > 0) {
-        // Read the clock again: a lease granted to the leader must not start before its heartbeat
-        // was sent, which may have been after this iteration began (protocol 31).
+        // Read the clock again, because this message may have been sent after the iteration began.
+        // A follower times the leader's lease from the heartbeat's arrival, and an earlier time
+        // would make it end the lease before the leader expects (protocol 31).
         now = environment.nanoTime();
       }
       core.reportAppliedIndex(now);
@@ -254,7 +261,10 @@ final class NodeLoop extends Actor {
     step(input, CoreInputPayload.NOTHING);
   }
 
-  /** Steps the core, and returns why the proposals in the payload were refused, if they were. */
+  /**
+   * Passes one input to the Raft core. Returns the reason if the proposals in the payload were
+   * refused, otherwise null.
+   */
   private @Nullable Refusal step(Input input, CoreInputPayload payload) {
     return core == null || stoppedBecause != null ? notRunning() : core.step(input, payload, now);
   }
@@ -266,7 +276,10 @@ final class NodeLoop extends Actor {
 
   // ---- timers
 
-  /** Wakes the core at the time it asked for. */
+  /**
+   * Notifies the Raft core that the timer it requested has fired, so that it can check its
+   * timeouts.
+   */
   void onCoreTimer() {
     if (core != null && stoppedBecause == null) {
       core.reportAppliedIndex(now);

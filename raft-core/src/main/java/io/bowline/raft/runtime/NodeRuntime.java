@@ -341,7 +341,8 @@ public final class NodeRuntime {
     }
     setup.transport().openGroup(setup.group());
     handshake.start();
-    // Last, so that the resulting halt cannot overtake the steps above.
+    // Subscribe to failures of the shared log last. An existing failure halts the node at once,
+    // which must not happen before the startup steps above.
     writer.watchSharedFailures();
   }
 
@@ -352,7 +353,10 @@ public final class NodeRuntime {
     }
   }
 
-  /** Creates the core. No vote or entry may be written before bootstrap is durable (identity 6). */
+  /**
+   * Creates and starts the Raft core. The group's first membership must already be durable, because
+   * no vote or entry may be written before it (identity 6).
+   */
   private void startCore(Membership bootstrapped) {
     RaftCore core =
         new RaftCore(
@@ -421,8 +425,9 @@ public final class NodeRuntime {
   }
 
   /**
-   * Returns the refusal for a request that found no {@link #bootstrapId}. The status can already be
-   * complete, because it is published before the core starts.
+   * Returns the refusal for a request that arrived while {@link #bootstrapId} was still null, that
+   * is, before the node was ready. {@code status} may already show the bootstrap as complete,
+   * because it is published just before the Raft core starts.
    */
   public static Refusal notBootstrapped(FoundingStatus status) {
     return new Refusal.NotFounded(
@@ -439,7 +444,8 @@ public final class NodeRuntime {
       }
       return null;
     }
-    // An overloaded follower redirects the client, because retrying here could never succeed.
+    // If the request needs the leader, an overloaded follower reports NotLeader instead of
+    // overload, because retrying on this node could never succeed.
     boolean wouldServe =
         observer.view().role() == NodeRole.LEADER
             || queries.stream().anyMatch(query -> !query.mode.needsLeader());
@@ -494,8 +500,9 @@ public final class NodeRuntime {
   }
 
   /**
-   * Called by the apply stage when the state machine can no longer be rebuilt locally, or can be
-   * again. Only a peer can replace lost state, so a sole member halts (durability P6).
+   * Called by the apply stage with true when the local snapshots and log no longer suffice to
+   * rebuild the state machine, and with false once it is restored. Only a peer can supply the
+   * missing state, so the node halts if it is the only member (durability P6).
    */
   private void onStateLost(boolean lost) {
     mailbox.post(new Input.StateLost(lost));
@@ -524,7 +531,10 @@ public final class NodeRuntime {
 
   // ---- status
 
-  /** Passes the core's status, or its final status, to the receiver on the callback executor. */
+  /**
+   * Passes the Raft core's status to the receiver on the callback executor. A stopped node reports
+   * the last status that it had.
+   */
   public void status(Consumer<CoreStatus> receiver) {
     statusOnRaftStage(status -> callbacks().execute(() -> receiver.accept(status)));
   }
@@ -547,7 +557,10 @@ public final class NodeRuntime {
     return handshake.bootstrapStatus();
   }
 
-  /** The bootstrap ID, or null until bootstrap has completed on this node. */
+  /**
+   * The ID that the group received when its initial members formed it, or null until that bootstrap
+   * has completed on this node.
+   */
   public @Nullable FoundingId bootstrapId() {
     return lifecycle.bootstrapId();
   }

@@ -43,7 +43,11 @@ public record NodeSetup(
     int applicationLevel,
     @Nullable HostResources hostResources) {
 
-  /** Creates the bootstrap protocol with this replica's identity, boot ID and supported levels. */
+  /**
+   * Creates the protocol by which the initial members agree on the group's first membership. It is
+   * given this replica's identity, the ID of its current startup, and the format and application
+   * versions that it supports.
+   */
   BootstrapProtocol newBootstrapProtocol() {
     Identity identity = storage.identity();
     DirectoryState state =

@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a node into and out of quiescence. While the node is quiescent, the host monitors its peers
- * and gives its share of the cache budget to other groups.
+ * Moves a node into and out of quiescence, the state in which an idle group stops its heartbeats
+ * and timers. Meanwhile the host checks on the node's behalf that its peers are alive, and other
+ * groups may use its log cache memory.
  *
  * <p>Owned by the Raft stage.
  */
@@ -26,7 +27,10 @@ final class QuiescenceHandler {
   private boolean usesCacheBudget;
   private long quiescenceCount;
 
-  /** {@code raftStage} queues an input for the core, from any thread. */
+  /**
+   * Creates the handler. {@code raftStage} queues an input for the Raft core, and may be called
+   * from any thread.
+   */
   QuiescenceHandler(
       NodeSetup setup, TailCache tail, NodeObserver observer, Consumer<Input> raftStage) {
     this.setup = setup;
@@ -79,7 +83,8 @@ final class QuiescenceHandler {
   }
 
   /**
-   * Returns the last contact with each peer as core inputs, or an empty list if the node is active.
+   * Returns inputs that tell the Raft core when the host last heard from each peer of this idle
+   * group. The list is empty if the group is active and exchanges its own heartbeats.
    */
   List<Input.CoalescedHeartbeat> peerContacts() {
     QuiescentGroups.Registration current = registration;

@@ -6,16 +6,22 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Peer;
 
 /**
- * Monitors the peers of a host's quiescent groups with coalesced heartbeats (protocol 37).
- * Thread-safe.
+ * Checks that the peers of quiescent groups (idle groups that send no heartbeats) are still alive,
+ * using one shared heartbeat per pair of hosts (protocol 37). Thread-safe.
  */
 public interface QuiescentGroups {
-  /** A group's registration for one period of quiescence. */
+  /**
+   * A handle that a group holds from when it becomes idle until it becomes active again. The host
+   * monitors the group's peers during that time.
+   */
   interface Registration {
     /** The time at which the member last confirmed that it is quiescent too. */
     long lastContactNanos(Peer member);
 
-    /** Ends the quiescence. The other members find out from the next coalesced heartbeat. */
+    /**
+     * Stops the monitoring because the group is no longer idle. The other members find out from the
+     * next heartbeat between their hosts.
+     */
     void unregister();
   }
 

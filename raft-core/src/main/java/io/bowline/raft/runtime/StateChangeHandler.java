@@ -76,11 +76,15 @@ final class StateChangeHandler {
       }
       health.setContradicted(unhealthy.reason() != null);
     } else {
-      throw new AssertionError("unhandled effect " + effect);
+      throw new AssertionError("no handler exists for this effect of the Raft core: " + effect);
     }
   }
 
-  /** Publishes the newest committed membership. Also called by the thread that creates the core. */
+  /**
+   * Passes the newest committed membership to the peer handshakes and to connected clients, and
+   * retires this node if it was removed. Runs on the Raft stage, or during startup on the thread
+   * that creates the core.
+   */
   void onMembershipCommitted(long index, Membership membership) {
     handshake.onMembershipCommitted(membership);
     clients.publish(Objects.requireNonNull(lifecycle.bootstrapId()), index, membership);

@@ -5,12 +5,12 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 
 /**
- * The identity and state that a replica announces in a group handshake (identity 1, 11).
+ * The identity and state that a replica announces to a peer in a group handshake (identity 1, 11).
  *
- * @param start the current boot ID
+ * @param start the boot ID (restart counter and nonce) of its current startup
  * @param listHash the {@code Membership.listHash()} of its initial member list
- * @param featureLevel the highest library format level that it can read
- * @param applicationLevel the highest application-defined level that it supports
+ * @param featureLevel the highest version of the library's formats that it can read
+ * @param applicationLevel the highest version of the application's commands that it supports
  * @param address its listen address, used only in log messages
  */
 public record DirectoryState(
@@ -21,7 +21,10 @@ public record DirectoryState(
     int featureLevel,
     int applicationLevel,
     String address) {
-  /** Creates a state with application level 1. */
+  /**
+   * Creates the state of a replica that supports only the first version of the application's
+   * commands (application level 1).
+   */
   public DirectoryState(
       Incarnation incarnation,
       StartPair start,

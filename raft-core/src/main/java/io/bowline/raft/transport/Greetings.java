@@ -7,8 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The handshake state of one client connection: the bootstrap ID confirmed for each group (identity
- * 20). The transport keeps one instance per connection, and the host updates it. Thread-safe.
+ * The handshake state of one client connection. For each group it holds the bootstrap ID that was
+ * confirmed to the client, which tells the group apart from any other created under the same name
+ * (identity 20). The transport keeps one instance per connection, and the host updates it.
+ * Thread-safe.
  */
 public final class Greetings {
   private final Map<GroupId, FoundingId> bootstrapIds = new ConcurrentHashMap<>();
@@ -40,7 +42,10 @@ public final class Greetings {
     bootstrapIds.put(group, founding);
   }
 
-  /** Clears the group's handshake, because the client expects a different bootstrap ID. */
+  /**
+   * Forgets the client's handshake for the group. Called when the client expects a different
+   * bootstrap ID, that is, another group that was created under the same name.
+   */
   public void forget(GroupId group) {
     bootstrapIds.remove(group);
   }
@@ -66,8 +71,8 @@ public final class Greetings {
   }
 
   /**
-   * Returns the bootstrap ID confirmed for the group, or null if there was no handshake or it was
-   * refused.
+   * Returns the group's bootstrap ID (the unique ID assigned when it was formed) as confirmed in
+   * this client's handshake, or null if there was no handshake or it was refused.
    */
   public @Nullable FoundingId told(GroupId group) {
     return bootstrapIds.get(group);

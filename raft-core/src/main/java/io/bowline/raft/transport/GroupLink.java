@@ -5,8 +5,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 
 /**
- * One group's channel on a stream to a peer. The host runs the handshake over it and then admits or
- * refuses the peer. Thread-safe and non-blocking; calls have no effect after the stream closes.
+ * One Raft group's use of a network stream to a peer; several groups can share the stream. The host
+ * runs an identity handshake over the link, and then either allows Raft messages on it or refuses
+ * the peer. Thread-safe and non-blocking; calls have no effect after the stream closes.
  */
 public interface GroupLink {
   /** Returns the group that this link carries. */
@@ -34,9 +35,10 @@ public interface GroupLink {
   void say(GroupWord message);
 
   /**
-   * Allows the group's Raft messages on this link and attributes incoming ones to {@code peer}.
-   * Closes any older stream of the same kind admitted for that replica, so that its initiator
-   * reconnects. Streams of other incarnations are unaffected (identity 15).
+   * Allows the group's Raft messages on this link after a successful handshake, and attributes
+   * incoming ones to {@code peer}. Any older stream of the same kind that was admitted for that
+   * replica is closed, so that the side that opened it reconnects. Streams of replicas with the
+   * same node ID but another incarnation (data directory) are unaffected (identity 15).
    */
   void admit(Peer peer);
 

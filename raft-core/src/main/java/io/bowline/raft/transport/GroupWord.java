@@ -31,17 +31,22 @@ public sealed interface GroupWord {
    */
   record Hello(GroupId group, long number, DirectoryState self, boolean named)
       implements GroupWord {
-    /** Creates a hello for a replica that is not a member or is not yet identified. */
+    /**
+     * Creates the first handshake message for a receiver that is not a group member, or whose
+     * identity is not known yet.
+     */
     public Hello(GroupId group, long number, DirectoryState self) {
       this(group, number, self, false);
     }
   }
 
   /**
-   * Replies with the responder's identity and bootstrap state.
+   * The second handshake message, which replies to {@code Hello} with the responder's identity and
+   * bootstrap state.
    *
    * @param named whether the responder's current membership includes the initiator (identity 16)
-   * @param remembered the initiator's latest boot ID known to the responder, or null
+   * @param remembered the boot ID of the initiator's latest startup that the responder knows of, or
+   *     null
    */
   record Answer(
       GroupId group,
@@ -57,16 +62,18 @@ public sealed interface GroupWord {
   }
 
   /**
-   * The third handshake message. It confirms that the initiator recognizes the boot ID in the
-   * {@link Answer} as one of its own starts, and so is not a stale copy.
+   * The third handshake message. The {@link Answer} named the initiator's latest startup (boot ID)
+   * that the responder knows of. The initiator confirms that it has a record of that startup, and
+   * so is not running on an old copy of its data.
    *
    * @param remembered the responder's latest boot ID known to the initiator, or null
    */
   record Confirm(GroupId group, long number, @Nullable StartPair remembered) implements GroupWord {}
 
   /**
-   * The last handshake message. It confirms that the responder recognizes the boot ID in the {@link
-   * Confirm} as one of its own starts, and now accepts Raft messages.
+   * The last handshake message. The responder confirms that it has a record of the startup (boot
+   * ID) named in the {@link Confirm}, and so is not running on an old copy of its data. It now
+   * accepts Raft messages.
    */
   record Confirmed(GroupId group, long number) implements GroupWord {}
 

@@ -51,8 +51,9 @@ public interface Transport extends AutoCloseable {
   boolean send(GroupId group, Peer to, Message message);
 
   /**
-   * Closes every stream admitted for a replica that sent an invalid message or stopped responding.
-   * Each initiator reconnects after a backoff, and both ends log the reason.
+   * Closes every stream that completed a handshake with the peer, because the peer sent an invalid
+   * message or stopped responding. The side that opened each stream reconnects after a backoff, and
+   * both ends log the reason.
    */
   void reset(GroupId group, Peer peer, String reason);
 
@@ -70,8 +71,9 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Returns whether the peer has recently replied, for any group, on this host's outgoing
-   * connection for votes and heartbeats. If so, one unanswered group does not {@link #reset} the
-   * shared connection, and a host that is starting many groups waits for that peer.
+   * connection for votes and heartbeats. If so, the host treats the peer as alive: it does not
+   * {@link #reset} the shared connection just because one group gets no replies, and while starting
+   * many groups it waits longer for their elections.
    */
   default boolean isAnsweredBy(NodeId peer) {
     return false;

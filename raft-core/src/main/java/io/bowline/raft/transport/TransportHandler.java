@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface TransportHandler {
   /**
-   * Called when an outgoing stream is ready for the group's {@link GroupWord.Hello}, initially or
-   * after a refusal.
+   * Called when a stream that this host opened is ready for the group's handshake, which starts
+   * with {@link GroupWord.Hello}. Called again to retry after the handshake was refused.
    */
   void opened(GroupLink link);
 
@@ -60,8 +60,8 @@ public interface TransportHandler {
   }
 
   /**
-   * Former name of {@link #onHostMessage}. The handler that a host passes to its transport accepts
-   * both.
+   * Former name of {@link #onHostMessage}. A transport may call either method on the handler that
+   * the host gives it.
    *
    * @deprecated use {@link #onHostMessage}; override both if an older transport calls this handler
    */

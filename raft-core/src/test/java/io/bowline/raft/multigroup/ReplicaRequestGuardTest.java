@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Test;
 class ReplicaRequestGuardTest {
   private static final GroupId GROUP = GroupId.of("g");
 
-  /** Close to overflow, because a monotonic clock may start anywhere. */
+  /**
+   * The fake clock. It starts close to overflow, because a monotonic clock may start at any value.
+   */
   private long now = Long.MAX_VALUE - 5;
 
   private final ReplicaRequestGuard guard = new ReplicaRequestGuard(() -> now, 1);

@@ -305,8 +305,8 @@ class NodeRuntimeTest {
   }
 
   /**
-   * A read can arrive before the core runs, because the node starts accepting requests slightly
-   * earlier.
+   * A starting node accepts requests slightly before its Raft core runs. A read that arrives in
+   * that gap must be refused and must not keep counting against the request limits.
    */
   @Test
   void readBeforeCoreStartsIsRefusedAndFreesItsReservedCapacity() throws StorageException {

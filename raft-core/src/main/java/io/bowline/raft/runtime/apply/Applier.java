@@ -30,8 +30,8 @@ public interface Applier {
     long index();
 
     /**
-     * This command's replicated time in nanoseconds. It is equal on all replicas and never
-     * decreases.
+     * The timestamp of this command's log entry, in nanoseconds. It is equal on all replicas and
+     * never decreases.
      */
     long timeNanos();
 
@@ -44,7 +44,10 @@ public interface Applier {
     /** This command's bytes, read-only. */
     ByteBuffer command();
 
-    /** Sets whether the codec is running, so that an exception is attributed to the right code. */
+    /**
+     * Marks the start or end of decoding a command, so that an exception during that time is blamed
+     * on the user's codec instead of the state machine.
+     */
     void setDecoding(boolean decoding);
 
     /** Sets the reply to this command. Must be called exactly once per command. */
@@ -62,12 +65,18 @@ public interface Applier {
     return null;
   }
 
-  /** The record store of a durable state machine, or null if the state is only in memory. */
+  /**
+   * Returns where to store the library's bookkeeping if the state machine persists its own state,
+   * or null if its state is only in memory.
+   */
   default @Nullable Durable durable() {
     return null;
   }
 
-  /** Stores the library's records in a state machine that persists its own state. */
+  /**
+   * Stores the library's bookkeeping (applied position, membership and client sessions) inside a
+   * state machine that persists its own state.
+   */
   interface Durable {
     /** Returns all stored records. */
     List<StateRecord> stored() throws Exception;
@@ -85,7 +94,9 @@ public interface Applier {
     void restore(InputStream state) throws Exception;
   }
 
-  /** The state at one index. */
+  /**
+   * A point-in-time view of the state machine at one log index, from which a snapshot is written.
+   */
   interface Captured extends Closeable {
     /** Serializes the state. May run concurrently with {@link Applier#apply}. */
     void writeTo(OutputStream out) throws Exception;

@@ -55,7 +55,10 @@ final class ApplyCursor implements Applier.Commands {
   private @Nullable Throwable encodingFailure;
   private @Nullable List<StateRecord> records;
 
-  /** {@code stored} is null unless the state machine is durable. */
+  /**
+   * Creates a cursor over one batch. {@code stored} is null unless the state machine persists its
+   * own state.
+   */
   ApplyCursor(
       EntryBatch batch,
       @Nullable Proposal @Nullable [] proposals,
@@ -143,8 +146,8 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   /**
-   * Returns whether to apply the command. If not, queues the cached reply or a refusal for its
-   * proposer.
+   * Checks the command against its client session, and returns whether it must be applied. If not,
+   * the proposer will receive the cached reply (for a duplicate) or a refusal.
    */
   private boolean isFresh(SessionHeader sessionHeader) {
     SessionTable.Verdict verdict = sessions.lookup(sessionHeader, entries.time());
@@ -236,7 +239,7 @@ final class ApplyCursor implements Applier.Commands {
       throw new IllegalStateException(
           command == null
               ? "reply() was called without a command: call next() first"
-              : "a second reply to the command at index "
+              : "the state machine gave a second reply to the command at index "
                   + index()
                   + ": call reply() exactly once per command");
     }
@@ -284,8 +287,8 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   /**
-   * Completes the proposals. Deferred until now so that a failed batch reports no command as
-   * committed.
+   * Reports each command's outcome to its proposer. This waits until the whole batch is applied, so
+   * that no command is reported as committed if the state machine fails partway.
    */
   void completeProposals() {
     for (int at = 0; at < replies.length; at++) {
@@ -304,20 +307,23 @@ final class ApplyCursor implements Applier.Commands {
   }
 
   /**
-   * Checks that the state machine consumed every command and, if it is durable, fetched the
-   * records.
+   * Checks that the state machine consumed every command of the batch. A state machine that
+   * persists its own state must also have called {@code records()} to get the bookkeeping that it
+   * has to store.
    */
   void requireExhausted() {
     requireReplied();
     if (!exhausted && next()) {
       throw new IllegalStateException(
-          "apply returned before the command at index "
+          "the state machine's apply returned before the command at index "
               + index()
               + ": call next() until it returns false");
     }
     if (stored != null && records == null) {
       throw new IllegalStateException(
-          "apply returned without records(): store them in the transaction of the batch");
+          "the durable state machine's apply returned without records(): call that "
+              + "method and "
+              + "store its result in the same transaction as the batch");
     }
   }
 
@@ -326,7 +332,10 @@ final class ApplyCursor implements Applier.Commands {
     return command == null ? firstIndex : entries.index();
   }
 
-  /** Whether the codec threw, and not the state machine. */
+  /**
+   * Whether a command was being decoded, in which case an exception came from the user's codec
+   * instead of the state machine.
+   */
   boolean isDecoding() {
     return decoding;
   }

@@ -66,7 +66,10 @@ public final class ApplyMonitor {
     }
   }
 
-  /** Logs at most once a minute, with the number of suppressed warnings. */
+  /**
+   * Warns that the state machine was slow to apply a batch. Logs at most once a minute, and
+   * includes the number of warnings suppressed in between.
+   */
   private void warnSlowBatch(EntryBatch batch, long took, long nowNanos) {
     long suppressed = slowWarnings.acquire(nowNanos);
     if (suppressed == LogThrottle.SUPPRESSED) {

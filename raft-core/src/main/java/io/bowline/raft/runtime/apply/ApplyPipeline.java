@@ -137,13 +137,14 @@ public final class ApplyPipeline extends Actor {
   }
 
   /**
-   * Sets the highest index that is committed and locally durable (durability O5). The Raft stage
-   * calls this in every iteration. Only a higher index wakes this stage, because unconditional
-   * wakeups would hide lost wakeups from the simulator.
+   * Allows entries to be applied up to this index, which is committed and locally durable
+   * (durability O5). The node's event loop calls this in every iteration. The apply stage is woken
+   * only if the index has risen, because waking it every time would mask missed-wakeup bugs in
+   * simulation tests.
    *
-   * @param diskFirst whether a follower has just started a log write. The leader waits for that
-   *     write but not for the follower's state machine, so the wakeup is postponed by one
-   *     iteration, usually the one in which the write completes.
+   * @param diskFirst whether this node is a follower that has just started a log write. The leader
+   *     waits for that write but not for the follower's state machine, so applying is postponed by
+   *     one iteration, usually until the write completes.
    */
   public void applyTo(long index, boolean diskFirst) {
     boolean advanced = index > target;
@@ -212,7 +213,10 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** Restores a snapshot. Runs on the {@code STATE} executor, in place of a normal iteration. */
+  /**
+   * Restores the state machine from a snapshot. This can be slow, so it runs on the executor for
+   * long snapshot tasks ({@code STATE}), and no entry is applied meanwhile.
+   */
   private void restore() {
     boolean isLost = false;
     try {
@@ -282,9 +286,9 @@ public final class ApplyPipeline extends Actor {
   }
 
   /**
-   * Cuts the batch before the first entry that raises the feature or application level beyond what
-   * this node's software supports. If the batch starts with such an entry, halts the node and
-   * returns null.
+   * Returns the leading entries of the batch that this node's software can apply. It stops before
+   * any entry that upgrades the group to an unsupported feature or application level (version). If
+   * that is the first entry, halts the node and returns null.
    */
   private @Nullable EntryBatch supportedPrefix(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
@@ -339,7 +343,9 @@ public final class ApplyPipeline extends Actor {
   private void publishMetrics() {
     state.publishMetrics(metrics);
     metrics.setCacheBytes(tail.bytes());
-    metrics.setApplyIndex(lastApplied); // last, so the other metrics are at least as recent
+    // Publish the applied index last, so that anyone who sees it also sees the other metrics up to
+    // date.
+    metrics.setApplyIndex(lastApplied);
   }
 
   private void completeAsUnknown(@Nullable Proposal @Nullable [] proposals) {

@@ -8,8 +8,9 @@ import io.bowline.raft.model.NewerFormatException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the group's feature and application levels, and checks them against the levels that this
- * node supports.
+ * Tracks the two version numbers that the group has enabled, and checks that this node's software
+ * supports them. The feature level versions the library's formats, and the application level
+ * versions the user's commands.
  *
  * <p>A higher level takes effect only when its entry is applied, and therefore committed and
  * durable. An entry that is merely appended may still be overwritten.
@@ -34,13 +35,19 @@ public final class CompatibilityLevels {
     return application;
   }
 
-  /** Adopts the levels of the most recently applied settings. */
+  /**
+   * Takes the group's feature and application levels (version numbers) from the most recently
+   * applied group settings.
+   */
   void update(GroupSettings settings) {
     feature = settings.featureLevel();
     application = settings.applicationLevel();
   }
 
-  /** Explains why this node cannot support the membership's levels, or returns null if it can. */
+  /**
+   * Returns an error message if the membership entry requires newer software than this node runs,
+   * otherwise null.
+   */
   @Nullable String describeUnsupported(MembershipAt committed) {
     GroupSettings settings = committed.membership().settings();
     String group = "the group, at index " + committed.id().index() + ",";
@@ -48,7 +55,8 @@ public final class CompatibilityLevels {
   }
 
   /**
-   * Explains why this node is too old for the given levels, or returns null if it supports them.
+   * Returns an error message if this node's software is too old for the given feature level
+   * (library format version) or application level (user command version), otherwise null.
    */
   public @Nullable String describeUnsupported(
       int featureLevel, int applicationLevel, String subject) {
@@ -66,7 +74,7 @@ public final class CompatibilityLevels {
     return null;
   }
 
-  /** Throws if this node does not support the membership's levels. */
+  /** Throws if the membership entry requires newer software than this node runs. */
   void requireSupported(MembershipAt committed) throws StorageException {
     String unsupported = describeUnsupported(committed);
     if (unsupported != null) {

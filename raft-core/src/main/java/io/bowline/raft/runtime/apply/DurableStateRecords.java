@@ -38,7 +38,10 @@ final class DurableStateRecords {
   private static final byte[] MEMBERSHIP = {1};
   private static final byte VERSION = 1;
 
-  /** Oldest version that a node opens. Never raise it: released data must stay readable. */
+  /**
+   * The oldest record format version that a node can read. Never raise it, because data written by
+   * released versions must stay readable.
+   */
   private static final byte MIN_VERSION = 1;
 
   private static final int POSITION_BYTES = 1 + 1 + 7 * Long.BYTES;
@@ -48,7 +51,10 @@ final class DurableStateRecords {
   private final SessionRecords changes = new SessionRecords();
   private final SessionTable sessions;
 
-  /** The log prefix that the stored state covered at startup, or null if it covered none. */
+  /**
+   * Describes the last entry that the state machine had applied and persisted when the node
+   * started, or null if there was none.
+   */
   private final @Nullable SnapshotMeta persistedPrefix;
 
   /** Whether a restore was interrupted, leaving a mix of old and new state. */
@@ -101,7 +107,9 @@ final class DurableStateRecords {
     if (in == null) {
       if (!stored.isEmpty()) {
         throw new IllegalArgumentException(
-            "found " + stored.size() + " records but no position record");
+            "found "
+                + stored.size()
+                + " records but no position record, which holds the last applied index");
       }
       return null;
     }
@@ -110,7 +118,9 @@ final class DurableStateRecords {
           new NewerFormatException("version " + in.get() + " of the state machine's records"));
     }
     if (in.remaining() != POSITION_BYTES || in.get() < MIN_VERSION) {
-      throw new IllegalArgumentException("the position record has an unknown version or length");
+      throw new IllegalArgumentException(
+          "the position record, which holds the last applied index, has an unknown "
+              + "version or length");
     }
     boolean incomplete = in.get() != 0;
     EntryId last = new EntryId(in.getLong(), in.getLong());
@@ -137,8 +147,9 @@ final class DurableStateRecords {
 
   private void requireBootstrapId(FoundingId id, EntryId last) throws StorageException {
     FoundingId own = storage.identity().founding().id();
-    // Disaster recovery gives the group a new bootstrap ID. State stored under the previous ID
-    // stays valid up to the last index that the recovery kept (identity 19).
+    // The stored state must belong to this group, which its bootstrap ID identifies. Disaster
+    // recovery assigns a new ID, so state with the previous ID is also accepted, up to the last
+    // log index that the recovery kept (identity 19).
     if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
       throw new StorageException(
           "the state machine holds state with bootstrap ID "
@@ -175,7 +186,10 @@ final class DurableStateRecords {
     return sessions;
   }
 
-  /** The log prefix that the stored state covered at startup, or null if it covered none. */
+  /**
+   * Describes the last entry that the state machine had applied and persisted when the node
+   * started, or returns null if there was none.
+   */
   @Nullable SnapshotMeta persistedPrefix() {
     return persistedPrefix;
   }
@@ -187,7 +201,10 @@ final class DurableStateRecords {
 
   // ---- updates
 
-  /** Returns the records to store in the transaction of a fully applied batch. */
+  /**
+   * Returns the bookkeeping records that the state machine must store in the same transaction as
+   * the batch that it has just applied.
+   */
   List<StateRecord> recordsFor(EntryBatch batch) {
     List<StateRecord> all = changes.drain();
     for (MembershipAt entry : batch.memberships()) {

@@ -46,7 +46,8 @@ public final class ReplicatedState {
     /** Restore a local snapshot that is ahead of the applied index. */
     RESTORE,
     /**
-     * Wait for a leader's snapshot, because no local snapshot connects to the log (durability P6).
+     * Wait for a snapshot from the leader, because no local snapshot covers all the entries that
+     * were compacted out of the log (durability P6).
      */
     WAIT
   }
@@ -68,7 +69,9 @@ public final class ReplicatedState {
   private volatile boolean stopped;
   private boolean wasLost;
 
-  /** {@code compact} runs after each snapshot, to compact the log. */
+  /**
+   * Creates the replicated state. {@code compact} is called after each snapshot to compact the log.
+   */
   public ReplicatedState(
       GuardedEnvironment environment,
       RaftStorage storage,
@@ -108,8 +111,8 @@ public final class ReplicatedState {
   }
 
   /**
-   * The apply stage's executor. Restores are slow, so they run on the {@code STATE} executor
-   * instead.
+   * Returns the executor on which the apply stage runs. While a snapshot must be restored, which is
+   * slow, this is the executor for long tasks ({@code STATE}).
    */
   Executor executor() {
     return task ->
@@ -164,7 +167,8 @@ public final class ReplicatedState {
   void initialize(Membership bootstrap) {
     SnapshotMeta persistedPrefix = persistedPrefix();
     if (persistedPrefix == null) {
-      // A joining node did not know the group's session limits before bootstrap completed.
+      // Set the limits on client sessions now, because a node that joins an existing group did not
+      // know them when it was constructed.
       sessions.settings(bootstrap.settings());
     }
     long index = persistedPrefix == null ? 0 : persistedPrefix.last().index();
@@ -182,7 +186,10 @@ public final class ReplicatedState {
     }
   }
 
-  /** The log prefix that a durable state machine covered at startup, or null. */
+  /**
+   * Describes the last entry that the state machine had applied and persisted by itself when the
+   * node started, or returns null if there was none.
+   */
   @Nullable SnapshotMeta persistedPrefix() {
     return stored == null ? null : stored.persistedPrefix();
   }
@@ -299,7 +306,8 @@ public final class ReplicatedState {
   }
 
   /**
-   * Ends a restore attempt. If the state is lost, applying waits for a leader's snapshot.
+   * Records the result of an attempt to restore a snapshot. {@code isLost} means that the state
+   * could not be rebuilt locally, so applying must wait for a snapshot from the leader.
    *
    * @return whether {@code isLost} differs from the previous attempt
    */

@@ -83,7 +83,7 @@ final class SnapshotCreator {
   private EntryId last = EntryId.ZERO;
   private long lastTime;
 
-  /** {@code compact} runs after each snapshot, to compact the log. */
+  /** Creates the instance. {@code compact} is called after each snapshot to compact the log. */
   SnapshotCreator(
       SnapshotFiles files,
       Applier.Snapshots source,
@@ -117,9 +117,9 @@ final class SnapshotCreator {
   }
 
   /**
-   * Returns the log bytes until the next snapshot. The interval is at least the snapshot's size,
-   * which limits write amplification to a factor of two. Up to 25% jitter keeps members from taking
-   * snapshots at the same index.
+   * Returns how many bytes of entries to apply before the next snapshot. This is at least the size
+   * of the last snapshot, so snapshots at most double the bytes written to disk. Up to 25% jitter
+   * keeps members from taking snapshots at the same index.
    */
   private long interval(long snapshotBytes) {
     long minimum = Math.max(config.snapshotLogBytes(), snapshotBytes);
@@ -135,14 +135,20 @@ final class SnapshotCreator {
     return !requests.isEmpty();
   }
 
-  /** Continues from the position of a restored snapshot. */
+  /**
+   * Updates the last applied entry and the membership to those of a snapshot that was just
+   * restored.
+   */
   void onRestored(SnapshotMeta meta) {
     membership = meta.membership();
     last = meta.last();
     lastTime = meta.replicatedTime();
   }
 
-  /** Advances the position and the byte count past an applied batch. */
+  /**
+   * Records an applied batch: remembers its last entry, and counts its bytes towards the next
+   * snapshot.
+   */
   void onApplied(EntryBatch batch) {
     for (MembershipAt entry : batch.memberships()) {
       membership = entry;
@@ -227,7 +233,8 @@ final class SnapshotCreator {
       work.end();
       writing = false;
     }
-    notifyReceivers(receivers, outcome); // last, because a receiver may request another snapshot
+    // Notify the requesters last, because one of them may immediately request another snapshot.
+    notifyReceivers(receivers, outcome);
   }
 
   private void closeQuietly(Applier.Captured state) {
@@ -238,7 +245,10 @@ final class SnapshotCreator {
     }
   }
 
-  /** Records the byte count at a new snapshot, and drops the counts of deleted snapshots. */
+  /**
+   * Remembers how many bytes of entries had been applied when the snapshot at this index was taken,
+   * and forgets the values of deleted snapshots.
+   */
   private void recordAppliedBytes(long index, long bytes) {
     Set<Long> retained = new TreeSet<>();
     synchronized (appliedBytesByIndex) {

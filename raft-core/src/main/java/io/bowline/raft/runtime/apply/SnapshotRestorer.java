@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotRestorer {
 
   /**
-   * Attempts to open a snapshot, one second apart, while the process is out of file descriptors.
+   * The maximum number of attempts to open a snapshot, one second apart, while the process is out
+   * of file descriptors.
    */
   private static final int MAX_ATTEMPTS = 60;
 
@@ -87,9 +88,9 @@ final class SnapshotRestorer {
   }
 
   /**
-   * Verifies the whole file first, because a state machine that has received part of a corrupt
-   * snapshot can no longer continue from the log. Verification is not throttled, because it happens
-   * at startup, before the node serves requests.
+   * Checks the whole snapshot file for corruption before it is restored. A state machine that has
+   * loaded part of a corrupt snapshot could no longer continue from the log. The check is not
+   * rate-limited, because it happens at startup, before the node serves requests.
    */
   private boolean isIntact(EntryId last) throws IOException {
     for (int tries = 1; ; tries++) {
@@ -140,7 +141,9 @@ final class SnapshotRestorer {
       try (InputStream state = compression(reader).decompress(reader.state())) {
         source.restore(state);
       }
-      reader.state().skip(Long.MAX_VALUE); // verifies the bytes that the state machine left unread
+      // Read any bytes that the state machine left unread, so that their checksums are verified
+      // too.
+      reader.state().skip(Long.MAX_VALUE);
       progress.onRestored(last.index(), reader.bytes());
       log.info("state restored from a snapshot", "index", last, "bytes", reader.bytes());
       return new Restored(reader.meta(), sessions);

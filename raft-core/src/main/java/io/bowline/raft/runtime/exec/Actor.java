@@ -47,8 +47,9 @@ public abstract class Actor implements Runnable {
         executor.execute(this);
         accepted = true;
       } finally {
-        if (!accepted) { // let the next wake() retry
-          // Use a CAS, because the executor may have run the task before it threw.
+        if (!accepted) { // the executor rejected the task; let the next wake() retry
+          // Return to IDLE only if still SCHEDULED, because the executor may have run the task
+          // before it threw.
           STATE.compareAndSet(this, SCHEDULED, IDLE);
         }
       }

@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Runs a node's user callbacks in order and one at a time, unless one blocks.
  *
- * <p>A callback may block on a future that only a later callback completes. A watchdog detects the
- * stall and runs the queued callbacks on a spare thread, newest first, because the awaited request
- * was probably submitted last. A blocked callback therefore delays other outcomes, including
- * timeouts, by at most twice {@link #STUCK_NANOS}. The watchdog also covers a user executor that
- * rejects or drops tasks.
+ * <p>A callback may block on a future that only a later callback completes. A watchdog timer
+ * detects the stall and runs the queued callbacks on a spare thread, newest first, because the
+ * awaited request was probably submitted last. A blocked callback therefore delays other outcomes,
+ * including timeouts, by at most twice {@link #STUCK_NANOS}. The watchdog also runs the callbacks
+ * if the user's executor rejects or drops tasks.
  *
  * <p>This is the callback stage. Any thread may submit.
  */
@@ -26,7 +26,10 @@ final class CallbackExecutor extends Actor implements Executor {
   private final UserCodeGuard guard;
   private final ConcurrentLinkedDeque<Runnable> waiting = new ConcurrentLinkedDeque<>();
 
-  /** The number of callbacks started so far. The watchdog uses it to detect progress. */
+  /**
+   * The number of callbacks started so far. If it stays the same between two periodic checks while
+   * callbacks are queued, they are considered stalled.
+   */
   private final AtomicLong begun = new AtomicLong();
 
   private final AtomicBoolean watchdogArmed = new AtomicBoolean();

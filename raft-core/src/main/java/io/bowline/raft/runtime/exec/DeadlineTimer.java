@@ -43,7 +43,9 @@ public final class DeadlineTimer {
     long deadline = armedDeadline;
     armedDeadline = NEVER;
     if (deadline != NEVER && environment.nanoTime() - deadline < 0) {
-      fireBy(deadline); // an earlier timer fired because it was cancelled too late
+      // The deadline has not been reached: this call came from an older timer that was cancelled
+      // too late. Arm the timer again.
+      fireBy(deadline);
     } else {
       action.run();
     }

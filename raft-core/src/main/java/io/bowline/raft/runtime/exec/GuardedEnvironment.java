@@ -41,12 +41,15 @@ public final class GuardedEnvironment implements NodeEnvironment {
     executors.put(Stage.BACKGROUND, new BackgroundExecutor(environment.executor(Stage.BACKGROUND)));
   }
 
-  /** The guard for this node's calls into user code. */
+  /** Returns the helper that catches and logs exceptions from this node's calls into user code. */
   public UserCodeGuard guard() {
     return guard;
   }
 
-  /** Retries rejected tasks, because a lost task would leave its stage asleep forever. */
+  /**
+   * Resubmits tasks that the underlying executor rejects. A stage (event loop) schedules only one
+   * task at a time, so it would never run again if that task were lost.
+   */
   private final class RetryingExecutor implements Executor {
     private final Executor delegate;
     private final String name;

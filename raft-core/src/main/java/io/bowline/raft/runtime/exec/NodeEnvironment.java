@@ -26,13 +26,14 @@ public interface NodeEnvironment extends AutoCloseable {
   default void close() {}
 
   /**
-   * Sleeps in a {@link Stage#STATE} task to throttle its disk use. Does nothing in simulated time.
+   * Sleeps to limit the disk bandwidth of a snapshot task on the {@link Stage#STATE} executor. Does
+   * nothing in a simulation.
    */
   default void pause(long nanos) {}
 
   /** Identifies an executor by the kind of work that it runs. */
   enum Stage {
-    /** Steps cores; never blocks. */
+    /** Runs the Raft protocol logic of each node. Its tasks never block. */
     RAFT,
     /** Writes the log; may block on disk I/O. */
     LOG,
@@ -71,8 +72,9 @@ public interface NodeEnvironment extends AutoCloseable {
   }
 
   /**
-   * Whether an idle Raft stage may run on the log or transport thread that wakes it. Its iterations
-   * never block, and most cost less than a thread switch.
+   * Whether a log or transport thread that has work for a node's idle event loop may run that loop
+   * itself. This is faster, because the loop never blocks and most iterations cost less than a
+   * thread switch.
    */
   boolean allowsInlineExecution();
 

@@ -37,7 +37,8 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final long SCALE_UP_DELAY_NANOS = 2_000_000L;
 
   static {
-    FailoverWarmup.run(); // once per JVM; simulations do not need it
+    // Warm up the failover code once per JVM, so that the first real failover is not slow.
+    FailoverWarmup.run();
   }
 
   private final Map<Stage, StageExecutor> executors = new EnumMap<>(Stage.class);
@@ -118,7 +119,7 @@ public final class RealEnvironment implements NodeEnvironment {
     try {
       ScheduledFuture<?> scheduled = timers.schedule(task, delay, TimeUnit.NANOSECONDS);
       return () -> scheduled.cancel(false);
-    } catch (RejectedExecutionException e) { // closed concurrently
+    } catch (RejectedExecutionException e) { // another thread closed the environment
       return () -> {};
     }
   }

@@ -32,7 +32,8 @@ public final class SnapshotThrottle implements SnapshotPace {
   }
 
   /**
-   * Accounts for the bytes and returns how long to pause. Pauses under 5 ms are carried forward.
+   * Counts the bytes against the rate limit and returns how long the caller must pause. A pause
+   * under 5 ms is skipped and added to a later one.
    */
   public synchronized long pauseNanos(int bytes) {
     long now = environment.nanoTime();

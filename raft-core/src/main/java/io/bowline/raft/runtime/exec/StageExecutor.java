@@ -56,15 +56,18 @@ final class StageExecutor implements Executor {
   }
 
   /**
-   * Creates a pool for tasks that are usually short. Tasks submitted in one {@link DeferredWakeups}
-   * scope share a thread. {@code scheduler} runs a delayed check, which adds a thread if tasks are
-   * still queued.
+   * Creates a pool for tasks that are usually short. Tasks submitted in one burst (a {@link
+   * DeferredWakeups} scope) start out on a single thread, to save wakeups. {@code scheduler} runs a
+   * check after a delay, which adds a thread if tasks are still queued.
    */
   static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> scheduler) {
     return new StageExecutor(name, maxThreads, Thread::start, 1, scheduler);
   }
 
-  /** {@code start} starts a thread, and throws if the process cannot create more. */
+  /**
+   * Creates a pool that starts its threads through {@code start}, which throws if the process
+   * cannot create more threads.
+   */
   StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
     this(name, maxThreads, start, 1, null);
   }
@@ -134,7 +137,10 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** Whether the running task is resubmitting itself, which is always its last action. */
+  /**
+   * Whether the given task is the one running on this thread. A task resubmits itself only as its
+   * last action, so this thread is about to be free to run it again.
+   */
   private boolean isResubmittingItself(Runnable task) {
     return Thread.currentThread() instanceof Worker own
         && own.belongsTo(this)
@@ -148,7 +154,9 @@ final class StageExecutor implements Executor {
   private boolean needsMoreThreads() {
     int wanted = outstandingTasks.get();
     if (Thread.currentThread() instanceof Worker own && own.belongsTo(this)) {
-      wanted--; // a task usually submits as its last action, so this thread is about to be free
+      // Do not count the caller's own task. Submitting is usually a task's last action, so its
+      // thread is about to be free.
+      wanted--;
     }
     return started < Math.min(wanted, maxThreads);
   }
@@ -157,7 +165,9 @@ final class StageExecutor implements Executor {
     while (true) {
       int asleep = parkedMask.get();
       if (asleep == 0) {
-        return; // every worker polls the queue again before it parks
+        // No worker is parked. The task is not missed, because every worker polls the queue again
+        // before it parks.
+        return;
       }
       int lowest = Integer.lowestOneBit(asleep);
       if (parkedMask.compareAndSet(asleep, asleep & ~lowest)) {
@@ -259,7 +269,9 @@ final class StageExecutor implements Executor {
             continue;
           }
           if ((parkedMask.getAndUpdate(mask -> mask & ~bit) & bit) == 0) {
-            wakeOne(); // this worker absorbed a wakeup meant for another task, so pass it on
+            // A submitter woke this worker, but it had already found a task. Wake another worker
+            // for the submitter's task.
+            wakeOne();
           }
         }
         run(task);

@@ -91,8 +91,8 @@ public final class UserCodeGuard {
   }
 
   /**
-   * Returns the number of warnings suppressed since the last one, or a negative value to suppress
-   * this one.
+   * Rate-limits a warning message. Returns a negative value if it must not be logged now, and
+   * otherwise how often it was suppressed since it was last logged.
    */
   private synchronized long acquireLogPermit(String message) {
     return throttles

@@ -10,14 +10,17 @@ public final class WakeupTimer {
   private volatile boolean due;
   private @Nullable Runnable cancel; // null while unarmed
 
-  /** Creates an unarmed timer. When it fires, it becomes due and then runs {@code wake}. */
+  /**
+   * Creates a timer that is not running yet. When it fires, it marks itself as due and then calls
+   * {@code wake}.
+   */
   public WakeupTimer(NodeEnvironment environment, long delayNanos, Runnable wake) {
     this.environment = environment;
     this.delayNanos = delayNanos;
     this.wake = wake;
   }
 
-  /** Arms the timer, unless it is already armed or due. */
+  /** Starts the timer, unless it is already running, or has fired and not been reset. */
   public synchronized void arm() {
     if (cancel == null) {
       cancel = environment.schedule(environment.nanoTime() + delayNanos, this::fire);

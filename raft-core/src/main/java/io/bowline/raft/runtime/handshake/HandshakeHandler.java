@@ -5,15 +5,17 @@ import io.bowline.raft.transport.GroupWord;
 
 /** Receives the transport's handshake events for one group, on any thread. */
 public interface HandshakeHandler {
-  /** Called when a link that this host dialled is ready for the group's handshake. */
+  /**
+   * Called when a connection that this host opened to a peer is ready for the group's handshake.
+   */
   void onLinkOpened(GroupLink link);
 
   /** Called when a handshake message arrives. */
   void onMessage(GroupLink link, GroupWord message);
 
-  /** Called when the peer rejects the group on this link. */
+  /** Called when the peer refuses to exchange this group's messages over the connection. */
   void onLinkRefused(GroupLink link, String reason);
 
-  /** Called when the link is closed for this group. */
+  /** Called when the connection to the peer closes or stops carrying this group's messages. */
   void onLinkClosed(GroupLink link);
 }

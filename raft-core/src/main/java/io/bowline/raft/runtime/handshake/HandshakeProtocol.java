@@ -44,12 +44,15 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeProtocol {
   /** Receives the results of handshakes. */
   interface Listener {
-    /** Performs a bootstrap action that is not a handshake message. */
+    /**
+     * Performs an action that the bootstrap protocol requested, such as writing a file or setting a
+     * timer. Requests to send handshake messages are not passed here.
+     */
     void perform(BootstrapEffect act);
 
     /**
-     * Reports the current or potential member that is reachable under this node ID, or null if it
-     * no longer is.
+     * Reports which replica a handshake found under this node ID. It is a member or could be added
+     * as one. {@code remote} is null if the replica is no longer reachable.
      */
     void onIdentified(NodeId id, @Nullable DirectoryState remote);
 
@@ -62,7 +65,10 @@ final class HandshakeProtocol {
      */
     void onTooOld(NodeId witness, GroupWord.TooOld message);
 
-    /** A link that this node dialled is ready for Raft messages. */
+    /**
+     * Called when a connection that this node opened has completed its handshake and can carry Raft
+     * messages.
+     */
     void onConnected(Peer peer, boolean forEntries);
 
     /**
@@ -79,21 +85,30 @@ final class HandshakeProtocol {
   private static final class LinkState {
     final GroupLink link;
 
-    /** The sequence number of the dialer's latest hello. */
+    /**
+     * The ID of the current handshake attempt, taken from the latest {@code Hello} message of the
+     * side that opened the connection.
+     */
     long number;
 
-    /** Whether this node's latest hello or answer described its bootstrap as complete. */
+    /**
+     * Whether this node's latest {@code Hello} or {@code Answer} message told the peer that this
+     * node has completed the group's bootstrap.
+     */
     boolean sentComplete;
 
-    /** Whether this node's latest hello described the peer as a member. */
+    /**
+     * Whether this node's latest {@code Hello} message told the peer that the peer is a member of
+     * the group.
+     */
     boolean sentIsMember;
 
     /** The peer's description of itself. */
     @Nullable DirectoryState remote;
 
     /**
-     * The peer's last known boot ID (which identifies one startup), as this node sent it in the
-     * handshake.
+     * The boot ID of the peer's latest startup that this node knew of, as sent to the peer in this
+     * handshake. The peer uses it to check that its own data is not an old copy.
      */
     @Nullable StartPair sentBootId;
 
@@ -119,7 +134,10 @@ final class HandshakeProtocol {
   /** The newest membership known to be committed; null until the core starts. */
   private @Nullable Membership committed;
 
-  /** {@code isMember} tests a replica against the effective membership. */
+  /**
+   * Creates the protocol. {@code isMember} tests whether a replica is in the latest membership,
+   * committed or not.
+   */
   HandshakeProtocol(
       GroupId group,
       RaftStorage storage,
@@ -155,9 +173,9 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Starts the handshakes on the links that carry log entries, which were waiting for bootstrap. A
-   * node that joined an existing group also repeats its answers, because the earlier ones described
-   * it as still joining.
+   * Called when this node has completed the group's bootstrap. Starts the handshakes on the
+   * connections for log entries, which wait until then. A node that joined an existing group also
+   * resends its {@code Answer} messages, because the earlier ones described it as still joining.
    */
   void onBootstrapped() {
     for (LinkState state : List.copyOf(links.values())) {
@@ -182,7 +200,11 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Notifies the connected replicas that this membership excludes. Others learn when they dial. */
+  /**
+   * Notifies the connected replicas that this committed membership excludes them, because they were
+   * removed or their software is too old. Disconnected replicas are notified when they next
+   * connect.
+   */
   void onMembershipCommitted(Membership membership) {
     committed = membership;
     List.copyOf(links.values()).forEach(this::dismissIfExcluded);
@@ -264,7 +286,7 @@ final class HandshakeProtocol {
           state,
           "handshake message "
               + message.getClass().getSimpleName()
-              + " was sent by the wrong end of the connection");
+              + " was sent by the wrong end of the connection, which violates the protocol");
     } else if (message instanceof GroupWord.Hello hello) {
       onHello(state, hello);
     } else if (message instanceof GroupWord.Removed removed) {
@@ -289,8 +311,9 @@ final class HandshakeProtocol {
   // ---- as the acceptor
 
   /**
-   * Answers a hello, even if the peer is then rejected, because the answer lets a peer detect that
-   * its data directory was restored from a copy.
+   * Replies to a peer's {@code Hello}, the first handshake message. The reply is sent even if the
+   * peer is then rejected, because it lets the peer detect that its data directory was restored
+   * from a copy.
    */
   private void onHello(LinkState state, GroupWord.Hello hello) {
     DirectoryState remote = hello.self();
@@ -338,9 +361,13 @@ final class HandshakeProtocol {
   private void onConfirm(LinkState state, GroupWord.Confirm confirm) {
     DirectoryState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
-      refuse(state, "received Confirm before both sides completed bootstrap");
+      refuse(
+          state,
+          "received the handshake message Confirm too early, before both sides "
+              + "completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
-      // Answer again, because another link has since recorded a newer startup of the peer.
+      // The peer confirmed an outdated answer: a handshake on another connection has since
+      // recorded a newer startup of the peer. Send the answer again with that startup.
       sendAnswer(state, remote);
     } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
       admit(state, remote, new GroupWord.Confirmed(group, state.number));
@@ -370,9 +397,9 @@ final class HandshakeProtocol {
       return;
     }
     if (!bootstrap.allowsMessagesWith(remote)) {
-      // Repeat the hello if the answer is outdated, or if the peer has yet to be told that it is a
-      // member. The first hello cannot say so, because the peer is not yet identified (identity
-      // 16).
+      // Restart the handshake if the peer has completed bootstrap since it answered, or if it has
+      // yet to be told that it is a member. The first Hello message cannot tell it that, because
+      // this node learns the peer's identity only from the answer (identity 16).
       if (hasSinceBootstrapped(remote) || (isKnownMember(remote) && !state.sentIsMember)) {
         sendHello(state, bootstrap.nextHelloNumber());
       }
@@ -387,8 +414,9 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Reports that the replica on this link is reachable under its node ID, or no longer is. Only the
-   * link that made the latest report may withdraw it.
+   * Tells the listener that the replica on this connection is reachable, or no longer is. A loss is
+   * reported only if this connection was the last to report that node ID, so closing an old
+   * connection does not hide a newer one.
    */
   private void setIdentified(LinkState state, boolean identified) {
     NodeId id = state.link.peer();
@@ -401,7 +429,10 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Whether another link, which may overtake this one, already shows the peer as bootstrapped. */
+  /**
+   * Whether the peer's answer is outdated: it says that the peer has not completed bootstrap, but a
+   * message on another connection has already shown that it has.
+   */
   private boolean hasSinceBootstrapped(DirectoryState answered) {
     return !answered.founding().isComplete()
         && links.values().stream()
@@ -416,9 +447,13 @@ final class HandshakeProtocol {
   private void onConfirmed(LinkState state) {
     DirectoryState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
-      refuse(state, "received Confirmed before both sides completed bootstrap");
+      refuse(
+          state,
+          "received the handshake message Confirmed too early, before both sides "
+              + "completed bootstrap");
     } else if (!Objects.equals(state.sentBootId, bootIds.latest(remote.incarnation()))) {
-      // Start over, because another link has since recorded a newer startup of the peer.
+      // Restart the handshake, because it checked an outdated startup of the peer. A handshake on
+      // another connection has since recorded a newer one.
       sendHello(state, bootstrap.nextHelloNumber());
     } else {
       admit(state, remote, null);
@@ -482,7 +517,10 @@ final class HandshakeProtocol {
     callTransport(state, () -> state.link.say(message));
   }
 
-  /** Treats an exception from the transport as a lost message. */
+  /**
+   * Runs a call to the transport. An exception is not propagated, and has the same effect as a
+   * handshake message lost in the network.
+   */
   private void callTransport(LinkState state, Runnable call) {
     Throwable failure = UserCodeGuard.attempt(call);
     if (failure instanceof Error error && UserCodeGuard.isFatal(error)) {

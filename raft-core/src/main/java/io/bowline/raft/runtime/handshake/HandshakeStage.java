@@ -42,7 +42,10 @@ import org.jspecify.annotations.Nullable;
 public final class HandshakeStage extends Actor implements HandshakeHandler {
   private static final long PROGRESS_LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Bounds the queued handshake messages. The node's own tasks do not count. */
+  /**
+   * The maximum number of handshake messages from peers that may be queued. Tasks that this node
+   * queues itself do not count towards it.
+   */
   private static final int MAX_QUEUED_MESSAGES = 4096;
 
   private static final int MAX_TASKS_PER_ITERATION = 256;
@@ -220,7 +223,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   @Override
   public void onFailure(Throwable cause) {
-    node.halt("the handshake with peers threw " + cause, cause);
+    node.halt("the code that runs the handshake with peers threw " + cause, cause);
   }
 
   private void publishStatus() {
@@ -272,7 +275,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
         cause);
   }
 
-  /** Runs in the background. Marks the directory so that it never opens again, then halts. */
+  /**
+   * Durably marks the data directory so that it can never be opened again, and then halts the node.
+   * Runs on a background thread.
+   */
   private void fenceAndHalt(String reason) {
     try {
       storage.fence(reason);
@@ -282,7 +288,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  /** Logs each reason once, because a rejected peer retries every few seconds. */
+  /**
+   * Logs a failed handshake, unless the same reason was just logged for this peer. A rejected peer
+   * retries every few seconds and would flood the log.
+   */
   private void reportFailure(NodeId peer, String reason) {
     if (diagnostics.recordFailure(peer, reason)) {
       log.warn(null, reason, "peer", peer);
@@ -354,8 +363,9 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
     @Override
     public void onRestoredCopy(Peer witness, String reason) {
-      // Fencing makes the data directory permanently unusable, so only a current member is trusted
-      // to claim that it is a restored copy (identity 12).
+      // The peer claims that this node's data directory was restored from an old copy. Acting on
+      // that makes the directory permanently unusable, so only a current member is believed
+      // (identity 12).
       if (peers.isMember(witness.incarnation())) {
         background.execute(() -> fenceAndHalt(reason));
       } else {

@@ -12,11 +12,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the latest boot ID of each peer replica, to detect a peer that was restored from a copy
- * (identity 11, 12).
+ * Remembers the latest boot ID (restart counter and nonce) of each peer. A peer that later presents
+ * an older or conflicting one was restored from a copy of its data (identity 11, 12).
  *
- * <p>A boot ID is made durable before any Raft message from that boot is accepted. This includes
- * non-members, because a log entry can make them members at any time.
+ * <p>A boot ID is made durable before any Raft message from that run of the peer is accepted. This
+ * includes non-members, because a log entry can make them members at any time.
  *
  * <p>Owned by the handshake stage.
  */
@@ -53,15 +53,15 @@ final class PeerBootRegistry {
 
   /** The latest boot ID (restart counter and nonce) seen from the replica, or null. */
   @Nullable StartPair latest(Incarnation replica) {
-    // Groups that share a log also share one stored boot ID per peer. Prefer it, because another
-    // group may have updated it.
+    // When several groups share one log, the storage keeps a single record of each peer's latest
+    // startup for all of them. Prefer that record, because another group may have updated it.
     StartPair shared = storage.sharedBootId(replica);
     return shared != null ? shared : durable.get(replica);
   }
 
   /**
-   * Whether the boot ID is older than the remembered one or conflicts with it, which indicates a
-   * restored copy.
+   * Whether the peer's boot ID (restart counter and nonce) is older than the last one seen from it
+   * or conflicts with that one. If so, the peer's data directory was restored from a copy.
    */
   boolean isStale(Incarnation replica, StartPair bootId) {
     StartPair known = latest(replica);
@@ -71,8 +71,8 @@ final class PeerBootRegistry {
   }
 
   /**
-   * Stores a confirmed boot ID and runs {@code onDurable} once it is durable, unless it has been
-   * superseded.
+   * Stores the boot ID that identifies a peer's current startup. Runs {@code onDurable} once it is
+   * on disk, unless the peer has restarted again by then.
    */
   void remember(Incarnation replica, StartPair bootId, Runnable onDurable) {
     if (bootId.equals(durable.get(replica))) {

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerDiagnostics {
   /**
-   * Unknown callers can claim any number of IDs, so the oldest failures beyond this are dropped.
+   * The maximum number of peers whose handshake failures are remembered; the oldest are dropped.
+   * The limit is needed because whoever connects can claim any node ID.
    */
   static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
 
@@ -28,7 +29,10 @@ public final class PeerDiagnostics {
       ": it is a restored copy and may have lost votes and acknowledged entries; "
           + "see docs/operations/copies.md";
 
-  /** Two are kept because the reasons alternate when both sides reject the handshake. */
+  /**
+   * The last two reasons why a handshake with a peer failed, kept to avoid logging repeats. One
+   * would not suffice, because two reasons alternate when both sides reject the handshake.
+   */
   private record RecentFailures(String latest, @Nullable String previous) {}
 
   private final Map<NodeId, RecentFailures> failures = new LinkedHashMap<>();
@@ -56,7 +60,10 @@ public final class PeerDiagnostics {
     failures.remove(peer);
   }
 
-  /** Records the replica that answers for an ID, or null for none. Returns whether it is new. */
+  /**
+   * Records which replica is connected under a node ID, or null if none is. Returns whether that
+   * replica is new for the ID.
+   */
   synchronized boolean recordReplica(NodeId id, @Nullable Incarnation incarnation) {
     if (incarnation == null) {
       answering.remove(id);

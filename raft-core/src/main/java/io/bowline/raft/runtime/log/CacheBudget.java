@@ -2,7 +2,10 @@ package io.bowline.raft.runtime.log;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Divides a host's tail cache memory equally among its non-quiescent groups. Thread-safe. */
+/**
+ * Divides a host's memory for caching recent log entries equally among the groups that are not
+ * quiescent (idle). Thread-safe.
+ */
 public final class CacheBudget {
   private final long bytes;
   private final AtomicInteger activeGroups = new AtomicInteger();

@@ -21,11 +21,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log stage. It writes queued entries as a group commit, with one fsync and one completion.
+ * Writes a node's log entries, term and vote to storage (the log stage). Queued entries are
+ * combined into one batch with a single fsync.
  *
- * <p>Writes are issued in sequence order, one group at a time, so a term and vote are durable
- * before any later entry is issued (durability O1, O2). Each iteration issues one group, so that
- * writers that share the executor are not starved.
+ * <p>Writes are issued in the order in which they were queued, one batch at a time, so a term and
+ * vote are durable before any later entry is written (durability O1, O2). Each iteration issues
+ * only one batch, so that other writers on the same executor are not starved.
  *
  * <p>The Raft stage queues writes. The log stage owns the write in progress.
  */
@@ -89,7 +90,8 @@ public final class LogWriter extends Actor {
 
   // Written only by the log stage.
   private volatile State state = State.IDLE;
-  private volatile long callSequence; // completions of earlier storage calls are ignored
+  // Numbers the calls to the storage, so that a late completion of an earlier call can be ignored.
+  private volatile long callSequence;
   private long lastNumber;
   private TimedEvent fsync = TimedEvent.NONE;
   private long groupIndex;
@@ -114,12 +116,18 @@ public final class LogWriter extends Actor {
     this.node = node;
   }
 
-  /** Subscribes to free space changes, before the first write. The storage may report at once. */
+  /**
+   * Subscribes to notifications that the disk is full or has space again. Call it before the first
+   * write. The first notification may arrive during this call.
+   */
   public void watchDiskSpace() {
     storage.onRoom(this::onDiskSpaceChanged);
   }
 
-  /** Subscribes to failures that other groups cause. The storage may report one at once. */
+  /**
+   * Subscribes to failures of a log that this group shares with other groups. If that log has
+   * already failed, the notification may arrive during this call.
+   */
   public void watchSharedFailures() {
     storage.onFailure(this::onSharedStorageFailed);
   }
@@ -139,8 +147,8 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * Handles a change in free space, on any thread. A full disk is polled instead of failing the
-   * write (durability D-e).
+   * Handles a report, on any thread, that the disk is full or has space again. A full disk does not
+   * fail the write; the writer checks periodically until space is freed (durability D-e).
    */
   private void onDiskSpaceChanged(@Nullable IOException diskFullCause) {
     diskFull = diskFullCause != null;
@@ -232,6 +240,7 @@ public final class LogWriter extends Actor {
   public void runIteration() {
     if (diskSpaceTimer.resetIfDue() && closeState == CloseState.OPEN) {
       storage.seekRoom();
+      // No notification arrives if the disk is still full.
       scheduleDiskSpaceCheck(); // the storage reports only changes, so keep polling
     }
     if (closeState == CloseState.REQUESTED) {
@@ -255,7 +264,8 @@ public final class LogWriter extends Actor {
     } else if (compactTo.get() > 0) {
       compact();
     } else if (idleTimer.resetIfDue() && state == State.IDLE) {
-      // When idle, write a small block that proves to recovery that the previous block was durable
+      // When idle, append a small marker block. If crash recovery finds it, the previous block
+      // must have been durable, so damage there is corruption and not an interrupted write
       // (durability D-c).
       issue(storage::idle, () -> {});
     }
@@ -312,8 +322,8 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * Dequeues the next append if it fits into a group that already has this size; otherwise returns
-   * null.
+   * Dequeues the next append if it still fits into the combined disk write, which holds {@code
+   * bytes} so far. Otherwise returns null.
    */
   private @Nullable EntryBatch pollAppendIfFits(long bytes) {
     Write next = waiting.peek();
@@ -337,8 +347,9 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * Starts a storage call. The storage either throws or completes it exactly once, on the log
-   * stage, during the call or in a later task.
+   * Starts a write to the storage, and runs {@code durable} when it succeeds. The storage must
+   * either throw or report completion exactly once. It reports on the log stage, during this call
+   * or in a later task.
    */
   private void issue(Consumer<Completion> write, Runnable durable) {
     long issued = nextCall();

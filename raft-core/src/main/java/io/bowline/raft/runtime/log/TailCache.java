@@ -51,7 +51,7 @@ public final class TailCache {
     this.maxConsumedBytes = maxConsumedBytes;
   }
 
-  /** Limits this cache to its share of the host's budget. */
+  /** Limits this cache to its part of the cache memory that all groups on the host share. */
   public synchronized void setBudget(CacheBudget host) {
     budget = host;
   }
@@ -92,7 +92,10 @@ public final class TailCache {
     evict();
   }
 
-  /** The send positions of a leader's peers. The cache retains the entries that they still need. */
+  /**
+   * Tracks the last index that the leader has sent to each peer, so that the cache keeps the
+   * entries that are still to be sent.
+   */
   public final class Readers {
     private final Map<Peer, Long> nextIndexes = new LinkedHashMap<>();
 
@@ -104,7 +107,10 @@ public final class TailCache {
     }
   }
 
-  /** Discards all peer positions and returns a new, empty set. Called when the role changes. */
+  /**
+   * Forgets which entries were sent to each peer, and returns a new, empty tracker. Called when the
+   * node's Raft role changes.
+   */
   public synchronized Readers resetReaders() {
     readers = new Readers();
     return readers;
@@ -148,7 +154,10 @@ public final class TailCache {
     }
   }
 
-  /** Whether the next entry for the apply stage or any peer is in the oldest batch. */
+  /**
+   * Whether the oldest cached batch contains the next entry to apply or the next entry to send to
+   * some peer.
+   */
   private boolean isNeeded(EntryBatch oldest) {
     if (isInBatch(appliedIndex + 1, oldest)) {
       return true;

@@ -28,7 +28,10 @@ final class FlightRecorderEvents {
         : TimedEvent.NONE;
   }
 
-  /** A separate class, because bytecode verification of this code loads the event classes. */
+  /**
+   * Creates the flight recorder events. It is a separate class because the JVM loads the event
+   * classes when it verifies this code, and that must not happen until the recorder is in use.
+   */
   private static final class EventFactory {
     static TimedEvent start(TimedEvent.Kind kind, NodeLogContext context) {
       NodeEvent event =

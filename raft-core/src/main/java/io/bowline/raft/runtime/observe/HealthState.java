@@ -64,7 +64,10 @@ public final class HealthState {
   private long catchUpIndex;
   private long lastApplied;
 
-  /** Creates the state. The stall timeout is one election timeout. */
+  /**
+   * Creates the health state. A log write or the state machine counts as stalled after {@code
+   * stallTimeoutNanos} without progress, which is one election timeout.
+   */
   public HealthState(long stallTimeoutNanos) {
     this.stallTimeoutNanos = stallTimeoutNanos;
   }
@@ -101,7 +104,10 @@ public final class HealthState {
     full = !available;
   }
 
-  /** Records whether a log write is in progress. A new write number counts as progress. */
+  /**
+   * Records whether a log write is in progress, to detect a stalled disk. {@code number} identifies
+   * the write, so a changed number shows that the disk is making progress.
+   */
   public void recordWriteProgress(boolean inProgress, long number, long nowNanos) {
     disk.update(inProgress, number, nowNanos);
   }

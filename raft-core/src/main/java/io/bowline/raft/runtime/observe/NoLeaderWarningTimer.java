@@ -20,7 +20,10 @@ public final class NoLeaderWarningTimer {
   private long sinceNanos;
   private long dueNanos;
 
-  /** {@code warn} receives the number of seconds without a leader. */
+  /**
+   * Creates the timer. It calls {@code warn} with the number of seconds for which no leader has
+   * been known.
+   */
   public NoLeaderWarningTimer(long electionTimeoutNanos, LongConsumer warn) {
     this.initialDelayNanos = Math.max(MIN_DELAY_NANOS, 3 * electionTimeoutNanos);
     this.warn = warn;

@@ -45,7 +45,10 @@ public final class NodeMetrics {
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;
 
-  /** With a null sink, only flight recorder events are emitted. */
+  /**
+   * Creates the node's metrics. If {@code sink} is null, metric values are discarded and only JDK
+   * Flight Recorder events are emitted.
+   */
   public NodeMetrics(@Nullable Sink sink, UserCodeGuard guard) {
     this.sink = sink;
     this.guard = guard;
@@ -177,7 +180,10 @@ public final class NodeMetrics {
     time("bowline.apply.seconds", nanos);
   }
 
-  /** Counts the commands that were applied, and those that their session rejected. */
+  /**
+   * Counts the commands that were applied, and those that were skipped because they were duplicates
+   * or their client session had expired or was over its limits.
+   */
   public void countCommands(long applied, int duplicates, int expired, int overBounds) {
     add("bowline.apply.commands.total", applied);
     addIfNonZero(VERDICTS, "verdict", "duplicate", duplicates);

@@ -80,7 +80,11 @@ public final class NodeObserver {
     return feed;
   }
 
-  /** The sequence number of the current period of quiescence, from 1; 0 while the node is awake. */
+  /**
+   * Returns 0 while the node is active. While it is quiescent (idle, without heartbeats), returns
+   * how many times it has become so, which lets a caller detect that it was active between two
+   * calls.
+   */
   public long quiescencePeriod() {
     return quiescencePeriod;
   }
@@ -111,7 +115,7 @@ public final class NodeObserver {
     return storage.identity().incarnation();
   }
 
-  /** The highest application level that this process supports. */
+  /** The highest application level (version of the user's commands) that this process supports. */
   public int applicationLevel() {
     return applicationLevel;
   }
@@ -170,7 +174,10 @@ public final class NodeObserver {
     listener.membershipChanged(core.effective());
   }
 
-  /** Reports the node as a follower without a leader. {@code haltReason} is null after a close. */
+  /**
+   * Reports that the node has stopped; from now on it appears as a follower without a leader.
+   * {@code haltReason} describes the failure, or is null after a normal close.
+   */
   public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
     if (haltReason != null) {
       log.error(cause, "node halted: " + haltReason);
@@ -262,8 +269,9 @@ public final class NodeObserver {
   // ---- health
 
   /**
-   * Has the transport reset the streams to a peer that sent an invalid message or went silent. A
-   * silent peer keeps its streams while it still answers for other groups, which share them.
+   * Asks the transport to close the connections to a peer that sent an invalid message or stopped
+   * responding. Groups share those connections, so they stay open if the peer is silent only in
+   * this group and still responds in others.
    */
   public void resetStreams(Effect.Reset reset) {
     Peer peer = reset.peer();

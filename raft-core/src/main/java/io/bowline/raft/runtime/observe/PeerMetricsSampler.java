@@ -23,7 +23,10 @@ public final class PeerMetricsSampler {
   private boolean hasSampled;
   private long lastSampleNanos;
 
-  /** {@code bytesFrom} returns the size of the log from a given index onwards. */
+  /**
+   * Creates the sampler. {@code bytesFrom} returns the size of the log from a given index onwards,
+   * which gives a peer's lag in bytes.
+   */
   public PeerMetricsSampler(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
     this.bytesFrom = bytesFrom;
     this.metrics = metrics;

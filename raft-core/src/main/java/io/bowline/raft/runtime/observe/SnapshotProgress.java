@@ -21,7 +21,10 @@ public final class SnapshotProgress {
 
   private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
-  /** The newest snapshot. {@code tookNanos} is 0 if another process took it. */
+  /**
+   * Describes the node's newest snapshot. {@code tookNanos} is how long it took to create, or 0 if
+   * this process did not create it.
+   */
   public record Newest(long index, long bytes, long atNanos, long tookNanos) {}
 
   /** One snapshot operation, which is listed as in progress until {@link #end}. */

@@ -12,8 +12,8 @@ public interface TimedEvent {
      */
     ELECTION,
     /**
-     * A durable write. {@link TimedEvent#end} takes the last index (0 for a term and vote) and the
-     * bytes written.
+     * A write to the log and its fsync. The arguments of {@link TimedEvent#end} are the last index
+     * written (0 if only the term and vote were written) and the number of bytes.
      */
     FSYNC,
     /**

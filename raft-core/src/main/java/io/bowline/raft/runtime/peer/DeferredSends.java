@@ -38,7 +38,10 @@ final class DeferredSends {
     term = current;
   }
 
-  /** Sends the messages that depend on writes up to this number, which are now durable. */
+  /**
+   * Records that all log writes up to this sequence number are durable, and sends the messages that
+   * were waiting for them.
+   */
   void onDurable(long write) {
     durableWrite = Math.max(durableWrite, write);
     if (held.isEmpty()) {

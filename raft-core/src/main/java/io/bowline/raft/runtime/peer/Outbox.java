@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Outbox {
   /**
-   * The term that this node leads, or 0, and its peers' cache positions. Replaced on each role
-   * change.
+   * The term in which this node is the leader (0 if it is not), and the last index sent to each
+   * peer. Replaced on each role change.
    */
   private record Leadership(long term, TailCache.Readers readers) {}
 
@@ -45,7 +45,10 @@ public final class Outbox {
       new DeferredSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
 
-  /** {@code raftStage} queues a result for the Raft stage, from any thread. */
+  /**
+   * Creates the outbox. Background threads use {@code raftStage} to pass the results of disk reads
+   * back to the node's event loop.
+   */
   public Outbox(
       GroupId group,
       NodeId self,
@@ -82,14 +85,17 @@ public final class Outbox {
   }
 
   /**
-   * Sets the term being persisted, so that held messages from earlier terms are dropped (durability
-   * O4).
+   * Records the term that is being written to disk. Messages from earlier terms that are still
+   * waiting for a write will be dropped instead of sent (durability O4).
    */
   public void term(long current) {
     deferred.setTerm(current);
   }
 
-  /** Sends the messages that were waiting for writes up to this number. */
+  /**
+   * Sends the messages that were held until the log writes up to this sequence number became
+   * durable.
+   */
   public void onDurable(long write) {
     deferred.onDurable(write);
   }
@@ -97,8 +103,9 @@ public final class Outbox {
   // ---- entries
 
   /**
-   * Sends cached entries and returns the result for the core. On a cache miss, starts a background
-   * read and returns null.
+   * Sends the requested entries to a peer if they are cached, and returns the input that reports
+   * the result to the Raft core. Otherwise starts reading them from disk in the background and
+   * returns null.
    */
   public @Nullable Input send(Effect.SendEntries request) {
     EntryBatch batch = tail.read(request.firstIndex(), Long.MAX_VALUE, request.maxBytes());

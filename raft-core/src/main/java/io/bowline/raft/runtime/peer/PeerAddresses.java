@@ -54,7 +54,7 @@ public final class PeerAddresses {
     this.hints = hints;
   }
 
-  /** The effective membership. Thread-safe. */
+  /** The latest membership in the log, which may not be committed yet. Thread-safe. */
   public Membership membership() {
     return membership;
   }
@@ -76,7 +76,10 @@ public final class PeerAddresses {
     return member == null ? null : member.address();
   }
 
-  /** Replaces the prospective members, which are dialled in addition to the members. */
+  /**
+   * Sets the nodes that a membership change is about to add. The transport connects to them as well
+   * as to the current members.
+   */
   public void setProspectiveMembers(List<ProspectiveMember> nodes) {
     prospectiveMembers = nodes;
     setMembership(membership);
@@ -89,8 +92,9 @@ public final class PeerAddresses {
   }
 
   /**
-   * Sets the effective membership and updates the transport. There is one connection per node ID,
-   * so during a replacement the new replica's address is tried before the old one's (identity 18).
+   * Sets the latest membership and passes its addresses to the transport. While a member is being
+   * replaced, the old and new replicas can have the same node ID. The transport keeps one
+   * connection per ID, so it is told to try the new replica's address first (identity 18).
    */
   public void setMembership(Membership effective) {
     membership = effective;

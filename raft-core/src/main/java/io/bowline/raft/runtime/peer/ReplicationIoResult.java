@@ -21,6 +21,9 @@ public sealed interface ReplicationIoResult {
   record ChunkRead(Effect.SendSnapshot request, Message.@Nullable SnapshotChunk chunk)
       implements ReplicationIoResult {}
 
-  /** A result that leaves nothing to send and goes straight to the core. */
+  /**
+   * The result of a disk operation that requires no message to a peer, and is passed directly to
+   * the Raft core.
+   */
   record CoreInput(Input input) implements ReplicationIoResult {}
 }

@@ -21,8 +21,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads snapshot chunks for the peers that a leader is catching up. An open transfer pins its
- * snapshot and the log after it, so idle transfers are closed.
+ * Reads snapshot chunks for a leader to send to lagging peers. An open transfer prevents the
+ * deletion of its snapshot and of the log after it, so idle transfers are closed.
  *
  * <p>Thread-safe. Methods block on disk I/O, so the Raft stage must not call them.
  */
@@ -49,7 +49,10 @@ final class SnapshotSender {
   private final Map<Peer, Backoff> backoffs = new LinkedHashMap<>();
   private long lastSnapshotRequestNanos;
 
-  /** {@code requestSnapshot} asks the apply stage to take a snapshot asynchronously. */
+  /**
+   * Creates the sender. It calls {@code requestSnapshot} to have a new snapshot taken
+   * asynchronously when no existing one can be sent.
+   */
   SnapshotSender(
       NodeId self,
       SnapshotFiles files,
@@ -99,7 +102,10 @@ final class SnapshotSender {
         chunk);
   }
 
-  /** Updates the transfer's progress, starting a new operation if the snapshot has changed. */
+  /**
+   * Updates the transfer progress that the node's status shows. Progress starts again if a
+   * different snapshot is now being sent to the peer.
+   */
   private SnapshotProgress.Operation work(
       @Nullable OpenTransfer before, SnapshotReader reader, Effect.SendSnapshot request) {
     SnapshotProgress.Operation work =
@@ -125,8 +131,9 @@ final class SnapshotSender {
   }
 
   /**
-   * Whether the snapshot satisfies the request. The offset applies only to the snapshot that the
-   * request names.
+   * Whether the open snapshot can be used to serve the request. The requested byte offset is
+   * checked only if this is the snapshot that the request names, because any other is sent from its
+   * start.
    */
   private static boolean satisfies(SnapshotReader reader, Effect.SendSnapshot request) {
     return reader.meta().last().index() >= request.atLeast()
@@ -194,8 +201,8 @@ final class SnapshotSender {
   }
 
   /**
-   * Aborts one transfer of a snapshot at or below the index, because it pins too much log. The peer
-   * is retried with exponential backoff.
+   * Aborts one transfer of a snapshot at or below the index, because it keeps too much of the log
+   * from being compacted. Sending to that peer is retried with exponential backoff.
    *
    * @return the peer, or null if there is no such transfer
    */

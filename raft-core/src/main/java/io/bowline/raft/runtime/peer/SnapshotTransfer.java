@@ -55,8 +55,9 @@ public final class SnapshotTransfer {
   private boolean stopped;
 
   /**
-   * {@code raftStage} queues a result for the Raft stage, from any thread. {@code files} is null if
-   * the state machine or the storage does not support snapshots.
+   * Creates the instance. Background threads use {@code raftStage} to pass results back to the
+   * node's event loop. {@code files} is null if the state machine or the storage does not support
+   * snapshots.
    */
   public SnapshotTransfer(
       NodeId self,
@@ -206,8 +207,8 @@ public final class SnapshotTransfer {
   // ---- cleanup
 
   /**
-   * Schedules a cleanup, so that finished or abandoned transfers release their files, memory and
-   * log.
+   * Schedules a cleanup, so that finished or abandoned snapshot transfers release their files and
+   * memory and no longer hold back log compaction.
    */
   private synchronized void scheduleCleanup() {
     if (!cleanupScheduled && !stopped) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
  */
 public final class AdminRequests {
-  /** The request ID for a core input whose outcome nobody waits for. */
+  /** The request ID to give the Raft core when no caller is waiting for the outcome. */
   public static final long NO_TICKET = 0;
 
   /**
@@ -48,7 +48,10 @@ public final class AdminRequests {
       long withinBytes,
       Consumer<CatchUp> progress) {}
 
-  /** A request and the receiver of its outcome, on their way to the Raft stage. */
+  /**
+   * A membership change or leadership transfer that is queued for the node's event loop, together
+   * with the callback for its outcome.
+   */
   public sealed interface Request {
     /** Notifies the receiver, on the calling thread, that this node cannot serve the request. */
     void refuse(String reason);
@@ -70,7 +73,10 @@ public final class AdminRequests {
     }
   }
 
-  /** {@code queuedReports} counts the progress reports that wait for the callback executor. */
+  /**
+   * A membership change in progress. {@code queuedReports} counts its progress reports that have
+   * not been delivered to the caller yet.
+   */
   private record ActiveChange(Change change, long readIndex, AtomicInteger queuedReports) {}
 
   private final Consumer<Request> raftStage;
@@ -83,7 +89,10 @@ public final class AdminRequests {
   private volatile boolean changingMembers;
   private volatile @Nullable String stopReason;
 
-  /** {@code raftStage} must queue each request for {@link #start}. */
+  /**
+   * Creates the tracker. {@code raftStage} must queue each request for the node's event loop, which
+   * then passes it to {@link #start}.
+   */
   public AdminRequests(
       GuardedEnvironment environment, Consumer<Request> raftStage, Consumer<Input> coreInputs) {
     this.raftStage = raftStage;
@@ -123,7 +132,10 @@ public final class AdminRequests {
 
   // ---- Raft stage
 
-  /** Registers the request and returns its core input, or refuses it and returns null. */
+  /**
+   * Starts tracking the request and returns the input that submits it to the Raft core. Returns
+   * null if the request was refused instead.
+   */
   public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
     if (stopReason != null || !bootstrapped) {
       String reason =

@@ -36,7 +36,10 @@ public final class AdmissionControl {
     this.shares = new FairShareLimiter(config, maxWaitNanos);
   }
 
-  /** The apply delay estimator, which the apply stage updates and admission consults. */
+  /**
+   * Returns the estimator of how long a new request would wait for the state machine. The apply
+   * stage feeds it timings, and this class refuses requests if the wait is too long.
+   */
   public ApplyDelayEstimator delayEstimator() {
     return delayEstimator;
   }
@@ -89,8 +92,9 @@ public final class AdmissionControl {
   }
 
   /**
-   * Reserves bytes. A sole outstanding request may exceed the limit, because its size is limited
-   * separately.
+   * Counts the requests' bytes against the limit for all outstanding requests, and returns a
+   * refusal if they do not fit. A request is allowed to exceed that limit if it is the only one,
+   * because a separate limit bounds its size.
    */
   private @Nullable Refusal reserve(int count, long sizeBytes) {
     long total = bytes.addAndGet(sizeBytes);
@@ -103,8 +107,8 @@ public final class AdmissionControl {
   }
 
   /**
-   * Checks newly admitted requests against their callers' fair shares. On refusal, releases their
-   * capacity.
+   * Refuses newly admitted requests if their client is using more than its fair share of the node's
+   * capacity, and then releases what was reserved for them.
    *
    * @param inMailbox the number of requests queued for the Raft stage, including these
    */
@@ -129,7 +133,8 @@ public final class AdmissionControl {
   }
 
   /**
-   * Records the callers of requests refused at a limit, so that capacity is kept for their retries.
+   * Remembers the clients whose requests were refused because of overload, so that other clients
+   * must leave some capacity free for their retries.
    */
   public void onRefused(List<? extends PendingRequest> requests) {
     shares.onRefused(requests, clock.getAsLong());

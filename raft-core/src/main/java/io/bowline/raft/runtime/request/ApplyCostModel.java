@@ -2,11 +2,11 @@ package io.bowline.raft.runtime.request;
 
 /**
  * Estimates the time to apply a batch as a fixed cost, such as a transaction commit, plus a cost
- * per entry.
+ * per entry. The estimate determines the size of the next batch.
  *
- * <p>An exponentially weighted linear regression over recent batches separates the two. With only
- * the mean cost per entry, a state machine whose commit takes 25 ms would be stuck at two entries
- * per batch.
+ * <p>An exponentially weighted linear regression over recent batches separates the two costs. A
+ * plain mean per entry would not work: with a commit that takes 25 ms, entries in small batches
+ * would look so expensive that batches would never grow beyond two entries.
  *
  * <p>Written by the apply stage and readable from any thread.
  */
@@ -17,12 +17,16 @@ final class ApplyCostModel {
   /** The factor by which each new sample reduces the weight of earlier samples. */
   private static final double DECAY = 15 / 16.0;
 
-  /** The minimum relative variance in batch size that the regression needs. */
+  /**
+   * How much recent batch sizes must vary, as a relative variance, before the cost per batch can be
+   * told apart from the cost per entry.
+   */
   private static final double MIN_RELATIVE_VARIANCE = 1e-3;
 
   private final long targetBatchNanos;
 
-  // Weighted sums over recent batches.
+  // The inputs of the linear regression: sums over past batches, in which older batches weigh
+  // less.
   private double batches;
   private double entries;
   private double squares;
@@ -49,7 +53,8 @@ final class ApplyCostModel {
     if (spread < MIN_RELATIVE_VARIANCE * entries * entries) {
       nanosPerBatch = 0;
       nanosPerEntry = nanos / entries;
-      // After a one-entry batch, allow two: only different sizes reveal the fixed cost per batch.
+      // After a batch of one entry, allow at least two. The cost per batch can be told apart from
+      // the cost per entry only by timing batches of different sizes.
       long minimum = count == 1 ? 2 : 1;
       batchLimit = Math.max(minimum, entriesWithin((double) targetBatchNanos, count));
     } else {
@@ -60,15 +65,18 @@ final class ApplyCostModel {
     }
   }
 
-  /** The number of entries that fit into the time, with limited growth over the last batch. */
+  /**
+   * Estimates how many entries can be applied in {@code time} nanoseconds. The result is capped
+   * relative to {@code count}, the size of the last batch, so that batches grow gradually.
+   */
   private long entriesWithin(double time, long count) {
     long maximum = MAX_GROWTH * Math.max(INITIAL_BATCH_SIZE, count);
     return nanosPerEntry * maximum <= time ? maximum : Math.max(1, (long) (time / nanosPerEntry));
   }
 
   /**
-   * The entry limit for the next batch, sized so that the fixed cost is at most about half of its
-   * time.
+   * The maximum number of entries for the next batch. It is large enough that per-batch overhead,
+   * such as a transaction commit, takes at most about half of the batch's time.
    */
   long batchLimit() {
     return batchLimit;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplyDelayEstimator {
   /**
-   * The cost estimate always admits this many requests, so that a recovery in speed can be
-   * observed.
+   * This many requests are always admitted, however slow past calls of the state machine were.
+   * Otherwise the node could never notice that it has become fast again.
    */
   private static final int MIN_ADMITTED_REQUESTS = 8;
 
@@ -36,7 +36,9 @@ public final class ApplyDelayEstimator {
         items = (items + 1) / 2;
       }
       nanosPerItem = (double) busyNanos / items;
-      isKnown = busyNanos > maxWaitNanos / 8; // a shorter sample may be warm-up or a GC pause
+      // Trust the average only after enough time was measured, because a short sample may reflect
+      // JVM warm-up or a GC pause.
+      isKnown = busyNanos > maxWaitNanos / 8;
     }
 
     double estimateNanos(long count) {
@@ -91,7 +93,8 @@ public final class ApplyDelayEstimator {
   }
 
   /**
-   * Returns a refusal if the estimated wait with this backlog exceeds the limit, otherwise null.
+   * Estimates how long the state machine needs for this many outstanding proposals and reads.
+   * Returns a refusal if that exceeds the maximum allowed wait, otherwise null.
    */
   @Nullable Refusal checkBacklog(int proposals, int reads, long nowNanos) {
     long backlog = Math.max(proposals, target - applied);
@@ -114,7 +117,10 @@ public final class ApplyDelayEstimator {
         "applyBacklogMillis", maxWaitNanos / 1_000_000, (long) (wait / 1_000_000));
   }
 
-  /** The last estimate by {@link #checkBacklog} if it exceeded half of the limit, otherwise 0. */
+  /**
+   * The wait for the state machine that {@link #checkBacklog} last estimated, or 0 if it was at
+   * most half of the maximum allowed wait.
+   */
   long longWaitNanos() {
     return longWaitNanos;
   }

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
  */
 public final class CommitLatencyTracker {
   /**
-   * Bounds the queues of a leader that cannot commit. Further traces omit the fsync and replication
-   * steps.
+   * The maximum number of traced proposals that are timed at once, which bounds memory on a leader
+   * that cannot commit. The traces of further proposals lack the fsync and replication timings.
    */
   private static final int MAX_TRACED = 4096;
 
@@ -24,7 +24,7 @@ public final class CommitLatencyTracker {
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
 
-  /** The last index of the sampled batch, or 0 if there is none. */
+  /** The last index of the batch whose commit latency is being measured, or 0 if there is none. */
   private long sampledIndex;
 
   private long sampleStartNanos;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the outcomes of proposals and queries and delivers them together. Each local future
  * completes in its own callback task; remote replies go out as one message per connection. A
- * request's admission capacity is released once it is both notified and settled (see {@link
- * PendingRequest}).
+ * request stops counting against the node's limits once its caller has the outcome and the node has
+ * no more work for it (see {@link PendingRequest}).
  *
  * <p>The Raft stage and the apply stage each own one instance.
  */
@@ -50,7 +50,8 @@ public final class CompletionBatch {
   public void committed(
       Proposal proposal, long index, @Nullable Object reply, @Nullable Payload encoded) {
     ReplyBuffer replies = proposal.replyBuffer;
-    if (replies != null && proposal.tryCompleteAndSettle()) { // fast path without allocation
+    // For a remote client, buffer the reply directly, which avoids allocating a callback.
+    if (replies != null && proposal.tryCompleteAndSettle()) {
       proposal.committed(index, reply, encoded);
       release(proposal);
       markForFlush(replies);
@@ -87,7 +88,7 @@ public final class CompletionBatch {
   }
 
   /**
-   * Runs the query and queues its answer for delivery, unless its deadline completes it first.
+   * Runs the query and queues its answer for delivery, unless the query has timed out.
    *
    * @return the size of the answer in bytes
    */
@@ -118,7 +119,10 @@ public final class CompletionBatch {
     }
   }
 
-  /** Releases the capacity of expired proposals, of which only the count and size were kept. */
+  /**
+   * Stops counting timed-out proposals against the node's request limits. Takes only their number
+   * and total size, because the proposal objects were already discarded.
+   */
   void settle(int proposals, long bytes) {
     releasedProposals += proposals;
     releasedBytes += bytes;
@@ -139,7 +143,8 @@ public final class CompletionBatch {
       callbacks.add(new Callback(request, outcome, admission));
       return;
     }
-    outcome.run(); // safe to run inline: it only buffers a reply
+    // For a remote client this only buffers a reply, so it is safe to run on this thread.
+    outcome.run();
     onReplyBuffered(request, replies);
   }
 
@@ -177,7 +182,8 @@ public final class CompletionBatch {
     if (!callbacks.isEmpty()) {
       List<Callback> batch = new ArrayList<>(callbacks);
       callbacks.clear();
-      batch.forEach(callbackExecutor::execute); // separate tasks, in case one blocks
+      // Submit each callback as its own task, so that one that blocks does not hold up the rest.
+      batch.forEach(callbackExecutor::execute);
     }
   }
 }

@@ -10,9 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents one caller from using all of a node's admission capacity. While several callers are
- * active, the last fifth of each limit is reserved for light callers: those that hold at most half
- * of an equal share, and at most four times the remaining capacity.
+ * Prevents one caller from using up a node's limits on outstanding requests. While several callers
+ * are active, the last fifth of each limit is reserved for light callers. A caller is light if it
+ * uses at most half of what an equal split among the callers would give it, and at most four times
+ * the capacity that is still free.
  *
  * <p>A caller is a connection or a session. Local requests without a session count as one caller.
  * Requests are tracked only while some limit is more than half used, so a lightly loaded node has
@@ -23,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class FairShareLimiter {
   private static final int FREE_CAPACITY_FACTOR = 4;
 
-  /** How long a caller counts as active after its last request to a loaded node. */
+  /**
+   * How long a caller counts as competing for capacity after its last request. Only requests made
+   * while the node is busy are considered.
+   */
   private static final long ACTIVE_WINDOW_NANOS = 10_000_000_000L;
 
   private static final Object THIS_NODE = new Object();
@@ -53,7 +57,10 @@ final class FairShareLimiter {
     }
   }
 
-  /** The callers that a request is charged to: its connection, its session, or both. */
+  /**
+   * Records whose usage a request counts towards: that of its client connection, its client
+   * session, or both.
+   */
   final class Charge {
     private final List<Usage> usages;
 
@@ -74,14 +81,18 @@ final class FairShareLimiter {
   private final Map<Object, Usage> usageByCaller = new LinkedHashMap<>();
 
   /**
-   * Remote sessions, kept separately so that opening many does not shrink other callers' shares.
+   * The usage of each remote client session. Sessions are kept apart from connections, so that a
+   * client cannot shrink other clients' shares of the capacity by opening many sessions.
    */
   private final Map<Object, Usage> sessions = new LinkedHashMap<>();
 
   private @Nullable Object latestCaller;
   private long latestCallerNanos;
 
-  /** When a caller other than the latest one was last seen, or null if never. */
+  /**
+   * The time of the last request from any caller other than the most recent one, or null if there
+   * was none. It shows whether several callers are competing for capacity.
+   */
   private @Nullable Long otherCallerNanos;
 
   FairShareLimiter(RuntimeConfig config, long maxWaitNanos) {
@@ -98,8 +109,8 @@ final class FairShareLimiter {
   }
 
   /**
-   * Charges requests of one type to their callers. Returns a refusal if a caller exceeds its share,
-   * otherwise null.
+   * Adds the requests, which are all proposals or all reads, to their callers' usage. Returns a
+   * refusal if a caller exceeds its fair share of the node's capacity, otherwise null.
    */
   synchronized @Nullable Refusal charge(
       List<? extends PendingRequest> requests, Load load, long nowNanos) {
@@ -130,7 +141,8 @@ final class FairShareLimiter {
   }
 
   /**
-   * Records caller activity. A connection and its sessions count as one caller for this purpose.
+   * Notes which caller sent the request and when, to detect whether several callers are competing.
+   * A connection and its sessions count as one caller for this purpose.
    */
   private void recordActivity(PendingRequest request, long nowNanos) {
     Object caller = caller(request);
@@ -186,7 +198,10 @@ final class FairShareLimiter {
     }
   }
 
-  /** Checks one caller against each limit. A caller's only outstanding request always passes. */
+  /**
+   * Returns a refusal if one caller uses more than its fair share of any of the node's request
+   * limits. A caller with only one outstanding request is never refused.
+   */
   private @Nullable Refusal checkShares(
       Usage usage, List<? extends PendingRequest> requests, Load load) {
     if (usage.requests() == 1) {
@@ -224,10 +239,11 @@ final class FairShareLimiter {
   }
 
   /**
-   * Whether a caller exceeds its share. Never true until four fifths of the limit are used. The
-   * equal-share cap handles many heavy callers: without it, the first to arrive after a batch
-   * completes would take most of the freed capacity, and the others would fill the rest with one
-   * request each.
+   * Whether a caller that uses {@code held} of the limit {@code allowed} has more than its fair
+   * share. Never true until all callers together use four fifths of the limit. The share shrinks
+   * with the number of callers. Otherwise, among many busy callers, the first to arrive after a
+   * batch completes would take most of the freed capacity, and the others would fill the rest with
+   * one request each.
    */
   private boolean exceedsShare(long held, long all, long allowed) {
     long threshold = FREE_CAPACITY_FACTOR * (allowed - all);

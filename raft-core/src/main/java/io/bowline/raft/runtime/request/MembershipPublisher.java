@@ -37,9 +37,13 @@ public final class MembershipPublisher {
     this.guard = guard;
   }
 
-  /** Subscribes a connection until it closes. The caller must flush the buffer. Thread-safe. */
+  /**
+   * Sends the member addresses to a client connection, now and on every change until it closes. The
+   * caller must flush {@code replies} afterwards. Thread-safe.
+   */
   public void subscribe(Greetings connection, ReplyBuffer replies) {
-    // do not capture this: the connection may outlive the node
+    // Use a local variable, so that the cleanup lambda does not retain this publisher. The
+    // connection may outlive the node.
     Map<Greetings, ReplyBuffer> all = subscribers;
     synchronized (all) {
       all.put(connection, replies);

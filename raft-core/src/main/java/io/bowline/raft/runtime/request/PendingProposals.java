@@ -24,14 +24,16 @@ public final class PendingProposals {
     final EntryId first;
     final int count;
     List<? extends Proposal> proposals;
-    int settled; // The number of leading proposals for which the node has no more work.
+    // How many proposals, counted from the start of this batch, the node has finished processing.
+    int settled;
     long minDeadlineNanos;
-    // The bytes still reserved for the remaining proposals, recorded when their list is discarded.
+    // After the proposal objects have timed out and been discarded, the bytes that they still
+    // count against the node's request limits.
     long discardedBytes;
 
     /**
-     * Set once the apply stage reads the list without the lock. The list must then not be
-     * discarded.
+     * Whether the apply stage has started to read this batch's proposal list, which it does without
+     * the lock. From then on the list must be kept, even if all of its proposals time out.
      */
     boolean isClaimed;
 
@@ -51,7 +53,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Collects expired proposals. If no caller is still waiting, keeps only their count and size.
+     * Adds the proposals that are past their deadline to {@code expired}. If no caller is waiting
+     * for this batch any more, frees the proposal objects and keeps only their number and size.
      */
     void expire(long nowNanos, List<Proposal> expired) {
       boolean hasWaiters = false;
@@ -76,7 +79,8 @@ public final class PendingProposals {
     private void discardProposals() {
       for (Proposal proposal : proposals.subList(settled, count)) {
         discardedBytes += proposal.heldBytes();
-        // Release the caller's fair-share usage now, because the proposal object is being dropped.
+        // Stop counting the proposal towards its client's usage now. That cannot be done later,
+        // because the proposal object is being discarded.
         proposal.releaseCharge();
       }
       proposals = List.of();
@@ -100,8 +104,9 @@ public final class PendingProposals {
   }
 
   /**
-   * Returns the local proposal for each position in the batch, and refuses overwritten proposals.
-   * Returns null if the batch affects no pending proposal.
+   * Matches committed entries with the proposals that this node appended. Returns an array with the
+   * proposal, if any, for each entry, or null if no pending proposal is affected. Proposals whose
+   * entries were overwritten by another leader are refused.
    */
   public @Nullable Proposal @Nullable [] claim(EntryBatch committed, CompletionBatch outcomes) {
     EntryId last = committed.last();
@@ -122,7 +127,8 @@ public final class PendingProposals {
   }
 
   /**
-   * Settles and removes the proposals whose outcome is decided by the entries up to {@code last}.
+   * Stops tracking the proposals that are known to be applied or overwritten, now that the entries
+   * up to {@code last} have been applied.
    */
   public void onApplied(EntryId last, CompletionBatch outcomes) {
     List<Proposal> finished = new ArrayList<>();
@@ -196,9 +202,9 @@ public final class PendingProposals {
         if (inBatch && committed.termAt(index) == batch.first.term()) {
           byPosition[(int) (index - committed.firstIndex())] = proposal;
         } else if (termSuperseded) {
-          // Also refuse proposals at indexes before this batch. A later leader may have committed
-          // entries of an older term there (Raft paper, section 5.4.2), which left them undecided
-          // until now.
+          // An entry of a higher term has committed, so this proposal never can. Its index may
+          // even precede this batch: a later leader may have committed an older term's entry there
+          // (Raft paper, section 5.4.2), which left the proposal undecided until now.
           outcomes.refused(proposal, new Refusal.Overwritten());
         }
       }

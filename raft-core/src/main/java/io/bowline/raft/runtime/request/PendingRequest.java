@@ -47,12 +47,15 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     this.replyBuffer = replyBuffer;
   }
 
-  /** The number of bytes that admission control charges for this request. */
+  /**
+   * The number of bytes that this request counts against the node's limit on outstanding requests.
+   */
   public abstract long heldBytes();
 
   /**
-   * Marks the request as completed, notified and settled in one step. Returns false if any of these
-   * flags was already set; the caller must then set them separately.
+   * Records in one atomic step that the outcome is decided, the caller is notified and the node has
+   * no more work for the request. Returns false if any of these was already recorded; they must
+   * then be recorded separately.
    */
   final boolean tryCompleteAndSettle() {
     return releaseChargeIf(STATE.compareAndSet(this, 0, COMPLETED | NOTIFIED | SETTLED));
@@ -70,8 +73,8 @@ public abstract sealed class PendingRequest permits Proposal, Query {
   }
 
   /**
-   * Records that the caller has received the outcome, and returns whether the request's admission
-   * capacity must now be released.
+   * Records that the caller has received the outcome. Returns true if the node has finished its
+   * work too, so that the request must stop counting against the node's limits.
    */
   final boolean markNotified() {
     return releaseChargeIf(
@@ -79,8 +82,8 @@ public abstract sealed class PendingRequest permits Proposal, Query {
   }
 
   /**
-   * Records that the node has no more work for the request, and returns whether its admission
-   * capacity must now be released.
+   * Records that the node has no more work for the request. Returns true if the caller has received
+   * the outcome too, so that the request must stop counting against the node's limits.
    */
   final boolean markSettled() {
     return releaseChargeIf(
@@ -95,7 +98,7 @@ public abstract sealed class PendingRequest permits Proposal, Query {
     return finished;
   }
 
-  /** Removes the request from its callers' fair shares. */
+  /** Stops counting this request towards the usage of its client connection and session. */
   final void releaseCharge() {
     FairShareLimiter.Charge held = charge;
     if (held != null) {

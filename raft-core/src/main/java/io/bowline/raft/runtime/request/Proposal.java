@@ -18,12 +18,15 @@ public abstract non-sealed class Proposal extends PendingRequest {
 
   private @Nullable Payload payload;
 
-  /** Null unless it is traced; set before it enters the mailbox. */
+  /**
+   * The timings of this proposal, or null if it is not traced. Set before the proposal is queued.
+   */
   public @Nullable ProposalTrace trace;
 
   /**
-   * Takes ownership of the payload. If {@code replies} is given, the outcome methods run on the
-   * stage that decides the outcome and must only add to that buffer. Otherwise they run on the
+   * Creates a proposal that takes ownership of the payload. If {@code replies} is given (for a
+   * remote client), {@code committed}, {@code refused} and {@code unknown} run on the internal
+   * thread that decides the outcome, and must only add to that buffer. Otherwise they run on the
    * callback executor.
    */
   protected Proposal(

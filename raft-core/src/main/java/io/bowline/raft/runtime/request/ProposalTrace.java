@@ -37,7 +37,10 @@ public final class ProposalTrace {
     return index;
   }
 
-  /** Records the end of a step that started when the entry was appended. */
+  /**
+   * Records the end of a traced step, such as the fsync or replication. Its duration is measured
+   * from when the entry was appended.
+   */
   synchronized void completeStep(String step, long nowNanos) {
     steps.add(new Tracer.Step(step, appendedNanos - arrivedNanos, nowNanos - arrivedNanos));
   }

@@ -27,7 +27,8 @@ public final class ProposalTracer {
   }
 
   /**
-   * Lets the tracer start a span that ends with the outcome. Called on a local proposer's thread.
+   * Lets the tracer start a span that lasts until the proposal completes. Called on the application
+   * thread that submits the proposal.
    */
   public void onSubmitted(Proposal proposal, CompletableFuture<? extends Outcome<?>> outcome) {
     Tracer configured = tracer;

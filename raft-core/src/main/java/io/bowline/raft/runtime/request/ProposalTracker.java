@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the Raft stage. Not thread-safe.
  */
 public final class ProposalTracker {
-  /** Limits how much of the deferred queue one loop iteration submits. */
+  /**
+   * The maximum bytes of proposals that one event loop iteration submits from those held back
+   * during a leadership transfer.
+   */
   private static final long MAX_RESUMED_BYTES = 4 << 20;
 
-  /** A core input and the proposals that it stands for. */
+  /** A batch of proposals, and the input that asks the Raft core to append them. */
   public record Batch(Input.Propose input, List<Proposal> proposals) {}
 
   private final PendingProposals pending;
@@ -40,12 +43,14 @@ public final class ProposalTracker {
   private final Runnable requestIteration;
   private final ArrayDeque<Proposal> deferred = new ArrayDeque<>();
 
-  /** The proposals of the current iteration. */
+  /**
+   * The proposals collected during the current event loop iteration, to be submitted as one batch.
+   */
   private List<Proposal> collected = new ArrayList<>();
 
   private boolean transferring;
 
-  /** {@code deadlines} must call {@link #expire} when it fires. */
+  /** Creates the tracker. The {@code deadlines} timer must call {@link #expire} when it fires. */
   public ProposalTracker(
       PendingProposals pending,
       CompletionBatch outcomes,
@@ -81,7 +86,10 @@ public final class ProposalTracker {
     return new Batch(new Input.Propose(tickets.getAsLong(), collected.size(), bytes), collected);
   }
 
-  /** New proposals queue after the deferred ones even once the transfer is over, to keep order. */
+  /**
+   * Holds proposals back during a leadership transfer, and releases them afterwards. New proposals
+   * queue after the held ones even once the transfer is over, so that their order is preserved.
+   */
   private void deferOrResume() {
     collected.forEach(proposal -> deadlines.fireBy(proposal.deadlineNanos));
     deferred.addAll(collected);
@@ -107,7 +115,8 @@ public final class ProposalTracker {
   /** Finishes the current batch. {@code refusal} is null if the core appended it. */
   public void onBatchStepped(@Nullable Refusal refusal) {
     List<Proposal> batch = collected;
-    collected = new ArrayList<>(); // PendingProposals keeps the old list
+    // Start a new list instead of clearing this one, because PendingProposals still refers to it.
+    collected = new ArrayList<>();
     if (refusal != null) {
       refuse(batch, refusal);
       return;
@@ -121,7 +130,9 @@ public final class ProposalTracker {
   public void setTransferring(boolean inProgress) {
     transferring = inProgress;
     if (!inProgress) {
-      requestIteration.run(); // resumes the deferred proposals
+      // The next event loop iteration submits the proposals held back during the leadership
+      // transfer.
+      requestIteration.run();
     }
   }
 
@@ -165,8 +176,9 @@ public final class ProposalTracker {
 
   /** Completes appended proposals as unknown and refuses all others. */
   public void stop(Refusal refusal, String unknownOutcome) {
-    // Order matters: a step that threw may have left appended proposals in the collected list, and
-    // those must not be reported as refused.
+    // Report the appended proposals as unknown before refusing the rest. After an exception, an
+    // appended proposal may still be in the list of unsubmitted ones, and it must not be refused
+    // because it could still commit.
     pending.abandon(unknownOutcome, outcomes);
     refuse(collected, refusal);
     collected.clear();

@@ -42,8 +42,8 @@ public abstract non-sealed class Query extends PendingRequest {
   protected abstract Answer run(long lastApplied);
 
   /**
-   * The refusal for an expired query: {@code NotYet} if its minimum index is not applied, otherwise
-   * {@code TimedOut}.
+   * Returns the refusal for a query that missed its deadline: {@code NotYet} if the client required
+   * a log index that has not been applied yet, otherwise {@code TimedOut}.
    */
   final Refusal timeoutRefusal(String reason, long lastApplied) {
     return mode instanceof ReadMode.AtLeast least && least.index() > lastApplied

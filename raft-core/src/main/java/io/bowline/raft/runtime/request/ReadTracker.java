@@ -40,15 +40,18 @@ public final class ReadTracker {
   private final Consumer<WaitingReads.Ready> applyStage;
   private final LongSupplier lastApplied;
 
-  /** The reads of the current iteration. */
+  /** The reads collected during the current event loop iteration, to be submitted together. */
   private final List<Query> collected = new ArrayList<>();
 
-  /** Reads and watches that wait for the core, by ticket. */
+  /**
+   * Reads, and requests that wait for an index to be applied, that the Raft core has not confirmed
+   * yet. Keyed by request ID.
+   */
   private final Map<Long, List<Query>> unconfirmed = new LinkedHashMap<>();
 
   /**
-   * Confirmed reads that the apply stage will answer and release. Kept here to enforce their
-   * deadlines.
+   * Reads that have their read index and were passed to the apply stage to be answered. They are
+   * kept here only so that they can be timed out.
    */
   private final List<List<Query>> confirmed = new ArrayList<>();
 
@@ -62,7 +65,8 @@ public final class ReadTracker {
       new PriorityQueue<>(Comparator.comparingLong(IndexedRead::index));
 
   /**
-   * Reads that any member may serve and that go to the apply stage at the end of this iteration.
+   * Reads that need no leader and whose index is committed locally. They are passed to the state
+   * machine at the end of this event loop iteration.
    */
   private List<Query> ready = new ArrayList<>();
 
@@ -72,7 +76,10 @@ public final class ReadTracker {
   /** The highest index that is both committed and durable on this node. */
   private long applicableIndex;
 
-  /** Every write acknowledged before {@link #freshAt} is at or below this index; 0 if unknown. */
+  /**
+   * The most recently obtained read index, or 0 if there is none. It covers every write
+   * acknowledged before {@link #freshAt}, so reads that tolerate some staleness can reuse it.
+   */
   private long freshIndex;
 
   private long freshAt;
@@ -82,7 +89,7 @@ public final class ReadTracker {
 
   private @Nullable FoundingId bootstrapId;
 
-  /** {@code deadlines} must call {@link #expire} when it fires. */
+  /** Creates the tracker. The {@code deadlines} timer must call {@link #expire} when it fires. */
   public ReadTracker(
       CompletionBatch outcomes,
       LongSupplier tickets,
@@ -98,7 +105,10 @@ public final class ReadTracker {
     this.lastApplied = lastApplied;
   }
 
-  /** Called once, before the core is handed to the Raft stage. */
+  /**
+   * Sets the ID that the group received when it was formed. Called once, before the event loop
+   * starts to run the Raft core.
+   */
   public void setBootstrapId(FoundingId id) {
     bootstrapId = id;
   }
@@ -190,8 +200,8 @@ public final class ReadTracker {
       return false;
     }
     await(query, freshIndex);
-    // Refresh the read index at half the allowed staleness, so that a steady stream of
-    // bounded-staleness reads never has to wait.
+    // Request a new read index once the cached one is half as old as this read tolerates, so that
+    // a steady stream of such reads never has to wait for the leader.
     refreshWanted |= requestedAt.isEmpty() && !isFresh(ageNanos / 2, now);
     return true;
   }
@@ -211,7 +221,10 @@ public final class ReadTracker {
 
   // ---- results from the core
 
-  /** The reads of this ticket may be answered once {@code index} is applied. */
+  /**
+   * Handles the Raft core's confirmation of the reads with request ID {@code ticket}. They may be
+   * answered once {@code index} is applied.
+   */
   public void onConfirmed(long ticket, long index) {
     Long requestTime = requestedAt.isEmpty() ? null : requestedAt.remove(ticket);
     if (requestTime == null) {
@@ -219,7 +232,8 @@ public final class ReadTracker {
       return;
     }
     if (freshIndex == 0 || requestTime - freshAt > 0) {
-      freshAt = requestTime; // not the current time, because the response may have been delayed
+      // Measure the read index's age from the request, because the response may have been delayed.
+      freshAt = requestTime;
       freshIndex = index;
     }
     remove(ticket).forEach(query -> await(query, index));
@@ -282,7 +296,8 @@ public final class ReadTracker {
     for (List<Query> queries : confirmed) {
       next = Math.min(next, expire(queries, now, notApplied, applied));
     }
-    // Only stop tracking these reads; the apply stage releases their capacity.
+    // Forget the completed reads, but keep counting them against the request limits until the
+    // apply stage has dequeued them.
     confirmed.removeIf(ReadTracker::allCompleted);
     return Math.min(next, expireMemberReads(now, applied));
   }
@@ -313,7 +328,8 @@ public final class ReadTracker {
       }
     }
     awaitingCommit.removeIf(read -> read.query().deadlineNanos - now <= 0);
-    // Only note these deadlines; the reads are expired after they move to the confirmed list.
+    // These reads are about to be passed to the apply stage, and are timed out only after that.
+    // For now, just include their deadlines in the next timer.
     for (Query query : ready) {
       next = Math.min(next, query.deadlineNanos);
     }

@@ -15,7 +15,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class WaitingReads {
   private static final int MAX_READS_PER_ITERATION = 2_048;
 
-  /** The maximum number of reads answered between two clock checks. */
+  /**
+   * The maximum number of reads to answer before checking again whether the iteration's time budget
+   * is used up.
+   */
   private static final int MAX_READS_PER_CLOCK_CHECK = 16;
 
   private static final long MAX_BYTES_PER_ITERATION = 1 << 20;
@@ -83,7 +86,8 @@ public final class WaitingReads {
   }
 
   /**
-   * Returns the number of reads answered. Queries are user code of unknown cost, so the clock is
+   * Answers the reads whose index is applied until a count, size or time budget is used up, and
+   * returns how many it answered. A query is user code that may be slow, so the elapsed time is
    * checked after the first one and then at growing intervals.
    */
   private int answer(long lastApplied, long startedNanos) {

@@ -6,16 +6,21 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the total size of cached replies and finds the session that holds the most.
+ * Tracks the total size of the replies cached in client sessions, and finds the largest session to
+ * evict when the total exceeds its limit.
  *
- * <p>The sorted index is built when the total exceeds the limit, updated in O(log n) per change,
- * and dropped below half of the limit. This amortizes the cost of building it and avoids any cost
- * at low usage. Results depend only on the sessions, not on when the index was built.
+ * <p>Sessions are sorted by size only once the limit is exceeded. The sorted set is then updated in
+ * O(log n) per change, and dropped when the total falls below half of the limit. This amortizes the
+ * cost of sorting and avoids any cost at low usage. Results depend only on the sessions, not on
+ * when they were sorted.
  *
  * <p>Owned by the apply stage.
  */
 final class ReplySizeTracker {
-  /** Largest first, with ties broken by least recent use. */
+  /**
+   * Orders sessions by the size of their cached replies, largest first. Among equal sizes, the
+   * least recently used comes first.
+   */
   private static final Comparator<SessionState> LARGEST_FIRST =
       Comparator.<SessionState>comparingLong(session -> -session.bytes)
           .thenComparingLong(session -> session.useOrder);
@@ -24,7 +29,10 @@ final class ReplySizeTracker {
   private @Nullable TreeSet<SessionState> order;
   private long total;
 
-  /** {@code sessions} must be a live view of the session table. */
+  /**
+   * Creates the tracker. {@code sessions} must be a view that reflects later changes to the session
+   * table.
+   */
   ReplySizeTracker(Collection<SessionState> sessions) {
     this.sessions = sessions;
   }
@@ -33,7 +41,10 @@ final class ReplySizeTracker {
     return total;
   }
 
-  /** Must be called before a session's size or use order changes, and before it is removed. */
+  /**
+   * Takes a session out of the size accounting. Must be called before its size or its recency of
+   * use changes, and before it is removed.
+   */
   void beforeChange(SessionState session) {
     total -= session.bytes;
     if (order != null) {
@@ -41,7 +52,10 @@ final class ReplySizeTracker {
     }
   }
 
-  /** Must be called after a session's size or use order changes, and after a session is added. */
+  /**
+   * Puts a session into the size accounting. Must be called after its size or its recency of use
+   * changes, and after it is added.
+   */
   void afterChange(SessionState session, long allowed) {
     total += session.bytes;
     if (order != null) {

@@ -10,8 +10,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes named sessions by client name and order of last use, to choose one for eviction. It is
- * derived entirely from the sessions, so it is not stored.
+ * Indexes the sessions of authenticated clients by client name and order of last use, so that a
+ * full session table can evict from the client that has the most. The index is derived entirely
+ * from the sessions, so it is not stored.
  *
  * <p>Owned by the apply stage.
  */
@@ -21,7 +22,7 @@ final class SessionNameIndex {
   /** The client names, grouped by their number of sessions. */
   private final TreeMap<Integer, Set<String>> byCount = new TreeMap<>();
 
-  /** Adds a session as the most recently used one of its name. */
+  /** Adds a session as the most recently used one of its client. */
   void add(SessionState session) {
     if (session.isNamed()) {
       Set<SessionState> all = byName.computeIfAbsent(session.name, any -> new LinkedHashSet<>());
@@ -50,15 +51,17 @@ final class SessionNameIndex {
   }
 
   /**
-   * Returns the least recently used session among the names with the most sessions, or null if no
-   * session is named. {@code oldest} is the least recently used of all sessions.
+   * Chooses a session to evict: the least recently used one among the clients that have the most
+   * sessions. Returns null if no session has a client name. {@code oldest} is the least recently
+   * used of all sessions.
    */
   @Nullable SessionState evictionCandidate(SessionState oldest) {
     if (byCount.isEmpty()) {
       return null;
     }
     Set<String> busiestNames = byCount.lastEntry().getValue();
-    if (busiestNames.contains(oldest.name)) { // avoids a scan when all names have equal counts
+    // This shortcut avoids scanning every client when all have the same number of sessions.
+    if (busiestNames.contains(oldest.name)) {
       return oldest;
     }
     return busiestNames.stream()

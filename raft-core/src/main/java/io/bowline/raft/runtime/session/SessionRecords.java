@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Converts session table changes into records for a durable state machine. Each session and each
- * reply has its own record, so a command writes two small records however many replies its session
- * holds.
+ * Converts changes to the client sessions into key-value records, which a state machine that
+ * persists its own state stores for the library. Each session and each cached reply has its own
+ * record, so a command writes two small records however many replies its session holds.
  *
  * <p>Owned by the apply stage.
  */
@@ -155,7 +155,9 @@ public final class SessionRecords {
         ByteBuffer key = ByteBuffer.wrap(record.key(), 1, 16);
         StoredSession owner = sessions.get(key.getLong());
         if (owner == null) {
-          throw new IllegalArgumentException("a stored reply has no session record");
+          throw new IllegalArgumentException(
+              "a stored reply has no session record for the client session that it "
+                  + "belongs to");
         }
         owner.replies().add(new Reply(key.getLong(), reply(value(record))));
       }
@@ -178,7 +180,11 @@ public final class SessionRecords {
   private static StoredSession session(long id, ByteBuffer in) {
     if (in.remaining() < 40) {
       throw new IllegalArgumentException(
-          "the record of session " + id + " has only " + in.remaining() + " bytes");
+          "the record of session "
+              + id
+              + " has only "
+              + in.remaining()
+              + " bytes, which is too short");
     }
     SessionKey key = new SessionKey(in.getLong(), in.getLong());
     String name = StandardCharsets.US_ASCII.decode(in.duplicate().position(40)).toString();
@@ -193,7 +199,8 @@ public final class SessionRecords {
 
   private static Verdict.Duplicate reply(ByteBuffer in) {
     if (in.remaining() < 12) {
-      throw new IllegalArgumentException("a reply record has only " + in.remaining() + " bytes");
+      throw new IllegalArgumentException(
+          "a reply record has only " + in.remaining() + " bytes, which is too short");
     }
     long index = in.getLong();
     int length = in.getInt();

@@ -16,19 +16,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a group at one index, least recently used first, as stored in a snapshot
- * (docs/design/formats.md). Immutable: the live table copies a shared reply ring before modifying
- * it.
+ * The client sessions of a group at one index, least recently used first, as stored in a snapshot
+ * (docs/design/formats.md). Immutable: it shares the arrays of cached replies with the live session
+ * table, which copies an array before modifying it.
  */
 public final class SessionSnapshot {
   private static final int MAX_REPLIES = 1 << 20;
   private static final int MAX_REPLY_BYTES = 1 << 30;
   private static final int UNENCODABLE_LENGTH = -1;
 
-  /** The reply count uses this many low bits of an int, and the name length uses the rest. */
+  /**
+   * A stored session packs two numbers into one int: this many low bits hold its number of cached
+   * replies, and the rest hold the length of its client's name.
+   */
   private static final int COUNT_BITS = 24;
 
-  /** One captured session. Ring slots without a reply are null. */
+  /**
+   * One client session at the time of the snapshot. Its cached replies are in a ring buffer whose
+   * unused elements are null.
+   */
   static final class CapturedSession {
     private final long id;
     private final SessionKey key;

@@ -22,7 +22,10 @@ final class SessionState {
 
   long lastUsed;
 
-  /** The table's use counter at this session's last use, which orders sessions by recency. */
+  /**
+   * Orders sessions by how recently they were used: a higher value is more recent. It comes from a
+   * counter in the session table.
+   */
   long useOrder;
 
   long lowestWanted = 1;
@@ -35,13 +38,21 @@ final class SessionState {
 
   private Verdict.@Nullable Duplicate[] ring = new Verdict.@Nullable Duplicate[INITIAL_RING_SIZE];
 
-  /** Whether a snapshot shares the ring, which must then be copied before it is modified. */
+  /**
+   * Whether a snapshot also refers to the array of cached replies. If so, the array must be copied
+   * before it is modified.
+   */
   private boolean shared;
 
-  /** The hash of the reply in each ring slot, so that a reply is hashed only once. */
+  /**
+   * The hash of each cached reply, at the same array position as the reply, so that it is computed
+   * only once.
+   */
   private long[] replyHashes = new long[INITIAL_RING_SIZE];
 
-  /** Precomputed hash input that never changes. */
+  /**
+   * The session ID's contribution to the session's hash, computed once because it never changes.
+   */
   private final long mixedId;
 
   private final long mixedKey;
@@ -105,7 +116,10 @@ final class SessionState {
     return hash;
   }
 
-  /** Discards the replies below the sequence number, and returns the sum of their hashes. */
+  /**
+   * Discards the cached replies below the sequence number. Returns the sum of their hashes, so that
+   * the hash of the whole session table can be updated.
+   */
   long discardBelow(long wanted) {
     long discarded = 0;
     for (long sequence = lowestWanted; sequence < wanted && sequence <= highest; sequence++) {
@@ -122,7 +136,10 @@ final class SessionState {
     return discarded;
   }
 
-  /** Captures the session for a snapshot, sharing the ring copy-on-write. */
+  /**
+   * Captures the session for a snapshot. The array of cached replies is shared, and is copied only
+   * when the session next modifies it.
+   */
   SessionSnapshot.CapturedSession capture() {
     shared = true;
     return new SessionSnapshot.CapturedSession(this, highest, ring);
@@ -160,7 +177,9 @@ final class SessionState {
     return mix(mix(mixedId + sequence) + mix(cached.index()) + cached.reply().hashCode());
   }
 
-  /** The finalizer of SplitMix64. */
+  /**
+   * Scrambles the bits of a value for hashing, using the final step of the SplitMix64 generator.
+   */
   private static long mix(long value) {
     long z = value + 0x9E3779B97F4A7C15L;
     z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;

@@ -48,10 +48,13 @@ public final class SessionTable {
      */
     record Duplicate(long index, Payload reply) implements Verdict {}
 
-    /** The session holds too many reply bytes. The command is not applied and may be retried. */
+    /**
+     * The command is not applied, because the replies cached for its session take too much memory.
+     * The client may retry it.
+     */
     record OverBytes(long allowed, long kept) implements Verdict {}
 
-    /** The verdicts without data. */
+    /** The decisions about a command that need no further details. */
     enum Plain implements Verdict {
       /** The command is new: apply it, then {@link SessionTable#record} its reply. */
       FRESH,
@@ -63,12 +66,18 @@ public final class SessionTable {
        * The client has acknowledged or abandoned this sequence number, so it must not be applied.
        */
       FORGOTTEN,
-      /** The sequence number is too far above {@code lowestWanted}. The command may be retried. */
+      /**
+       * The command is not applied, because its sequence number is too far ahead of the oldest one
+       * whose reply the client has not acknowledged. The client may retry it.
+       */
       BEYOND_WINDOW
     }
   }
 
-  /** A session's reply limit is {@code maxReplyBytes} divided by this number. */
+  /**
+   * One session may cache replies up to the limit for all sessions, {@code maxReplyBytes}, divided
+   * by this number.
+   */
   private static final int SESSION_SHARE_DIVISOR = 16;
 
   /** A session unused for this long counts as idle and may be evicted for a new one. */
@@ -76,7 +85,10 @@ public final class SessionTable {
 
   private final Map<Long, SessionState> sessions = new LinkedHashMap<>();
 
-  /** Sessions by key, so that a retried open request returns the same session. */
+  /**
+   * Sessions by the random key that their client chose, so that a retried request to open a session
+   * returns the same one.
+   */
   private final Map<SessionKey, SessionState> byKey = new LinkedHashMap<>();
 
   /**
@@ -109,7 +121,10 @@ public final class SessionTable {
     return settings;
   }
 
-  /** Adopts the limits of an applied membership, and evicts sessions until they are met. */
+  /**
+   * Adopts the session limits in the group settings of a newly applied membership entry, and evicts
+   * sessions until the limits are met.
+   */
   public void settings(GroupSettings changed) {
     settings = changed;
     evict();
@@ -117,8 +132,9 @@ public final class SessionTable {
   }
 
   /**
-   * Opens a session with ID {@code index}. If the key already has a session, reuses it, so that
-   * retries do not fill the table. At {@code maxSessions}, another session is evicted.
+   * Opens a client session whose ID is the log index {@code index}. If a session already exists for
+   * the client's random session key, it is reused, so that retries do not fill the table. If the
+   * table already holds {@code maxSessions}, another session is evicted.
    *
    * @return null on success, or a refusal if no session can be evicted
    */
@@ -148,8 +164,9 @@ public final class SessionTable {
   }
 
   /**
-   * Chooses a session to evict, or returns null. A named client that floods the table evicts its
-   * own sessions; an unnamed client can evict only idle ones.
+   * Chooses a session to evict to make space for a new one, or returns null if none may be evicted.
+   * An authenticated client that opens too many sessions loses its own first. An unauthenticated
+   * client can displace only idle sessions.
    */
   private @Nullable SessionState chooseVictim(SessionOpening opening, long timeNanos) {
     SessionState oldest = lruSentinel.next;
@@ -164,7 +181,7 @@ public final class SessionTable {
   public long sessionIdOf(SessionKey key) {
     SessionState session = byKey.get(key);
     if (session == null) {
-      throw new IllegalStateException("no session was opened with that key");
+      throw new IllegalStateException("no session was opened with the given session key");
     }
     return session.id;
   }
@@ -181,7 +198,8 @@ public final class SessionTable {
   }
 
   /**
-   * Decides whether to apply a command. This counts as a use of its session, whatever the verdict.
+   * Decides from the client's session whether to apply a command or to skip it, for example as a
+   * duplicate. In either case the session counts as recently used.
    */
   public Verdict lookup(SessionHeader header, long timeNanos) {
     expire(timeNanos);
@@ -208,7 +226,10 @@ public final class SessionTable {
         : new Verdict.OverBytes(share, session.bytes);
   }
 
-  /** Caches the reply to a fresh command. Must be called before the next {@link #lookup}. */
+  /**
+   * Caches the reply to a command that was just applied for the first time, so that a retry gets
+   * the same reply. Must be called before the next {@link #lookup}.
+   */
   public void record(SessionHeader header, long index, Payload reply) {
     SessionState session = newest;
     if (session == null || session.id != header.session()) {
@@ -287,7 +308,10 @@ public final class SessionTable {
     newest = session;
   }
 
-  /** The size of a session's window of unacknowledged sequence numbers. */
+  /**
+   * The maximum number of consecutive commands per session whose replies the client may leave
+   * unacknowledged.
+   */
   public int maxReplies() {
     return settings.maxRepliesPerSession();
   }

@@ -36,7 +36,8 @@ class ApplyCursorTest {
       };
 
   /**
-   * The settings must apply from the very next entry, so that replicas agree however they batch.
+   * New session limits in a membership entry must take effect from the very next entry. Otherwise
+   * replicas that split the log into different batches would diverge.
    */
   @Test
   void membershipEntryUpdatesSessionLimitsWithinBatch() {

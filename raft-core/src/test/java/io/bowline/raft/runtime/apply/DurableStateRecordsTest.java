@@ -33,8 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that a durable state machine's records round-trip and are accepted only with a matching
- * log.
+ * Tests that the bookkeeping which the library stores in a durable state machine can be read back,
+ * and is rejected if it does not match the node's log.
  */
 class DurableStateRecordsTest {
   private static final SessionKey KEY = new SessionKey(3, 4);

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 class ActorTest {
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
 
-  /** Consumes one item per iteration and then runs {@code during}. */
+  /**
+   * A test actor that consumes one queued item per iteration and then runs the test's {@code
+   * during} hook.
+   */
   private final class QueueActor extends Actor {
     final ArrayDeque<String> waiting = new ArrayDeque<>();
     final List<String> taken = new ArrayList<>();

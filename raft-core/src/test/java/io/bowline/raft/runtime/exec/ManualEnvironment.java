@@ -35,7 +35,10 @@ public final class ManualEnvironment implements NodeEnvironment {
   /** Stages whose executors reject every task. */
   public final Set<Stage> rejecting = EnumSet.noneOf(Stage.class);
 
-  /** Stages that run a task before {@code execute} returns, as a fast thread might. */
+  /**
+   * The stages whose executors run each task before {@code execute} returns, to imitate a worker
+   * thread that finishes before the submitter continues.
+   */
   public final Set<Stage> immediate = EnumSet.noneOf(Stage.class);
 
   /** Stages whose tasks are queued but not run. */

@@ -207,7 +207,10 @@ class StageExecutorTest {
     assertThat(submitProbe().join()).isSameAs(sleeper);
   }
 
-  /** A parked thread may wake spuriously. */
+  /**
+   * A parked worker may wake spuriously, take a task and block in it. The pool must then give new
+   * tasks to another worker.
+   */
   @Test
   void workerBlockedAfterSpuriousWakeupIsNotConsideredParked() {
     Semaphore holdsFirst = new Semaphore(0);
@@ -246,7 +249,9 @@ class StageExecutorTest {
             }
             holdsFirst.release();
             awaitParked(first);
-            executor.execute(this); // resubmission wakes no worker
+            // A task that resubmits itself wakes no other worker, so the first worker stays
+            // parked.
+            executor.execute(this);
             second.complete(Thread.currentThread());
             restOfFirstRun.run();
           }

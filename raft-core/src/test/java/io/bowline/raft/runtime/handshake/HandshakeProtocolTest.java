@@ -157,7 +157,10 @@ class HandshakeProtocolTest {
 
   private final List<Long> removedAt = new ArrayList<>();
 
-  /** The identified peers, which a membership change could add. */
+  /**
+   * The peers that a handshake has reported as reachable. A membership change could add them to the
+   * group.
+   */
   private final Set<NodeId> identified = new LinkedHashSet<>();
 
   private final List<GroupWord> tooOld = new ArrayList<>();
@@ -267,8 +270,9 @@ class HandshakeProtocolTest {
   }
 
   /**
-   * Messages on different links can be reordered. Without a second hello, this link would stall
-   * forever.
+   * The peer's answer says that it has not completed bootstrap, but a newer message on another
+   * connection has already said that it has. Unless the node restarts the handshake, this
+   * connection would never become usable.
    */
   @Test
   void resendsHelloIfTheAnswerPredatesThePeersCompletedBootstrap() {
@@ -289,7 +293,9 @@ class HandshakeProtocolTest {
 
     receiveAnswer(Founding.written(record));
 
-    assertThat(forEntries.sent).hasSize(1); // the peer sends a hello once it has bootstrapped
+    // The node does not retry yet, because the peer will start a handshake itself once it has
+    // bootstrapped.
+    assertThat(forEntries.sent).hasSize(1);
   }
 
   private Link dialled(Founding founding) {
@@ -305,8 +311,8 @@ class HandshakeProtocolTest {
     protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH)));
     assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
-    // A bootstrapped non-member counts too, because the entry that once added it may have been
-    // overwritten.
+    // A peer that has completed bootstrap but is not a member also counts as reachable. The entry
+    // that once added it may have been overwritten, so it must be possible to add it again.
     Link newer = dialled(Founding.complete(record));
 
     protocol.onClosed(older);

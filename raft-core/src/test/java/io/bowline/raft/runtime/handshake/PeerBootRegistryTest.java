@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a peer's boot ID is written once, before the peer is admitted. */
+/**
+ * Tests that the ID of a peer's current startup is written to disk once, before Raft messages from
+ * the peer are accepted.
+ */
 class PeerBootRegistryTest {
   private static final Incarnation MEMBER = StorageFixture.OTHER.incarnation();
 

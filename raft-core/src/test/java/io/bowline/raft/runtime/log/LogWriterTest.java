@@ -144,7 +144,7 @@ class LogWriterTest {
     assertThat(events).endsWith("closed");
     assertThat(timers).as("cancelled").isEmpty();
 
-    idle.run(); // fires despite the cancellation
+    idle.run(); // Simulate the idle timer firing although it was cancelled.
 
     runAll();
     assertThat(writer.isIdle()).isTrue();
@@ -188,8 +188,8 @@ class LogWriterTest {
   }
 
   /**
-   * A real disk completes synchronously, so no later wakeup arrives for entries queued after a term
-   * and vote.
+   * A real disk completes a write before the call returns, so no later completion wakes the writer.
+   * After writing the term and vote, the writer must go on to the queued entries by itself.
    */
   @Test
   void continuesWithQueuedWritesAfterSynchronousCompletion() {

@@ -81,7 +81,8 @@ public class TailCacheTest {
   @Test
   void retainsUnappliedEntries() {
     TailCache tail = threeDurableBatches();
-    tail.resetReaders(); // a role change discards the peer positions
+    // Simulate a role change, after which the cache no longer keeps entries for peers.
+    tail.resetReaders();
 
     tail.setAppliedIndex(1);
     assertThat(tail.read(2, 9, 1)).isNotNull();
@@ -95,7 +96,7 @@ public class TailCacheTest {
   void peerLaggingBeyondCacheDoesNotPreventEviction() {
     TailCache tail = threeDurableBatches();
     tail.append(batch(7, 2, 1));
-    tail.append(batch(9, 2, 1)); // two batches over the limit
+    tail.append(batch(9, 2, 1)); // the cache is now two batches over its size limit
     tail.setAppliedIndex(6);
     assertThat(tail.read(2, 9, 1)).isNull();
     assertThat(tail.read(7, 9, 1)).as("not durable").isNotNull();
@@ -108,8 +109,9 @@ public class TailCacheTest {
   }
 
   /**
-   * Caches entries 1-6 in batches of two. The limit is three batches, or one once they are
-   * consumed. A peer needs entry 2 next.
+   * Returns a cache that holds the durable entries 1-6 in three batches of two, with a peer that
+   * needs entry 2 next. The cache may keep three batches while they are needed, and one after they
+   * have been applied and sent.
    */
   private static TailCache threeDurableBatches() {
     TailCache tail = new TailCache(6L * FRAME, 2L * FRAME);

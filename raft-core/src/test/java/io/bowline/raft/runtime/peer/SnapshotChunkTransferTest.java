@@ -31,7 +31,10 @@ class SnapshotChunkTransferTest {
   private static final Effect.StoreSnapshot FROM =
       new Effect.StoreSnapshot(StorageFixture.SELF, 3, 1);
 
-  /** One side of a transfer, with the results that it posts to the Raft stage. */
+  /**
+   * The sender or the receiver of a snapshot transfer. It records the results that would go to the
+   * node's event loop.
+   */
   private static final class Endpoint {
     final ManualEnvironment environment = new ManualEnvironment();
     final List<ReplicationIoResult> results = new ArrayList<>();

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which snapshot a peer is sent, and how long a transfer pins the snapshot and the log. */
+/**
+ * Tests which snapshot a peer is sent, and for how long a transfer prevents the deletion of that
+ * snapshot and of the log after it.
+ */
 class SnapshotSenderTest {
   private static final int STATE_BYTES = 200_000;
   private static final Peer PEER = StorageFixture.OTHER;

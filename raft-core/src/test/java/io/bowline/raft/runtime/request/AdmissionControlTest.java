@@ -58,7 +58,9 @@ public class AdmissionControlTest {
   void refusesWhenApplyBacklogExceedsHalfOfTimeout() {
     ApplyDelayEstimator estimator = admission.delayEstimator();
     estimator.onCallStarted(0);
-    estimator.onApplied(8, 8, 400 * MILLI); // 50 ms each, and half of the timeout is 500 ms
+    // Each entry takes 50 ms, so ten proposals fill the allowed backlog of 500 ms (half of the
+    // timeout).
+    estimator.onApplied(8, 8, 400 * MILLI);
     now.set(400 * MILLI);
 
     assertThat(admission.admitProposals(10, 10)).isNull();

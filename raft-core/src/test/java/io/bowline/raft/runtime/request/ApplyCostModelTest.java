@@ -40,7 +40,10 @@ class ApplyCostModelTest {
     assertThat(batchLimitAfter(10, count -> 25 * MILLI)).isGreaterThan(1000);
   }
 
-  /** The target duration is unreachable, so the entries get as much time as the fixed cost. */
+  /**
+   * If the overhead of a batch alone exceeds the target duration, small batches cannot meet the
+   * target either. Batches should then grow until their entries take about as long as the overhead.
+   */
   @Test
   void choosesLargeBatchesEvenIfPerBatchOverheadExceedsTheTargetDuration() {
     recordSingleEntryBatches(count -> 150 * MILLI);

@@ -103,8 +103,8 @@ class FairShareLimiterTest {
   }
 
   /**
-   * Asserts that a flood fills the limit, but leaves a fifth free after another caller has been
-   * refused once.
+   * Asserts that one caller who floods the node can use the whole limit, but must leave a fifth of
+   * it free once a second caller has been refused.
    */
   private void assertFloodLeavesCapacity(
       String bound,
@@ -209,7 +209,7 @@ class FairShareLimiterTest {
     admission.delayEstimator().onCallStarted(0);
     admission
         .delayEstimator()
-        .onApplied(8, 8, 80_000_000); // 10 ms each; the backlog limit is 500 ms
+        .onApplied(8, 8, 80_000_000); // 10 ms per entry, so 50 fill the 500 ms limit
 
     assertFloodLeavesCapacity(
         "applyBacklogMillis", 50, () -> propose(flooder, 7, 1), () -> propose(lightCaller, 8, 1));

@@ -138,7 +138,10 @@ class PendingProposalsTest {
     assertThat(deliverResults()).containsExactly("early unknown");
   }
 
-  /** Reserves admission capacity for the proposals, as the mailbox does. */
+  /**
+   * Counts the proposals against the node's request limits, as happens when real proposals are
+   * queued.
+   */
   private List<RecordingProposal> admitted(RecordingProposal... proposals) {
     admission.admitProposals(proposals.length, proposals.length * (long) Frame.HEADER_BYTES);
     return List.of(proposals);

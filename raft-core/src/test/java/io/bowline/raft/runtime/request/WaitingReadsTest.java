@@ -74,7 +74,10 @@ class WaitingReadsTest {
     assertThat(answered).isEqualTo(512 + 16);
   }
 
-  /** Four reads fit into one iteration; twenty do not. */
+  /**
+   * The time spent on reads must update the estimated wait, both when all reads fit into one
+   * iteration (4) and when the iteration ends early (20).
+   */
   @ParameterizedTest
   @ValueSource(ints = {4, 20})
   void readDurationsUpdateDelayEstimate(int count) {

@@ -21,7 +21,8 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 /**
- * Compares the eviction of named sessions with a list-based model, across snapshots and reloads.
+ * Checks which sessions of authenticated clients the session table evicts, by comparing it with a
+ * simple list-based model, also across snapshots and reloads.
  */
 class NamedSessionsProperties {
   private static final int MAX_SESSIONS = 6;
@@ -31,7 +32,7 @@ class NamedSessionsProperties {
 
   private record Open(long id, String name) {}
 
-  /** Least recently used first. */
+  /** The sessions that are expected to be open, least recently used first. */
   private final List<Open> model = new ArrayList<>();
 
   private final Map<ByteBuffer, StateRecord> stored = new LinkedHashMap<>();

@@ -117,7 +117,9 @@ class SessionTableProperties {
     List<Object> answers = first.play(table, later);
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    captured.writeTo(bytes); // written late, to check that later changes do not leak in
+    // Serialize the snapshot only now, to check that changes made since its capture do not appear
+    // in it.
+    captured.writeTo(bytes);
     SessionTable restored =
         SessionTable.restore(WIDE, new ByteArrayInputStream(bytes.toByteArray()));
 
@@ -136,7 +138,10 @@ class SessionTableProperties {
     return new SessionHeader(id, key, step.sequence(), lowest);
   }
 
-  /** Applies steps to a table, tracking the log index and the replicated time. */
+  /**
+   * Applies a generated sequence of operations to a session table, advancing the log index and the
+   * entry timestamp.
+   */
   private static final class ScriptRunner {
     private final List<Long> opened;
     private long time;
@@ -226,7 +231,7 @@ class SessionTableProperties {
 
   /** A direct, unoptimized implementation of the session rules. */
   private static final class Model {
-    /** Least recently used first. */
+    /** The model's open sessions, least recently used first. */
     final List<Session> sessions = new ArrayList<>();
 
     private final List<Long> everOpened = new ArrayList<>();

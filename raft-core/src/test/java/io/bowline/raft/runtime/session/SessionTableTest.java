@@ -248,7 +248,10 @@ public class SessionTableTest {
         .isInstanceOf(IllegalStateException.class);
   }
 
-  /** Capturing blocks the apply stage, so its cost must not grow with the cached replies. */
+  /**
+   * No entry can be applied while the sessions are captured for a snapshot, so the cost of
+   * capturing must not grow with the cached replies.
+   */
   @Test
   void capturesTenThousandSessionsWithoutCopyingReplies() throws ReflectiveOperationException {
     SessionTable large = new SessionTable(GroupSettings.defaults());
@@ -275,7 +278,10 @@ public class SessionTableTest {
     return field.get(owner);
   }
 
-  /** The marker is compared by identity, and a retry after a restore must get the same outcome. */
+  /**
+   * A reply that could not be encoded is cached as a special marker object. Restoring a snapshot
+   * must yield that same object, so that a retried command gets the same outcome as before.
+   */
   @Test
   void unencodableReplyMarkerSurvivesRestore() throws Exception {
     open(5, 0);
