@@ -18,7 +18,7 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
   /**
    * Throws if the node is reopened during an unfinished bootstrap with a member list other than the
-   * one that it stored when the bootstrap began (identity 9).
+   * one that it stored when the bootstrap began (identity.md rule 9).
    */
   void requireUnchangedDuringBootstrap(Identity stored) throws RaftException {
     boolean bootstrapping = !stored.founding().isComplete() && !stored.past().joined();

@@ -224,7 +224,7 @@ public final class GroupBuilder<C, R> {
    *
    * <p>If this node is the only initial member, it waits two election timeouts before it
    * bootstraps. The group may already exist and have added other nodes, and the wait gives them
-   * time to contact this one (identity 10).
+   * time to contact this one (identity.md rule 10).
    *
    * @param initial all initial members, including this node; after bootstrap they serve only as
    *     fallback addresses, as in {@link #resume(Membership)}

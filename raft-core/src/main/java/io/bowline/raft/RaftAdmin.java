@@ -246,8 +246,8 @@ public final class RaftAdmin {
 
   /**
    * Removes a voter. The removed node can never become a member again with the same incarnation
-   * (storage ID); to return, it must join as a new replica (identity 17). A leader that removes
-   * itself completes the change and then transfers leadership.
+   * (storage ID); to return, it must join as a new replica (identity.md rule 17). A leader that
+   * removes itself completes the change and then transfers leadership.
    *
    * @param id the voter
    * @return the outcome of the change

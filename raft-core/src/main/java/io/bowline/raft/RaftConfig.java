@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param heartbeatInterval the time between a leader's heartbeats (thesis §3.4); 1 ms to 1 min
  * @param electionTimeout the base election timeout t; 3 heartbeat intervals to 1 h. A follower
  *     without leader contact starts an election after a random time in [t, 2t). In a group that can
- *     quiesce, repeated elections back off up to 16t (protocol 40)
+ *     quiesce, repeated elections back off up to 16t (protocol.md rule 40)
  * @param proposalTimeout the total time allowed for a proposal or read; 1 ms to 1 h
  * @param maxCommandBytes the largest encoded command; 1 byte to 64 MiB minus the 64 bytes reserved
  *     for a session header

@@ -59,7 +59,7 @@ record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable
       throw new RaftException(
           Reason.MADE_BY_BOOTSTRAP,
           describeContents(owner)
-              + ": resume it; to join, choose an empty directory, or run `tools renew` on this one");
+              + ": resume it; to join, choose an empty directory, or run `bowline renew` on this one");
     }
   }
 

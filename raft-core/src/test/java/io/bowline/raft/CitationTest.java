@@ -45,7 +45,7 @@ class CitationTest {
               + SHARED_LOG
               + "|"
               + String.join("|", PAGES)
-              + ") ("
+              + ")(?:\\.md)?(?: rules?)? ("
               + RULE
               + "(?:(?:, | and | to )"
               + RULE
@@ -183,7 +183,8 @@ class CitationTest {
 
   @Test
   void citationParserHandlesListsOfRulesAndLineBreaks() {
-    String text = " * (durability\n   * D-h, O4 and F0): see identity 2 to\n // 4, not 5 others";
+    String text =
+        " * (durability\n   * D-h, O4 and F0): see identity.md rules 2 to\n // 4, not 5 others";
 
     assertThat(cited(text))
         .containsExactly(

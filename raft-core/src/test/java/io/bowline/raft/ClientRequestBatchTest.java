@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how a node handles remote client requests, including that it refuses clients of a different
- * group with the same name (identity 20).
+ * group with the same name (identity.md rule 20).
  */
 class ClientRequestBatchTest {
   private static final GroupId GROUP = GroupId.of("sums");

@@ -60,7 +60,7 @@ class OpenModesTest {
         RestartableClusterFixture.BOOTSTRAP,
         Reason.MADE_BY_BOOTSTRAP,
         "made by bootstrap, bootstrap not complete");
-    assertRefused(GroupBuilder::join, Reason.MADE_BY_BOOTSTRAP, "tools renew");
+    assertRefused(GroupBuilder::join, Reason.MADE_BY_BOOTSTRAP, "bowline renew");
 
     Identity resumed = openAndReadIdentity(BOOTSTRAP_OR_RESUME);
     assertThat(resumed.incarnation()).isEqualTo(made.incarnation());

@@ -33,12 +33,13 @@ public sealed interface BootstrapEffect {
 
   /**
    * Logs, once, that this replica is excluded because the group was bootstrapped without it
-   * (identity 7).
+   * (identity.md rule 7).
    */
   record Excluded(String reason) implements BootstrapEffect {}
 
   /**
-   * Logs that two replicas with the same node ID are connected, with their addresses (identity 8).
+   * Logs that two replicas with the same node ID are connected, with their addresses (identity.md
+   * rule 8).
    */
   record DuplicateNodeId(NodeId id, List<String> addresses) implements BootstrapEffect {}
 

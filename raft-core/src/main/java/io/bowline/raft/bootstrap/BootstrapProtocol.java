@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One replica's side of the protocol by which the initial members agree on the group's first
- * membership, the <em>bootstrap record</em> (identity 1 to 10). Inputs are handshake messages and
- * completed writes; outputs are {@link BootstrapEffect}s.
+ * membership, the <em>bootstrap record</em> (identity.md rules 1 to 10). Inputs are handshake
+ * messages and completed writes; outputs are {@link BootstrapEffect}s.
  *
  * <p>A replica starts {@code FRESH}. The first member of the initial list collects every member's
  * incarnation into a record. Each member persists that record ({@code WRITTEN}), and becomes {@code
@@ -40,7 +40,7 @@ public class BootstrapProtocol {
 
   /**
    * The bootstrap state reported by the existing group that added this replica as a member. This
-   * replica adopts it as its own. Null if no group has added this replica (identity 16).
+   * replica adopts it as its own. Null if no group has added this replica (identity.md rule 16).
    */
   private @Nullable Founding joinState;
 
@@ -94,7 +94,10 @@ public class BootstrapProtocol {
     return state.founding().isComplete();
   }
 
-  /** Returns whether an existing group has added this replica since it started (identity 16). */
+  /**
+   * Returns whether an existing group has added this replica since it started (identity.md rule
+   * 16).
+   */
   public boolean hasJoined() {
     return joinState != null;
   }
@@ -161,7 +164,7 @@ public class BootstrapProtocol {
   /**
    * Handles a handshake request ("hello") from a peer. The request may have been delayed, so the
    * peer state in it is not trusted to advance the bootstrap. If that state has changed, this
-   * replica sends its own request to get a current answer (identity 5).
+   * replica sends its own request to get a current answer (identity.md rule 5).
    */
   public List<BootstrapEffect> onHello(GroupLink link, DirectoryState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -178,7 +181,7 @@ public class BootstrapProtocol {
   /**
    * Handles a peer's report that its latest membership includes this replica. This is how a replica
    * that was not an initial member joins the group. Even a delayed report can be trusted, because
-   * it remains true that the replica was once added (identity 16).
+   * it remains true that the replica was once added (identity.md rule 16).
    */
   public List<BootstrapEffect> onAddedToMembership(DirectoryState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -235,7 +238,7 @@ public class BootstrapProtocol {
 
   /**
    * Advances the clock. A group's only initial member may be waiting to see whether the group
-   * already exists on other nodes; this call ends that wait when it is due (identity 10).
+   * already exists on other nodes; this call ends that wait when it is due (identity.md rule 10).
    */
   public List<BootstrapEffect> onTimer(long now) {
     nowNanos = now;
@@ -252,7 +255,7 @@ public class BootstrapProtocol {
         .report(others, this::peerState, exclusionReason);
   }
 
-  // ---- peer validation (identity 7 to 9)
+  // ---- peer validation (identity.md rules 7 to 9)
 
   /**
    * Records and validates the state that a peer reported in a handshake. Returns whether this
@@ -310,7 +313,7 @@ public class BootstrapProtocol {
     duplicateId = found;
   }
 
-  // ---- state transitions (identity 2 to 5 and 10)
+  // ---- state transitions (identity.md rules 2 to 5 and 10)
 
   private void maybeWriteNextState(List<BootstrapEffect> effects) {
     if (pendingWrite != null || isComplete() || duplicateId != null) {
@@ -355,7 +358,7 @@ public class BootstrapProtocol {
   /**
    * Returns whether every other member has persisted this initial membership. A majority is not
    * enough: one member of the majority could lose its disk and then bootstrap a second group with
-   * the remaining members (identity 4).
+   * the remaining members (identity.md rule 4).
    */
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
@@ -373,7 +376,7 @@ public class BootstrapProtocol {
 
   /**
    * Returns whether a reply answers the latest handshake request sent to the peer. Replies to older
-   * requests may describe a state that the peer has since left (identity 5).
+   * requests may describe a state that the peer has since left (identity.md rule 5).
    */
   boolean isLatestReply(PeerBootstrapState peer, GroupLink link, long number) {
     return link.equals(peer.link) && number == peer.helloNumber;
@@ -381,7 +384,8 @@ public class BootstrapProtocol {
 
   /**
    * Returns the first membership to persist, or null if there is none yet. Only the member listed
-   * first proposes one, so that no two proposals compete; the others adopt it (identity 2, 3).
+   * first proposes one, so that no two proposals compete; the others adopt it (identity.md rules 2,
+   * 3).
    */
   @Nullable Membership proposedRecord(NodeId first) {
     return first.equals(self) ? createRecord() : adoptRecord(first);
@@ -389,7 +393,7 @@ public class BootstrapProtocol {
 
   /**
    * Builds the group's first membership from the members' handshake replies, or returns null if a
-   * reply is missing (identity 2).
+   * reply is missing (identity.md rule 2).
    */
   final @Nullable Membership createRecord() {
     List<Member> members = new ArrayList<>();
@@ -409,7 +413,8 @@ public class BootstrapProtocol {
 
   /**
    * Returns the initial membership that the first listed member has proposed, if it matches the
-   * locally configured member list and includes this replica. Otherwise returns null (identity 3).
+   * locally configured member list and includes this replica. Otherwise returns null (identity.md
+   * rule 3).
    */
   final @Nullable Membership adoptRecord(NodeId first) {
     DirectoryState answer = peerState(first).reply;
@@ -439,7 +444,7 @@ public class BootstrapProtocol {
 
   /**
    * Sends every peer a new handshake request. From now on, replies to earlier requests no longer
-   * count (identity 5).
+   * count (identity.md rule 5).
    */
   private void sendHelloToAll(List<BootstrapEffect> effects) {
     for (PeerBootstrapState peer : peers.values()) {

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the replica at the other end of each stream, to detect duplicate node IDs (identity 8).
+ * Tracks the replica at the other end of each stream, to detect duplicate node IDs (identity.md
+ * rule 8).
  */
 final class ConnectedReplicas {
   private final NodeId self;

@@ -17,7 +17,8 @@ final class PeerBootstrapState {
 
   /**
    * The state that the peer reported in reply to the latest handshake request. Bootstrap decisions
-   * use only this reply, because any other message from the peer may be out of date (identity 5).
+   * use only this reply, because any other message from the peer may be out of date (identity.md
+   * rule 5).
    */
   @Nullable DirectoryState reply;
 

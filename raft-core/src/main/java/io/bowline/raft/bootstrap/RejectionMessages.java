@@ -14,7 +14,7 @@ final class RejectionMessages {
 
   /**
    * Builds the error message for two replicas that belong to separately created groups, as their
-   * different bootstrap IDs show (identity 7).
+   * different bootstrap IDs show (identity.md rule 7).
    */
   static String bootstrapIdMismatch(
       NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
@@ -30,8 +30,8 @@ final class RejectionMessages {
   }
 
   /**
-   * Explains that a peer completed bootstrap with a membership that omits this replica (identity
-   * 7).
+   * Explains that a peer completed bootstrap with a membership that omits this replica (identity.md
+   * rule 7).
    */
   static String excluded(NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
     return self
@@ -47,7 +47,7 @@ final class RejectionMessages {
         + RUNBOOK_HINT;
   }
 
-  /** Describes a peer whose initial member list or settings differ (identity 9). */
+  /** Describes a peer whose initial member list or settings differ (identity.md rule 9). */
   static String initialListMismatch(NodeId self, Membership mine, NodeId peer, long theirHash) {
     return peer
         + " has a different initial member list or settings (hash "

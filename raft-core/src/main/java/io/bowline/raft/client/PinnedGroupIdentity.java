@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a client from using a different group that has the same name. The client permanently
  * remembers ("pins") the bootstrap ID, the group's unique identity, from the first node that
- * answers (identity 20).
+ * answers (identity.md rule 20).
  *
  * <p>Also tracks the nodes that reported a different or missing group since the last successful
  * request. Owned by the client loop.

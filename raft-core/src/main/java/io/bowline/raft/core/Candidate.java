@@ -63,7 +63,7 @@ final class Candidate implements Role {
    * Creates a candidate for an election that starts early because the transport suspects that the
    * leader's process has exited. The candidate resends its requests quickly, because other voters
    * may notice the exit later. It uses a quarter of the usual timeout, to recover sooner from a
-   * split vote (protocol 30).
+   * split vote (protocol.md rule 30).
    */
   static Candidate forFastFailover(CoreState state) {
     return new Candidate(state, false, true);
@@ -202,8 +202,8 @@ final class Candidate implements Role {
   /**
    * Pauses this election if the rival that was just granted a pre-vote is listed before this node
    * in the membership. After the leader's process exits, two nodes can start early elections
-   * together and grant each other's pre-vote. If both continued, the vote would split (protocol
-   * 30).
+   * together and grant each other's pre-vote. If both continued, the vote would split (protocol.md
+   * rule 30).
    */
   @Override
   public void onPreVoteGranted(Peer candidate) {
@@ -235,9 +235,9 @@ final class Candidate implements Role {
 
   /**
    * Counts the candidate's own vote once it is durable, which is also when its requests are sent
-   * (durability O4). The election timer starts now and is extended by the duration of that write,
-   * because the voters must fsync too. Otherwise, on slow disks, every election would time out
-   * before the votes arrived.
+   * (durability.md rule O4). The election timer starts now and is extended by the duration of that
+   * write, because the voters must fsync too. Otherwise, on slow disks, every election would time
+   * out before the votes arrived.
    */
   @Override
   public Role onDurable() {
@@ -254,7 +254,7 @@ final class Candidate implements Role {
 
   /**
    * Records a vote. Only members of the candidate's effective membership count, and that applies to
-   * its own vote too (identity 13).
+   * its own vote too (identity.md rule 13).
    */
   private void recordVote(Peer voter, boolean granted) {
     int slot = state.members.slot(voter);

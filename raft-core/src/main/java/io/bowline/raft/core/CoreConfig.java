@@ -10,7 +10,7 @@ import io.bowline.raft.model.NodeId;
  * @param incarnation this replica's incarnation
  * @param heartbeatNanos the leader's heartbeat interval
  * @param electionTimeoutNanos the base timeout T; each actual timeout is drawn from [T, 2T), plus
- *     any backoff (protocol 40)
+ *     any backoff (protocol.md rule 40)
  * @param maxInflightBytes limit on unacknowledged entry bytes per follower
  * @param maxInflightMessages limit on unacknowledged AppendEntries messages per follower
  * @param maxBatchBytes limit on entry bytes in one AppendEntries message
@@ -37,7 +37,7 @@ public record CoreConfig(
 
   /**
    * Returns whether this node may quiesce, that is, stop heartbeats and election timers while the
-   * group is idle (protocol 36).
+   * group is idle (protocol.md rule 36).
    */
   public boolean mayQuiesce() {
     return restAfterNanos > 0;
@@ -55,7 +55,7 @@ public record CoreConfig(
   /**
    * Returns the delay between one voter's election and the next voter's, when they take turns after
    * detecting that the leader's process has exited. The delay is long enough for one election among
-   * healthy nodes (protocol 30).
+   * healthy nodes (protocol.md rule 30).
    */
   long failoverStaggerNanos() {
     return electionTimeoutNanos / 40;

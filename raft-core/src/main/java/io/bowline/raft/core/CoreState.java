@@ -157,7 +157,7 @@ final class CoreState {
 
   /**
    * Returns whether the current term and vote are on disk. A candidate counts its own vote only
-   * then (durability O4).
+   * then (durability.md rule O4).
    */
   boolean isTermAndVoteDurable() {
     return termState.isSaved() && disk.isTermAndVoteDurable();
@@ -211,7 +211,7 @@ final class CoreState {
 
   /**
    * Records whether the state machine cannot be rebuilt locally, because the log is compacted and
-   * no snapshot is intact (durability P6).
+   * no snapshot is intact (durability.md rule P6).
    */
   void setStateLost(boolean lost) {
     hasLostState = lost;
@@ -223,7 +223,7 @@ final class CoreState {
 
   /**
    * Returns the latest known entry timestamp. A new leader continues from it, so that time never
-   * decreases along the log (protocol 13).
+   * decreases along the log (protocol.md rule 13).
    */
   long replicatedTime() {
     return Math.max(log.lastTime(), snapshotTime);
@@ -296,7 +296,7 @@ final class CoreState {
 
   /**
    * Replaces the log with a leader's snapshot and commits up to the snapshot's last entry. Term and
-   * role do not change (§7, durability D-i).
+   * role do not change (§7, durability.md rule D-i).
    */
   void installSnapshot(SnapshotMeta snapshot) {
     EntryId last = snapshot.last();
@@ -316,7 +316,7 @@ final class CoreState {
   /**
    * If this node lost its membership along with its snapshots, takes the membership from a snapshot
    * that the leader sent. The snapshot must leave no gap before the start of the local log, but
-   * need not be installed (durability P6).
+   * need not be installed (durability.md rule P6).
    */
   void recoverMembership(SnapshotMeta snapshot) {
     if (snapshot.last().index() >= log.terms().before().index()) {
@@ -332,15 +332,18 @@ final class CoreState {
 
   /**
    * Returns the sequence number for a new log write. Any unsaved term is written first, so that
-   * after a crash the log never holds an entry from a later term than the stored one (durability
-   * O2).
+   * after a crash the log never holds an entry from a later term than the stored one (durability.md
+   * rule O2).
    */
   private long nextLogWrite(long first, long last) {
     persistTermAndVote();
     return disk.writeEntries(first, last, now);
   }
 
-  /** Records that all disk writes up to the given sequence number are durable (durability O1). */
+  /**
+   * Records that all disk writes up to the given sequence number are durable (durability.md rule
+   * O1).
+   */
   void onDurable(long write) {
     disk.onDurable(write, now);
     long index = disk.durableIndex();
@@ -351,7 +354,7 @@ final class CoreState {
 
   /**
    * Sends a message after all writes so far are durable. Acknowledgements of entries need this,
-   * because the leader counts them toward commit (durability O4).
+   * because the leader counts them toward commit (durability.md rule O4).
    */
   void sendWhenDurable(Peer to, Message message) {
     persistTermAndVote();
@@ -360,7 +363,7 @@ final class CoreState {
 
   /**
    * Sends a message after the term and vote are durable, without waiting for later log writes. Used
-   * for votes, heartbeats and other messages that acknowledge no entries (durability O4).
+   * for votes, heartbeats and other messages that acknowledge no entries (durability.md rule O4).
    */
   void sendAfterTermAndVote(Peer to, Message message) {
     persistTermAndVote();
@@ -412,7 +415,7 @@ final class CoreState {
 
   /**
    * Marks this replica as unhealthy because the leader's log conflicts with an entry that is
-   * committed here. The mark lasts until that leader's term ends (durability P4).
+   * committed here. The mark lasts until that leader's term ends (durability.md rule P4).
    */
   void unhealthy(String reason, long untilTermEnds) {
     if (!reason.equals(unhealthy())) {
@@ -439,7 +442,7 @@ final class CoreState {
   /**
    * Asks the runtime for a timer at the deadline, unless one is already set to fire by then. Every
    * message from the leader postpones the election deadline, and letting the old timer fire early
-   * is cheaper than setting a new one for each message (protocol 19).
+   * is cheaper than setting a new one for each message (protocol.md rule 19).
    */
   void wakeAt(long deadlineNanos) {
     if (deadlineNanos < timerDeadline) {

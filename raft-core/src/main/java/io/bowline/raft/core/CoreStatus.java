@@ -27,8 +27,8 @@ public record CoreStatus(
     MembershipAt committed,
     List<Replication> peers) {
   /**
-   * Returns the status of a replica that has no core yet because bootstrap is incomplete (identity
-   * 6).
+   * Returns the status of a replica that has no core yet because bootstrap is incomplete
+   * (identity.md rule 6).
    */
   public static CoreStatus beforeBootstrap(NodeId self, Ballot ballot, Membership list) {
     return new CoreStatus(
@@ -70,9 +70,9 @@ public record CoreStatus(
    *
    * @param heardNanos when the follower was last known to be alive, on the clock passed to {@link
    *     RaftCore#step}
-   * @param full whether its disk is full (durability D-e)
-   * @param stateLost whether it has no intact snapshot and needs one from the leader (durability
-   *     P6)
+   * @param full whether its disk is full (durability.md rule D-e)
+   * @param stateLost whether it has no intact snapshot and needs one from the leader (durability.md
+   *     rule P6)
    */
   public record Condition(long heardNanos, long applied, boolean full, boolean stateLost) {}
 }

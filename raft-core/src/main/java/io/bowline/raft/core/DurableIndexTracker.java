@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 /**
  * Derives the durable log index from completed writes. An append at index i invalidates the entries
- * at or above i of all earlier writes, including completed ones (durability O3).
+ * at or above i of all earlier writes, including completed ones (durability.md rule O3).
  *
  * <p>For example, write 1 holds entries 5 to 9, and write 2 replaces them from index 7. When write
  * 1 completes, the durable index is only 6, because the current entries 7 to 9 are not on disk yet.
@@ -34,7 +34,7 @@ final class DurableIndexTracker {
     pending.add(write, last);
   }
 
-  /** Records that all writes up to the given number are durable (durability O1). */
+  /** Records that all writes up to the given number are durable (durability.md rule O1). */
   void onDurable(long write) {
     while (!pending.isEmpty() && pending.first() <= write) {
       durableIndex = Math.max(durableIndex, pending.second());

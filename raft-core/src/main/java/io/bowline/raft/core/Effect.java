@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Several effects share these fields. {@code write} is the sequence number of a disk write,
  * which {@link Input.Durable} later confirms. {@code ticket} is the ID of the request being
  * answered. {@code replication} is an ID that changes each time the leader restarts replication to
- * a follower, so that older messages can be ignored (protocol 6).
+ * a follower, so that older messages can be ignored (protocol.md rule 6).
  */
 public sealed interface Effect {
   /** Persists the term and vote (§5.2). */
@@ -77,13 +77,13 @@ public sealed interface Effect {
 
   /**
    * Asks the runtime to send a message once the disk write numbered {@code afterWrite} is durable.
-   * The message is dropped if this node has moved to a later term by then (durability O4).
+   * The message is dropped if this node has moved to a later term by then (durability.md rule O4).
    */
   record Send(Peer to, Message message, long afterWrite) implements Effect {}
 
   /**
-   * Reports a new commit index. Entries are applied once they are also locally durable (durability
-   * O5).
+   * Reports a new commit index. Entries are applied once they are also locally durable
+   * (durability.md rule O5).
    */
   record Commit(long index) implements Effect {}
 
@@ -97,7 +97,7 @@ public sealed interface Effect {
 
   /**
    * Reports that a leadership transfer has started for the given reason, or has ended if the reason
-   * is null. The runtime holds back proposals in between (protocol 28).
+   * is null. The runtime holds back proposals in between (protocol.md rule 28).
    */
   record TransferInProgress(@Nullable String why) implements Effect {}
 
@@ -143,16 +143,16 @@ public sealed interface Effect {
 
   /**
    * Reports why this replica is unhealthy, or that it has recovered if the reason is null
-   * (durability P4).
+   * (durability.md rule P4).
    */
   record Unhealthy(@Nullable String reason) implements Effect {}
 
   /**
    * Reports that this replica and the given peers have stopped their heartbeats and election timers
    * because the group is idle. Leader, term and round identify the leader's request to do so
-   * (protocol 36). Before each further step, the runtime must report when those peers were last
-   * alive ({@link Input.CoalescedHeartbeat}). If one of them becomes active, it must supply {@link
-   * Input.Unquiesce}.
+   * (protocol.md rule 36). Before each further step, the runtime must report when those peers were
+   * last alive ({@link Input.CoalescedHeartbeat}). If one of them becomes active, it must supply
+   * {@link Input.Unquiesce}.
    */
   record Quiesced(Peer leader, long term, long round, List<Peer> with) implements Effect {}
 

@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 /**
  * Lengthens the election timeout after repeated elections. It applies only to groups that are
- * configured to stop their timers when idle, as on hosts with many groups (protocol 40).
+ * configured to stop their timers when idle, as on hosts with many groups (protocol.md rule 40).
  *
  * <p>With pre-vote, an election starts only if a quorum is reachable. Repeated elections therefore
  * suggest that the nodes are overloaded and reply late, and more elections would add to that load.

@@ -116,7 +116,7 @@ final class Follower implements Role {
 
   /**
    * Handles AppendEntries (Figure 2, receiver rules 2 to 5). The leader uses a higher stream ID
-   * after each reconnection, and messages with an outdated ID are ignored (protocol 6).
+   * after each reconnection, and messages with an outdated ID are ignored (protocol.md rule 6).
    */
   void onAppendEntries(Message.AppendEntries message, Peer sender) {
     if (message.replication() < state.termState().verifiedStreamId()) {
@@ -157,7 +157,7 @@ final class Follower implements Role {
   /**
    * Returns whether this node has lost its state machine's data and could rebuild it from a
    * snapshot ending at {@code last}. That requires no gap between the snapshot and the local log
-   * (durability P6).
+   * (durability.md rule P6).
    */
   private boolean restoresLostState(EntryId last) {
     return state.hasLostState() && last.index() >= state.log.terms().before().index();
@@ -165,7 +165,7 @@ final class Follower implements Role {
 
   /**
    * Handles a complete snapshot. It is installed only if its last entry is neither committed nor in
-   * the local log, so a late snapshot cannot remove acknowledged entries (protocol 21).
+   * the local log, so a late snapshot cannot remove acknowledged entries (protocol.md rule 21).
    */
   void onSnapshotReceived(Input.SnapshotReceived in) {
     EntryId last = in.meta().last();
@@ -216,7 +216,7 @@ final class Follower implements Role {
 
   /**
    * Appends new entries, truncating the log only at a conflict (Figure 2, receiver rules 3 and 4).
-   * Returns false if the disk is full (durability D-e).
+   * Returns false if the disk is full (durability.md rule D-e).
    *
    * <p>A delayed message may be a prefix of the log. If entries 4 to 6 are acknowledged and a
    * duplicate of entry 4 arrives, truncating after it would lose two entries that the leader has
@@ -236,7 +236,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Replies to the leader once space is free, so that it resends dropped entries (durability D-e).
+   * Replies to the leader once space is free, so that it resends dropped entries (durability.md
+   * rule D-e).
    */
   @Override
   public Role onDiskSpace(boolean available) {
@@ -251,7 +252,7 @@ final class Follower implements Role {
   /**
    * Handles a heartbeat. Its commit index is used only if an AppendEntries message with the same
    * stream ID has shown that the local log matches the leader's. The leader changes that ID at each
-   * reconnection (protocol 6).
+   * reconnection (protocol.md rule 6).
    */
   void onHeartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.termState().verifiedStreamId()) {
@@ -288,7 +289,7 @@ final class Follower implements Role {
 
   /**
    * Commits up to the index of a ReadIndex reply, so that the read need not wait for the next
-   * heartbeat (protocol 33).
+   * heartbeat (protocol.md rule 33).
    */
   void onReadIndexConfirmed(long index) {
     confirmedReadIndex = Math.max(confirmedReadIndex, index);
@@ -297,7 +298,7 @@ final class Follower implements Role {
 
   /**
    * Handles the leader's notice that it has given up its read lease. This node drops its promise
-   * not to vote, so that a successor can be elected (protocol 32).
+   * not to vote, so that a successor can be elected (protocol.md rule 32).
    */
   void onLeaseRelease(Peer sender) {
     state.leaseGrant.release();
@@ -345,9 +346,9 @@ final class Follower implements Role {
 
   /**
    * Schedules an early election because the transport suspects that the leader's process has exited
-   * (protocol 30). All followers notice at about the same time. Each stops treating the leader as
-   * live before the first election starts, and they take turns by priority and membership order to
-   * avoid a split vote.
+   * (protocol.md rule 30). All followers notice at about the same time. Each stops treating the
+   * leader as live before the first election starts, and they take turns by priority and membership
+   * order to avoid a split vote.
    *
    * <p>This requires pre-vote and check-quorum. Without both, one false suspicion could depose a
    * healthy leader.
@@ -449,8 +450,8 @@ final class Follower implements Role {
   }
 
   /**
-   * Returns whether this node could serve as leader, which takes a working disk (durability D-e)
-   * and intact state (durability P6).
+   * Returns whether this node could serve as leader, which takes a working disk (durability.md rule
+   * D-e) and intact state (durability.md rule P6).
    */
   private boolean mayCampaign() {
     return !state.hasLostState() && state.disk.hasSpace() && !state.disk.isStalled(state.now());

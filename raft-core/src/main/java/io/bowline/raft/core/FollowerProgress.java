@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The leader first probes for the last index at which the logs match, then pipelines entries up
  * to a window. Each election or reconnection starts a replication stream with a new ID.
  * Acknowledgements from an older stream are ignored, because the follower may have lost data since
- * (protocol 6).
+ * (protocol.md rule 6).
  */
 final class FollowerProgress {
   /** How the leader replicates to the follower. */
@@ -113,7 +113,7 @@ final class FollowerProgress {
   /**
    * The time since which the follower has been connected and healthy without interruption. A
    * follower with a higher priority must stay healthy for a while before it is given the leadership
-   * (protocol 29).
+   * (protocol.md rule 29).
    */
   private long healthySince;
 
@@ -129,7 +129,7 @@ final class FollowerProgress {
   /**
    * Restarts replication under a new stream ID, after an election or reconnection. The first reply
    * sets the match index, even to a lower value, because the follower may have lost data
-   * (durability P2).
+   * (durability.md rule P2).
    */
   void startStream(int number, long leaderNextIndex, long now) {
     Invariant.REPLICATION_NUMBERS_GROW.require(number > replication, number, replication);
@@ -339,7 +339,7 @@ final class FollowerProgress {
 
   /**
    * Returns the highest index that the follower has both stored and applied. Applying counts
-   * because a new leader with an apply backlog could not serve requests (protocol 24).
+   * because a new leader with an apply backlog could not serve requests (protocol.md rule 24).
    */
   long caughtUpIndex() {
     return Math.min(matchIndex, applied);

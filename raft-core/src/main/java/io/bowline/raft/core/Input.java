@@ -31,10 +31,16 @@ public sealed interface Input {
    */
   record Read(long ticket, int count) implements Input {}
 
-  /** Requests reads that skip the heartbeat round while the leader holds a lease (protocol 31). */
+  /**
+   * Requests reads that skip the heartbeat round while the leader holds a lease (protocol.md rule
+   * 31).
+   */
   record LeaseRead(long ticket, int count) implements Input {}
 
-  /** Requests linearizable reads on this replica, whether or not it is the leader (protocol 33). */
+  /**
+   * Requests linearizable reads on this replica, whether or not it is the leader (protocol.md rule
+   * 33).
+   */
   record MemberRead(long ticket, int count) implements Input {}
 
   /**
@@ -50,7 +56,8 @@ public sealed interface Input {
   record Transfer(long ticket, @Nullable NodeId to) implements Input {}
 
   /**
-   * The transport suspects that the process of the given term's leader has exited (protocol 30).
+   * The transport suspects that the process of the given term's leader has exited (protocol.md rule
+   * 30).
    */
   record LeaderGone(NodeId leader, long term, long connection) implements Input {}
 
@@ -82,7 +89,7 @@ public sealed interface Input {
    */
   record ReplicaIdentified(NodeId id, @Nullable ReplicaInfo directory) implements Input {}
 
-  /** A peer reports that a committed membership has removed this replica (identity 17). */
+  /** A peer reports that a committed membership has removed this replica (identity.md rule 17). */
   record Removed() implements Input {}
 
   /**
@@ -91,10 +98,13 @@ public sealed interface Input {
    */
   record Applied(long index) implements Input {}
 
-  /** Writes 1 to {@code write} are all durable, whichever files they went to (durability O1). */
+  /**
+   * Writes 1 to {@code write} are all durable, whichever files they went to (durability.md rule
+   * O1).
+   */
   record Durable(long write) implements Input {}
 
-  /** The given write failed, which also fails all later writes (durability D-e). */
+  /** The given write failed, which also fails all later writes (durability.md rule D-e). */
   record WriteFailed(long write) implements Input {}
 
   /**
@@ -116,7 +126,7 @@ public sealed interface Input {
    */
   record Connected(Peer peer) implements Input {}
 
-  /** Reports whether the disk has space for another log segment (durability D-e). */
+  /** Reports whether the disk has space for another log segment (durability.md rule D-e). */
   record DiskSpace(boolean available) implements Input {}
 
   /** Entries up to {@code index} were removed from the log because a snapshot covers them (§7). */
@@ -129,7 +139,7 @@ public sealed interface Input {
 
   /**
    * Reports that the state machine cannot be rebuilt because the log is compacted and no snapshot
-   * is intact, or that a leader's snapshot has repaired this (durability P6).
+   * is intact, or that a leader's snapshot has repaired this (durability.md rule P6).
    */
   record StateLost(boolean lost) implements Input {}
 
@@ -144,7 +154,7 @@ public sealed interface Input {
   /**
    * Reports that the member was alive and still idle at the given time. Idle groups send no
    * heartbeats of their own, so this comes from one heartbeat between the two hosts that covers all
-   * such groups (protocol 37).
+   * such groups (protocol.md rule 37).
    */
   record CoalescedHeartbeat(NodeId member, long atNanos) implements Input {}
 
@@ -156,7 +166,7 @@ public sealed interface Input {
 
   /**
    * Selects one voter to campaign immediately when a group starts. {@code lot} is a hash of the
-   * group ID, so all members select the same voter (protocol 39).
+   * group ID, so all members select the same voter (protocol.md rule 39).
    */
   record StartupElection(int lot) implements Input {}
 

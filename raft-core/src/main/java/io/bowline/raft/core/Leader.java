@@ -88,7 +88,7 @@ final class Leader implements Role {
   /**
    * Returns the timestamp for a new entry: the latest entry timestamp when this leader was elected,
    * plus the monotonic time elapsed since. Timestamps thus never decrease along the log, even if
-   * the nodes' clocks disagree (protocol 13).
+   * the nodes' clocks disagree (protocol.md rule 13).
    */
   private long replicatedTime() {
     return Math.min(Message.MAX_NUMBER, timeAtElection + state.now() - electedAt);
@@ -147,7 +147,8 @@ final class Leader implements Role {
 
   /**
    * Steps down once a membership in which this node does not vote has committed. The most
-   * up-to-date voter is asked to campaign at once, which saves an election timeout (protocol 26).
+   * up-to-date voter is asked to campaign at once, which saves an election timeout (protocol.md
+   * rule 26).
    */
   private Role stepDownIfNotVoter() {
     if (!changes.leaderMustStepDown()) {
@@ -165,7 +166,7 @@ final class Leader implements Role {
   @Override
   public Role receive(Message message, Peer sender) {
     FollowerProgress peer = replicator.peer(sender);
-    if (peer == null) { // only members count toward a quorum (identity 13)
+    if (peer == null) { // only members count toward a quorum (identity.md rule 13)
       return this;
     }
     if (message instanceof Message.AppendReply reply) {
@@ -321,7 +322,7 @@ final class Leader implements Role {
    * Handles a follower's request for the commit index at which it may serve its waiting reads. The
    * leader must first confirm that a quorum still follows it. The request itself shows that this
    * follower did so after the reads arrived. If the leader and this follower form a quorum, no
-   * heartbeat round is therefore needed (protocol 33).
+   * heartbeat round is therefore needed (protocol.md rule 33).
    */
   private void onReadIndex(Message.ReadIndex request, Peer sender) {
     Peer self = state.selfPeer();
@@ -340,7 +341,7 @@ final class Leader implements Role {
 
   /**
    * Serves reads immediately under a valid lease. Otherwise they wait for a heartbeat round, which
-   * also renews the lease (protocol 31).
+   * also renews the lease (protocol.md rule 31).
    */
   void read(Input.LeaseRead read) {
     if (canServeReads() && lease.isValid()) {
@@ -419,7 +420,7 @@ final class Leader implements Role {
 
   /**
    * Returns whether this leader has lost its quorum (thesis §6.2) or cannot write. Its heartbeats
-   * would otherwise prevent the election of a working leader (protocol 18).
+   * would otherwise prevent the election of a working leader (protocol.md rule 18).
    */
   private boolean mustStepDown() {
     boolean quorumIsGone = state.config.checkQuorum() && state.now() >= quorumDeadline();

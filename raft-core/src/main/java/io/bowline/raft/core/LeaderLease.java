@@ -9,9 +9,9 @@ import java.util.Set;
 
 /**
  * The leader's side of a read lease. A voter that grants a lease supports no election for its
- * duration, so the leader can serve reads locally while a quorum of grants lasts (protocol 31).
- * This class also tracks which voters have released their grants for a leadership transfer
- * (protocol 32). See {@link LeaseGrant} for the voter's side.
+ * duration, so the leader can serve reads locally while a quorum of grants lasts (protocol.md rule
+ * 31). This class also tracks which voters have released their grants for a leadership transfer
+ * (protocol.md rule 32). See {@link LeaseGrant} for the voter's side.
  */
 final class LeaderLease {
 

@@ -9,10 +9,10 @@ import io.bowline.raft.model.TransferOutcome.Refused;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a leadership transfer from its start to its outcome (protocol 28). It outlives the {@link
- * Leader} that started it, because the node learns who won only after stepping down. Until then,
- * {@link LeadershipTransferDriver} performs the steps. Proposals wait during the transfer, for at
- * most one election timeout.
+ * Tracks a leadership transfer from its start to its outcome (protocol.md rule 28). It outlives the
+ * {@link Leader} that started it, because the node learns who won only after stepping down. Until
+ * then, {@link LeadershipTransferDriver} performs the steps. Proposals wait during the transfer,
+ * for at most one election timeout.
  */
 final class LeadershipTransfer {
 

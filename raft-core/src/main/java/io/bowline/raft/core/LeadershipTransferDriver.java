@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Performs the leader's steps of a {@link LeadershipTransfer} (thesis §3.10). A transfer starts on
  * request, when a voter has a higher priority, or when the local disk is failing. The leader waits
- * until a successor has its entire log, releases its lease, and sends TimeoutNow (protocol 28, 29).
+ * until a successor has its entire log, releases its lease, and sends TimeoutNow (protocol.md rules
+ * 28, 29).
  */
 final class LeadershipTransferDriver {
 
@@ -156,7 +157,7 @@ final class LeadershipTransferDriver {
   /**
    * Returns the highest-priority voter that outranks this node and has been healthy for {@code
    * PROBATION_TIMEOUTS} election timeouts, or null. The wait keeps leadership from moving
-   * repeatedly to a node that keeps crashing (protocol 29).
+   * repeatedly to a node that keeps crashing (protocol.md rule 29).
    */
   private @Nullable Peer preferredLeader() {
     Peer preferred = null;

@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 /**
  * A voter's side of a leader lease: the time until which this node neither votes nor campaigns
- * (protocol 31). The grant survives role and term changes, and depends on no local setting.
+ * (protocol.md rule 31). The grant survives role and term changes, and depends on no local setting.
  *
  * <p>If a later term cancelled the grant, this node could help elect a new leader while the old one
  * still serves lease reads. Those reads would miss the new leader's writes.
@@ -63,7 +63,7 @@ final class LeaseGrant {
 
   /**
    * Ends this node's promise not to vote. This is safe because the current leader has given up its
-   * lease, and the leases of earlier leaders expired before it was elected (protocol 32).
+   * lease, and the leases of earlier leaders expired before it was elected (protocol.md rule 32).
    */
   void release() {
     releasedInTerm = state.term();

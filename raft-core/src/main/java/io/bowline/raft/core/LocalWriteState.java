@@ -2,8 +2,8 @@ package io.bowline.raft.core;
 
 /**
  * The core's view of the local disk: issued and completed writes, the durable log index, and
- * whether the disk is full, stalled or failed (durability O1 to O5, D-e). It survives term and role
- * changes.
+ * whether the disk is full, stalled or failed (durability.md rules O1 to O5, D-e). It survives term
+ * and role changes.
  */
 final class LocalWriteState {
   private final long timeoutNanos;
@@ -21,7 +21,8 @@ final class LocalWriteState {
    *
    * @param timeoutNanos how long the disk may stay full, in nanoseconds; writes may stall twice as
    *     long
-   * @param durableIndex the last log index, which recovery has made durable (durability D-h)
+   * @param durableIndex the last log index, which recovery has made durable (durability.md rule
+   *     D-h)
    */
   LocalWriteState(long timeoutNanos, long durableIndex) {
     this.timeoutNanos = timeoutNanos;
@@ -80,7 +81,10 @@ final class LocalWriteState {
     return durableWrite >= lastTermAndVoteWrite;
   }
 
-  /** Returns the index up to which the current contents of the log are durable (durability O3). */
+  /**
+   * Returns the index up to which the current contents of the log are durable (durability.md rule
+   * O3).
+   */
   long durableIndex() {
     return indexTracker.durableIndex();
   }
@@ -92,7 +96,9 @@ final class LocalWriteState {
 
   // ---- failures
 
-  /** Records a failed write. The core sends and writes nothing afterwards (durability D-e). */
+  /**
+   * Records a failed write. The core sends and writes nothing afterwards (durability.md rule D-e).
+   */
   void fail() {
     failed = true;
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The latest committed membership and all later ones in the log. The newest is the
  * <em>effective</em> membership: it applies as soon as it is appended, and is undone if its entry
  * is truncated (§6). Quorums use the effective membership, but a replica counts as removed only
- * once its removal commits (identity 13, 14).
+ * once its removal commits (identity.md rules 13, 14).
  */
 final class MembershipLog {
   /**
@@ -29,7 +29,7 @@ final class MembershipLog {
 
   /**
    * Whether the committed membership is unknown because the snapshots that held it were lost. If
-   * so, the first element of {@code memberships} is only a placeholder (protocol 27).
+   * so, the first element of {@code memberships} is only a placeholder (protocol.md rule 27).
    */
   private boolean isCommittedMembershipLost;
 
@@ -186,7 +186,7 @@ final class MembershipLog {
   /**
    * Returns whether this node should start an election as soon as the group starts. The hash of the
    * group ID picks one of the voters with the highest priority, so all members pick the same one
-   * (protocol 39).
+   * (protocol.md rule 39).
    */
   boolean isStartupCandidate(int groupHash) {
     List<Member> voters = effective().members().stream().filter(one -> one.role().votes()).toList();
@@ -208,7 +208,9 @@ final class MembershipLog {
     return memberships.size() == 1;
   }
 
-  /** Returns whether the committed membership lists the replica as removed (identity 14). */
+  /**
+   * Returns whether the committed membership lists the replica as removed (identity.md rule 14).
+   */
   boolean isRemoved(Peer peer) {
     return committed().membership().removedAt(peer.incarnation()).isPresent();
   }
@@ -233,7 +235,7 @@ final class MembershipLog {
 
   /**
    * Returns whether the effective membership lists this node ID with the same data directory ID
-   * (identity 13).
+   * (identity.md rule 13).
    */
   boolean isMember(Peer peer) {
     return effective().names(peer);
@@ -246,7 +248,7 @@ final class MembershipLog {
 
   /**
    * Returns whether this replica may campaign. A departing voter may do so until its departure
-   * commits (protocol 25).
+   * commits (protocol.md rule 25).
    *
    * <p>Otherwise a group could deadlock. Suppose n1 appends an entry that leaves n2 as the only
    * voter, and restarts before sending it. Then n2 still needs the vote of n1, which refuses

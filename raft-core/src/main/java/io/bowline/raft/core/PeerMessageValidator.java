@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Validates peer messages before they can change the term. It rejects a message that would violate
  * an invariant or exhaust the range of terms, so that a faulty peer cannot halt this replica. A
  * rejected message is neither stored nor acknowledged, and the sender's streams close with a
- * warning (protocol 16, durability P4).
+ * warning (protocol.md rule 16, durability.md rule P4).
  */
 final class PeerMessageValidator {
   /**
@@ -59,8 +59,8 @@ final class PeerMessageValidator {
   }
 
   /**
-   * Checks that a snapshot's last entry does not contradict a locally committed one (durability
-   * P4).
+   * Checks that a snapshot's last entry does not contradict a locally committed one (durability.md
+   * rule P4).
    */
   private @Nullable String snapshotProblem(Message.SnapshotChunk chunk, Peer sender) {
     EntryId last = chunk.last();

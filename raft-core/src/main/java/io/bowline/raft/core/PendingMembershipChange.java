@@ -124,7 +124,7 @@ final class PendingMembershipChange {
     }
   }
 
-  // ---- the change's log entries (protocol 23)
+  // ---- the change's log entries (protocol.md rule 23)
 
   /**
    * Returns whether the newest membership in the log was appended for this change, by this leader

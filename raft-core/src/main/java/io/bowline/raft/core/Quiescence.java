@@ -10,9 +10,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Decides when an idle group stops its heartbeats and election timers (protocol 36). The leader
- * offers to quiesce once all reachable members have applied the entire log, and stops its own timer
- * after they all accept.
+ * Decides when an idle group stops its heartbeats and election timers (protocol.md rule 36). The
+ * leader offers to quiesce once all reachable members have applied the entire log, and stops its
+ * own timer after they all accept.
  *
  * <p>Quiescence affects only timers, never safety: to Raft, a node that quiesces by mistake is
  * merely slow.
@@ -161,7 +161,7 @@ final class Quiescence {
 
   /**
    * Returns whether heartbeats to a follower may stop. It must be healthy and up to date, and must
-   * not be due to receive the leadership because of a higher priority (protocol 29).
+   * not be due to receive the leadership because of a higher priority (protocol.md rule 29).
    */
   private boolean isReadyToQuiesce(FollowerProgress peer) {
     Membership members = state.members.effective();

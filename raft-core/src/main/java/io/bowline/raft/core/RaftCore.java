@@ -31,7 +31,7 @@ public final class RaftCore {
 
   /**
    * Creates a core from recovered state without a snapshot. The entire log must be durable
-   * (durability D-h).
+   * (durability.md rule D-h).
    *
    * @param bootstrapRecord the membership at index 0, with all incarnations; later ones are in the
    *     log
@@ -69,7 +69,8 @@ public final class RaftCore {
    * Processes one input and appends its effects to the list, in the order in which they must start.
    *
    * @param nowNanos the current time on a monotonic clock
-   * @return the index up to which the current contents of the local log are durable (durability O3)
+   * @return the index up to which the current contents of the local log are durable (durability.md
+   *     rule O3)
    */
   public long step(Input input, long nowNanos, List<Effect> effects) {
     state.beginStep(nowNanos, effects);
@@ -180,7 +181,7 @@ public final class RaftCore {
   /**
    * Starts an election immediately if this node is the one voter that the hash of the group ID
    * picks to do so at startup. Requires pre-vote and check-quorum, because each restart of this
-   * node could otherwise depose a healthy leader (protocol 39).
+   * node could otherwise depose a healthy leader (protocol.md rule 39).
    */
   private void maybeCampaignAtStartup(int groupHash) {
     if (state.config.preVote()
@@ -272,9 +273,9 @@ public final class RaftCore {
   }
 
   /**
-   * Returns whether to ignore a message because its sender was removed from the group (identity
-   * 14). A leader that removed itself may still send TimeoutNow and release its lease, because it
-   * hands over leadership with these messages, and they may arrive after the removal commits.
+   * Returns whether to ignore a message because its sender was removed from the group (identity.md
+   * rule 14). A leader that removed itself may still send TimeoutNow and release its lease, because
+   * it hands over leadership with these messages, and they may arrive after the removal commits.
    */
   private boolean isFromRemovedReplica(Message message, Peer sender) {
     return state.members.isRemoved(sender)
@@ -324,9 +325,9 @@ public final class RaftCore {
    * Grants at most one vote per term, and only to a candidate whose log is at least as up to date
    * as the local one. A winner therefore has every committed entry (Figure 2, §5.4.1).
    *
-   * <p>The voter does not check membership; the candidate decides which votes count (identity 13).
-   * A newly added fourth voter may not have received its own membership entry yet. If it refused to
-   * vote while one other node was down, no leader could be elected.
+   * <p>The voter does not check membership; the candidate decides which votes count (identity.md
+   * rule 13). A newly added fourth voter may not have received its own membership entry yet. If it
+   * refused to vote while one other node was down, no leader could be elected.
    */
   private void onRequestVote(Message.RequestVote request, Peer sender) {
     TermState term = state.termState();
@@ -354,7 +355,7 @@ public final class RaftCore {
 
   /**
    * Replies to a request from an older term with the current term, so that the sender steps down.
-   * The sender need not be a known member (identity 14).
+   * The sender need not be a known member (identity.md rule 14).
    */
   private void rejectStaleTerm(Message message, Peer sender) {
     NodeId self = state.self();

@@ -8,9 +8,9 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Obtains a read index from the leader for reads that this replica serves itself (protocol 33). One
- * ReadIndex request covers all reads that were waiting when it was sent. Reads survive a leader
- * change, and fail after one election timeout.
+ * Obtains a read index from the leader for reads that this replica serves itself (protocol.md rule
+ * 33). One ReadIndex request covers all reads that were waiting when it was sent. Reads survive a
+ * leader change, and fail after one election timeout.
  *
  * <p>Requests are numbered so that a late or duplicate reply cannot serve a newer read. Its index
  * could precede a write that was acknowledged before that read arrived.

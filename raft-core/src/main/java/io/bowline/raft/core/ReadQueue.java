@@ -17,7 +17,7 @@ import java.util.Map;
 final class ReadQueue {
   private record Waiting(long ticket, int count, long round, long index) {}
 
-  /** A ReadIndex request from a follower that serves the reads itself (protocol 33). */
+  /** A ReadIndex request from a follower that serves the reads itself (protocol.md rule 33). */
   private record FollowerRequest(Peer member, long requestId) {}
 
   /** ReadIndex requests beyond this limit are dropped, and their senders retry. */

@@ -191,7 +191,7 @@ final class ReconfigurationPlanner {
 
   /**
    * Returns the group's list of removed replicas, extended by those that this step removes. A
-   * listed replica cannot be added again with the same data directory (identity 17).
+   * listed replica cannot be added again with the same data directory (identity.md rule 17).
    */
   private static List<Removal> removed(Membership before, List<Member> after, long index) {
     List<Removal> removed = new ArrayList<>(before.removed());

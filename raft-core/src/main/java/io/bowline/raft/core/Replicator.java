@@ -87,7 +87,8 @@ final class Replicator {
 
   /**
    * Resets connections on which heartbeats go unanswered, because they may be half-open. Each
-   * connection is reset only once, so a peer that is down causes no repeated resets (protocol 17).
+   * connection is reset only once, so a peer that is down causes no repeated resets (protocol.md
+   * rule 17).
    */
   void resetSilentConnections() {
     long timeout = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
@@ -227,7 +228,7 @@ final class Replicator {
 
   /**
    * Schedules a snapshot for a follower that has lost its state, even if its log matches
-   * (durability P6).
+   * (durability.md rule P6).
    */
   void onStateLost(FollowerProgress peer, Message.StateLostReply reply) {
     peer.snapshot()
@@ -255,7 +256,7 @@ final class Replicator {
   /**
    * Chooses the index to try next after a follower has rejected AppendEntries. The rejection lists
    * the follower's index ranges for each term, newest first, which usually reveals in one round
-   * trip where the logs diverge (§5.3, protocol 8).
+   * trip where the logs diverge (§5.3, protocol.md rule 8).
    */
   private void probeBelow(FollowerProgress peer, List<TermRun> runs) {
     long common = state.log.terms().lastCommon(runs);
@@ -286,7 +287,7 @@ final class Replicator {
   /**
    * Sends an empty AppendEntries message when earlier batches have gone unacknowledged for too
    * long. The follower rejects it if those batches were lost. Resending them right away would
-   * further delay a follower that is merely slow (protocol 7).
+   * further delay a follower that is merely slow (protocol.md rule 7).
    */
   private void onWindowStalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;

@@ -66,8 +66,8 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   /**
    * Resumes the timers that were stopped while the group was idle. If the cause is a client
-   * request, the group must be idle for the full configured time before they stop again (protocol
-   * 36).
+   * request, the group must be idle for the full configured time before they stop again
+   * (protocol.md rule 36).
    */
   default void unquiesce(boolean isClientRequest) {}
 

@@ -1,9 +1,9 @@
 package io.bowline.raft.core;
 
 /**
- * Delay-based congestion control for the bytes in flight to one follower (protocol 35). Heartbeats
- * share the network link with entries but do not wait for the follower's disk, so their round-trip
- * time measures queueing on the link.
+ * Delay-based congestion control for the bytes in flight to one follower (protocol.md rule 35).
+ * Heartbeats share the network link with entries but do not wait for the follower's disk, so their
+ * round-trip time measures queueing on the link.
  *
  * <p>A fixed window of 16 MiB would delay each heartbeat by 13 s on a 10 Mbit/s link, and a
  * follower that was catching up would start an election.

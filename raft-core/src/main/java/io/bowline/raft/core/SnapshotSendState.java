@@ -4,8 +4,8 @@ import io.bowline.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a snapshot transfer to one follower (protocol 22). One chunk is in flight at a
- * time, and each reply gives the next offset. Log replication may continue in parallel. The
+ * The progress of a snapshot transfer to one follower (protocol.md rule 22). One chunk is in flight
+ * at a time, and each reply gives the next offset. Log replication may continue in parallel. The
  * follower keeps received chunks, so the transfer resumes after a reconnection.
  */
 final class SnapshotSendState {

@@ -261,7 +261,7 @@ final class TargetMembership {
           fresh.peer()
               + " was removed at index "
               + removedAt.getAsLong()
-              + ": stop it and run 'tools renew DIR', which gives it a new incarnation "
+              + ": stop it and run 'bowline renew DIR', which gives it a new incarnation "
               + "and keeps its log");
     }
     requireSupportedLevels(fresh, settings);
@@ -318,7 +318,7 @@ final class TargetMembership {
 
   /**
    * Replaces a member with a replica that has the same node ID but a new data directory. The new
-   * replica inherits the role, priority and attributes (identity 18).
+   * replica inherits the role, priority and attributes (identity.md rule 18).
    */
   private void replaceIncarnation(NodeId id, String address) {
     List<Member> matching = membersWithId(id);

@@ -94,7 +94,7 @@ final class TermState {
   /**
    * Returns whether to act on the transport's suspicion that the leader's process has exited. To
    * limit needless elections, at most one report is accepted per {@code pause} nanoseconds, and it
-   * must concern a newer connection than the last accepted report (protocol 30).
+   * must concern a newer connection than the last accepted report (protocol.md rule 30).
    */
   boolean tryAcceptExitHint(long connection, long now, long pause) {
     if (connection <= hintedConnection || hintedAt > now - pause) {

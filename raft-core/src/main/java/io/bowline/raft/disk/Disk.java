@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * The file system interface that storage uses for its I/O. Creating, renaming or deleting a file is
- * durable only after its directory has been fsynced (durability F7).
+ * durable only after its directory has been fsynced (durability.md rule F7).
  *
  * <p>Implementations must be thread-safe. Never interrupt a thread that is performing I/O.
  */

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes I/O errors that mean a lack of disk space or file descriptors, after which an
- * operation may be retried (durability D-e). The JDK exposes no error code, so this class matches
- * the C library's message text and treats unknown text as not retryable. The text of a {@link
- * StorageException} or {@link SyncFailedException} is ignored, because the operation that threw it
- * has already decided whether a retry is safe.
+ * operation may be retried (durability.md rule D-e). The JDK exposes no error code, so this class
+ * matches the C library's message text and treats unknown text as not retryable. The text of a
+ * {@link StorageException} or {@link SyncFailedException} is ignored, because the operation that
+ * threw it has already decided whether a retry is safe.
  */
 final class DiskError {
   private DiskError() {}

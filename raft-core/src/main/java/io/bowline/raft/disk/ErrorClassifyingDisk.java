@@ -9,7 +9,8 @@ import java.util.Objects;
 
 /**
  * Decides whether a disk error is {@linkplain StorageException#isRetryable retryable} from the
- * operation that failed (durability D-e). Both storages access their disk through this class.
+ * operation that failed (durability.md rule D-e). Both storages access their disk through this
+ * class.
  *
  * <ul>
  *   <li>A failed fsync is final, even if it reports a full disk. The kernel may have dropped the

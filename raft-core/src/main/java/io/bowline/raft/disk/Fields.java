@@ -17,8 +17,8 @@ public final class Fields {
   public static final long MOST = 1L << 62;
 
   /**
-   * Size of an encoded name: a length byte, 1 to 63 ASCII characters and zero padding (durability
-   * F0).
+   * Size of an encoded name: a length byte, 1 to 63 ASCII characters and zero padding
+   * (durability.md rule F0).
    */
   public static final int NAME_BYTES = 64;
 

@@ -32,7 +32,7 @@ public final class WholeFile {
     }
   }
 
-  /** Renames a file that is already fsynced, then fsyncs the directory (durability F7). */
+  /** Renames a file that is already fsynced, then fsyncs the directory (durability.md rule F7). */
   public static void publish(Disk disk, Path from, Path to) throws IOException {
     disk.rename(from, to);
     syncParent(disk, to);

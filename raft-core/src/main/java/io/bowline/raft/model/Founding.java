@@ -4,8 +4,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's bootstrap state (identity 1). During bootstrap, the initial members agree on the
- * group's first membership, called the bootstrap record.
+ * A replica's bootstrap state (identity.md rule 1). During bootstrap, the initial members agree on
+ * the group's first membership, called the bootstrap record.
  *
  * @param record the initial membership with all incarnations, or null while fresh. A joining
  *     replica has a record only if it already has a log, and the record identifies the group that
@@ -21,7 +21,8 @@ public record Founding(State state, @Nullable Membership record) {
   /** The bootstrap states, in the order in which a replica can pass through them. */
   public enum State {
     /**
-     * The replica takes no part in bootstrap and waits to be added to the membership (identity 16).
+     * The replica takes no part in bootstrap and waits to be added to the membership (identity.md
+     * rule 16).
      */
     JOINING,
     /** The replica has not yet stored a proposal for the group's initial membership. */
@@ -79,7 +80,7 @@ public record Founding(State state, @Nullable Membership record) {
   /**
    * Returns whether the two replicas are bound to different bootstrap records (initial
    * memberships). If so, they come from separately created groups and must never be in one group
-   * (identity 7).
+   * (identity.md rule 7).
    */
   public boolean excludes(Founding other) {
     return mayHaveLog() && other.mayHaveLog() && !Objects.equals(record, other.record);

@@ -7,7 +7,7 @@ import java.security.NoSuchAlgorithmException;
 /**
  * A bootstrap ID, which distinguishes groups that were created separately under the same name. It
  * is the first 128 bits of the SHA-256 of the group's initial membership, including the random IDs
- * of the members' data directories (identity 1).
+ * of the members' data directories (identity.md rule 1).
  */
 public record FoundingId(long high, long low) {
   /**

@@ -6,7 +6,8 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The binary format of a log entry, identical in memory, on the wire and on disk (durability F2).
+ * The binary format of a log entry, identical in memory, on the wire and on disk (durability.md
+ * rule F2).
  *
  * <p>Fields are little-endian, with sizes in bytes: payload length (4), type (1), flags (1),
  * reserved zeros (2), term (8), index (8), replicated time in nanoseconds (8), payload CRC32C (4),
@@ -109,7 +110,7 @@ public final class Frame {
 
   /**
    * Returns the entry's replicated time: the timestamp, in nanoseconds, that the leader assigned to
-   * it (protocol 13).
+   * it (protocol.md rule 13).
    */
   public static long time(byte[] b, int at) {
     return (long) LONG.get(b, at + TIME);

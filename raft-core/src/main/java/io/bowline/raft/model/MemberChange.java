@@ -21,7 +21,7 @@ public sealed interface MemberChange {
 
   /**
    * Removes a voter. The node can be added again only with a new incarnation (data directory ID)
-   * (identity 17).
+   * (identity.md rule 17).
    */
   record Remove(NodeId id) implements MemberChange {}
 
@@ -31,7 +31,8 @@ public sealed interface MemberChange {
   record RemoveLearner(NodeId id) implements MemberChange {}
 
   /**
-   * Replaces a member with a new replica in the same role. The node ID may be reused (identity 18).
+   * Replaces a member with a new replica in the same role. The node ID may be reused (identity.md
+   * rule 18).
    */
   record Replace(NodeId old, NodeId id, String address) implements MemberChange {}
 

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A group's members and settings. A membership takes effect as soon as its entry is appended (§6).
  *
- * @param members sorted by ID; an ID appears twice while one incarnation replaces another (identity
- *     18)
+ * @param members sorted by ID; an ID appears twice while one incarnation replaces another
+ *     (identity.md rule 18)
  * @param settings the group-wide settings
  * @param removed the last {@link #MAX_REMOVED} removed replicas, oldest first; they cannot be added
- *     again (identity 17)
+ *     again (identity.md rule 17)
  * @param origin the change request that produced this membership
  */
 public record Membership(
@@ -70,7 +70,8 @@ public record Membership(
 
   /**
    * Whether two members may share a node ID because one is replacing the other: they must have
-   * different incarnations (data directories) and never be in the same voter set (identity 18).
+   * different incarnations (data directories) and never be in the same voter set (identity.md rule
+   * 18).
    */
   private static boolean isReplacementPair(Member one, Member other) {
     return one.incarnation() != null
@@ -145,7 +146,8 @@ public record Membership(
   }
 
   /**
-   * Returns whether the peer is a member. Both node ID and incarnation must match (identity 13).
+   * Returns whether the peer is a member. Both node ID and incarnation must match (identity.md rule
+   * 13).
    */
   public boolean names(Peer peer) {
     return member(peer) != null;
@@ -153,7 +155,7 @@ public record Membership(
 
   /**
    * Returns a hash of the IDs, roles, priorities and settings, on which all initial members must
-   * agree (identity 9). Excludes addresses, incarnations, attributes and levels.
+   * agree (identity.md rule 9). Excludes addresses, incarnations, attributes and levels.
    */
   public long listHash() {
     List<Member> bare =

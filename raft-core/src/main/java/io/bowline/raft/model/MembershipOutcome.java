@@ -52,7 +52,7 @@ public sealed interface MembershipOutcome {
     ID_TAKEN,
     /** Another member has this address. */
     ADDRESS_TAKEN,
-    /** This replica was removed earlier and cannot rejoin (identity 17). */
+    /** This replica was removed earlier and cannot rejoin (identity.md rule 17). */
     REMOVED,
     /** No voter would be left. */
     LAST_VOTER,

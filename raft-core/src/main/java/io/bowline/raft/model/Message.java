@@ -126,7 +126,7 @@ public sealed interface Message {
   /**
    * Asks the leader for a snapshot that covers index {@code atLeast}, even if the sender's log is
    * up to date. A node sends this with each heartbeat reply if it still has its log, term and vote
-   * but cannot rebuild its state machine (durability P6).
+   * but cannot rebuild its state machine (durability.md rule P6).
    */
   record StateLostReply(NodeId from, long term, int replication, long atLeast) implements Message {}
 
@@ -150,12 +150,13 @@ public sealed interface Message {
 
   /**
    * The reply to {@link Heartbeat}. It waits only for the term and vote to be durable, not for log
-   * writes (durability O4).
+   * writes (durability.md rule O4).
    *
    * @param applied the sender's last applied index
-   * @param full whether the sender's disk is full, so that it accepts no entries (durability D-e)
-   * @param promisedNanos the lease grant, during which the sender will not vote (protocol 31); 0
-   *     for none
+   * @param full whether the sender's disk is full, so that it accepts no entries (durability.md
+   *     rule D-e)
+   * @param promisedNanos the lease grant, during which the sender will not vote (protocol.md rule
+   *     31); 0 for none
    */
   record HeartbeatReply(
       NodeId from,
@@ -193,7 +194,7 @@ public sealed interface Message {
 
   /**
    * Releases a voter from its lease grant, the promise not to vote during the leader's lease. The
-   * leader uses no lease for the rest of its term (protocol 32).
+   * leader uses no lease for the rest of its term (protocol.md rule 32).
    */
   record Release(NodeId from, long term) implements Message {}
 
@@ -202,7 +203,7 @@ public sealed interface Message {
 
   /**
    * Asks the leader for the index that a member must apply before serving its pending reads
-   * (protocol 33).
+   * (protocol.md rule 33).
    *
    * @param question the request ID, which this replica never reuses
    */
@@ -216,7 +217,8 @@ public sealed interface Message {
 
   /**
    * A quiesce request, sent instead of a heartbeat when the group is idle and the member has the
-   * entire log, which ends at {@code commit}. Heartbeats stop if the member agrees (protocol 36).
+   * entire log, which ends at {@code commit}. Heartbeats stop if the member agrees (protocol.md
+   * rule 36).
    */
   record Rest(NodeId from, long term, int replication, long round, long commit)
       implements Message {}

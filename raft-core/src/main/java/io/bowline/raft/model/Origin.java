@@ -2,7 +2,7 @@ package io.bowline.raft.model;
 
 /**
  * Identifies the change request that produced a membership. It is stored in the entry, so that a
- * later leader recognizes a retry of the request (protocol 23).
+ * later leader recognizes a retry of the request (protocol.md rule 23).
  *
  * @param readIndex the index of the last membership before this request's first step
  * @param wish a hash of the requested changes

@@ -23,8 +23,8 @@ public sealed interface ReadMode {
   record Lease() implements ReadMode {}
 
   /**
-   * A follower read: any member serves it after obtaining a read index from the leader (protocol
-   * 33).
+   * A follower read: any member serves it after obtaining a read index from the leader (protocol.md
+   * rule 33).
    */
   record AnyMember() implements ReadMode {}
 
@@ -58,7 +58,7 @@ public sealed interface ReadMode {
 
   /**
    * A bounded-staleness read, which sees every write acknowledged more than {@code ageNanos} before
-   * it (protocol 34).
+   * it (protocol.md rule 34).
    */
   record AtMostOld(long ageNanos) implements ReadMode {
     private static final Duration MAX_AGE = Duration.ofDays(365);

@@ -33,8 +33,8 @@ public sealed interface Refusal {
   }
 
   /**
-   * The disk has no space for another log segment (durability D-e). Writes resume when space is
-   * freed.
+   * The disk has no space for another log segment (durability.md rule D-e). Writes resume when
+   * space is freed.
    */
   record DiskFull(String detail) implements Refusal {
     @Override
@@ -83,7 +83,7 @@ public sealed interface Refusal {
 
   /**
    * This node has not completed bootstrap. {@code detail} lists the members that it is waiting for
-   * (identity 6).
+   * (identity.md rule 6).
    */
   record NotFounded(String detail) implements Refusal {
     @Override

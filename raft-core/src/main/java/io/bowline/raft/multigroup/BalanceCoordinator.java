@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * One host's view of which host leads each group, used to spread leaders evenly across hosts. The
  * view is built from the hosts' periodic reports and from the leadership transfers that they
  * announce. The live host with the lowest ID is the coordinator and chooses the next transfer
- * (protocol 38).
+ * (protocol.md rule 38).
  *
  * <p>Performs no I/O and reads no clock. Guarded by the lock of {@link LeaderBalanceAgent}.
  */

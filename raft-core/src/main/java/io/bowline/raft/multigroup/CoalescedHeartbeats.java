@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 
 /**
  * Replaces the heartbeats of all quiesced (idle) groups with one periodic probe to each other host
- * (protocol 37).
+ * (protocol.md rule 37).
  *
  * <p>A reply must prove more than that the other host is alive: its replica of each group must also
  * still be idle in the same term. Both hosts therefore compute a fingerprint for each idle

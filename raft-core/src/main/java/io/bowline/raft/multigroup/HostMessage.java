@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface HostMessage {
   /**
    * One heartbeat that stands in for those of all quiesced (idle) groups that two hosts share. It
-   * also checks that both hosts agree on which groups are idle (protocol 37).
+   * also checks that both hosts agree on which groups are idle (protocol.md rule 37).
    *
    * @param bootId a random ID of the sending process; the reply echoes it and the send time
    * @param digest the sum of the sender's fingerprints, which are hashes that each identify one
@@ -32,8 +32,8 @@ public sealed interface HostMessage {
 
   /**
    * A periodic message that tells other hosts that the sender is alive. When it goes to the host
-   * that coordinates leader balancing, it also lists the groups that the sender leads (protocol
-   * 38).
+   * that coordinates leader balancing, it also lists the groups that the sender leads (protocol.md
+   * rule 38).
    */
   record LeadershipReport(boolean isForCoordinator, List<LeaderReport> groups)
       implements HostMessage {}

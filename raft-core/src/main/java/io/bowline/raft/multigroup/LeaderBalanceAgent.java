@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Runs leader balancing on one host (protocol 38). Every two seconds it announces that the host is
- * alive and reports the groups that it leads. It transfers leadership when instructed, and issues
- * those instructions while this host is the coordinator. Thread-safe.
+ * Runs leader balancing on one host (protocol.md rule 38). Every two seconds it announces that the
+ * host is alive and reports the groups that it leads. It transfers leadership when instructed, and
+ * issues those instructions while this host is the coordinator. Thread-safe.
  */
 public final class LeaderBalanceAgent {
   private static final GuardedLogger LOG = GuardedLogger.of(LeaderBalanceAgent.class);

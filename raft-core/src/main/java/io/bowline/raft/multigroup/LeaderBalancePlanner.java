@@ -16,10 +16,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the next leadership transfer to spread leaders evenly across hosts (protocol 38). It has
- * no state or side effects. It first evens out the number of groups that each host leads, until no
- * host leads two more than a host that could take one over. It then evens out load while keeping
- * those numbers balanced.
+ * Chooses the next leadership transfer to spread leaders evenly across hosts (protocol.md rule 38).
+ * It has no state or side effects. It first evens out the number of groups that each host leads,
+ * until no host leads two more than a host that could take one over. It then evens out load while
+ * keeping those numbers balanced.
  *
  * <p>Balancing always terminates, because each step lowers a quantity that cannot fall forever. A
  * transfer of the first kind lowers the sum of the squares of the hosts' leader counts. A transfer

@@ -122,7 +122,7 @@ final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
 
   /**
    * Returns the voters that could take over leadership. Voters with a lower priority are excluded,
-   * because they would transfer it back (protocol 29).
+   * because they would transfer it back (protocol.md rule 29).
    */
   private List<NodeId> successors(Replica node, CoreStatus core) {
     Membership members = core.effective();

@@ -34,7 +34,10 @@ final class LogProgressPublisher {
     committed = index;
   }
 
-  /** Sets the local durable index. It decreases when entries are overwritten (durability O3). */
+  /**
+   * Sets the local durable index. It decreases when entries are overwritten (durability.md rule
+   * O3).
+   */
   void setDurableIndex(long index) {
     durable = index;
   }
@@ -49,7 +52,7 @@ final class LogProgressPublisher {
    */
   long publish(boolean isLeader) {
     // Neither the applied index nor the commit index recorded in the log file may exceed the local
-    // durable index (durability O5).
+    // durable index (durability.md rule O5).
     long applicable = Math.min(committed, durable);
     if (applicable != publishedApplicable) {
       publishedApplicable = applicable;

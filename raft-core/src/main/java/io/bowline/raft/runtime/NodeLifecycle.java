@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only a leader with other voters passes through the two middle states: it transfers leadership
  * and then follows its successor until its pending proposals have completed, for at most 1.25
- * election timeouts (protocol 28). Any other close, and a halt in any state, goes straight to
- * {@code STOPPING}. The node is closed once the log is closed, the state machine has returned from
- * its last call and the metrics sink is closed.
+ * election timeouts (protocol.md rule 28). Any other close, and a halt in any state, goes straight
+ * to {@code STOPPING}. The node is closed once the log is closed, the state machine has returned
+ * from its last call and the metrics sink is closed.
  *
  * <p>Independently of these states, a node rejects requests before bootstrap completes and after it
  * has been removed from the group.
@@ -153,9 +153,9 @@ public final class NodeLifecycle {
   // ---- removal
 
   /**
-   * Retires the node because the membership entry at {@code index} removed it (identity 17). It
-   * stops serving and dialling, but still answers handshakes, so that an operator who tries to add
-   * it again learns why that fails.
+   * Retires the node because the membership entry at {@code index} removed it (identity.md rule
+   * 17). It stops serving and dialling, but still answers handshakes, so that an operator who tries
+   * to add it again learns why that fails.
    */
   public void onRemoved(long index) {
     mailbox.execute(() -> retire(index));

@@ -51,7 +51,7 @@ final class NodeLoop extends Actor {
 
   /**
    * Drives the Raft core. Null until the initial members have agreed on the first membership
-   * (bootstrap), because the node must not vote or append before that (identity 6).
+   * (bootstrap), because the node must not vote or append before that (identity.md rule 6).
    */
   private @Nullable CoreDriver core;
 
@@ -186,7 +186,7 @@ final class NodeLoop extends Actor {
       if (heartbeat.leaseNanos() > 0) {
         // Read the clock again, because this message may have been sent after the iteration began.
         // A follower times the leader's lease from the heartbeat's arrival, and an earlier time
-        // would make it end the lease before the leader expects (protocol 31).
+        // would make it end the lease before the leader expects (protocol.md rule 31).
         now = environment.nanoTime();
       }
       core.reportAppliedIndex(now);
@@ -297,7 +297,7 @@ final class NodeLoop extends Actor {
 
   /**
    * Halts the node, because a failed write leaves the log's content unknown until a restart reads
-   * it (durability D-e).
+   * it (durability.md rule D-e).
    */
   private void haltAfterFailedWrite(IOException cause) {
     lifecycle.halt(

@@ -355,7 +355,7 @@ public final class NodeRuntime {
 
   /**
    * Creates and starts the Raft core. The group's first membership must already be durable, because
-   * no vote or entry may be written before it (identity 6).
+   * no vote or entry may be written before it (identity.md rule 6).
    */
   private void startCore(Membership bootstrapped) {
     RaftCore core =
@@ -463,7 +463,7 @@ public final class NodeRuntime {
 
   /**
    * Takes the transport's hint that a peer's process has exited. If that peer is the leader, an
-   * election can start before the election timeout (protocol 30).
+   * election can start before the election timeout (protocol.md rule 30).
    */
   public void onPeerExited(NodeId peer, long connection) {
     LeaderView view = view();
@@ -502,7 +502,7 @@ public final class NodeRuntime {
   /**
    * Called by the apply stage with true when the local snapshots and log no longer suffice to
    * rebuild the state machine, and with false once it is restored. Only a peer can supply the
-   * missing state, so the node halts if it is the only member (durability P6).
+   * missing state, so the node halts if it is the only member (durability.md rule P6).
    */
   private void onStateLost(boolean lost) {
     mailbox.post(new Input.StateLost(lost));

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param tracer null if tracing is disabled
  * @param hints a membership with alternative addresses for the members, or null
  * @param listensFirst whether a sole initial member waits for contact from an existing group before
- *     it bootstraps a new one (identity 10)
+ *     it bootstraps a new one (identity.md rule 10)
  * @param applicationLevel the highest application level that the user's code supports
  * @param hostResources null if quiescence is disabled
  */

@@ -7,7 +7,7 @@ import io.bowline.raft.model.Peer;
 
 /**
  * Checks that the peers of quiescent groups (idle groups that send no heartbeats) are still alive,
- * using one shared heartbeat per pair of hosts (protocol 37). Thread-safe.
+ * using one shared heartbeat per pair of hosts (protocol.md rule 37). Thread-safe.
  */
 public interface QuiescentGroups {
   /**

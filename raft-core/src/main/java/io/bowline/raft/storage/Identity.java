@@ -17,19 +17,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the replica that owns a storage, and records how far it has got in creating or joining
- * its group (durability F0). Immutable.
+ * its group (durability.md rule F0). Immutable.
  *
  * @param incarnation random ID assigned when the replica was created
  * @param before the IDs of earlier replicas in this directory whose log files may remain, oldest
  *     first
  * @param list the initial membership passed to bootstrap
- * @param founding the group's agreed initial membership, and the progress of bootstrap (identity 1)
+ * @param founding the group's agreed initial membership, and the progress of bootstrap (identity.md
+ *     rule 1)
  * @param starts the boot IDs (a counter and a random number) of the current and recent starts
- *     (identity 11)
+ *     (identity.md rule 11)
  * @param past whether the replica joined an existing group, and the forced recoveries that an
  *     operator ran on it
- * @param fence why the storage must not be opened (identity 12), or {@code null} if it may be
- *     opened
+ * @param fence why the storage must not be opened (identity.md rule 12), or {@code null} if it may
+ *     be opened
  */
 public record Identity(
     ClusterId cluster,
@@ -81,7 +82,7 @@ public record Identity(
   /**
    * Returns the identity of a new replica that takes over this replica's directory. It has a new
    * incarnation (random replica ID), counts its starts from 1 again, and may run even if this
-   * replica was barred from running (identity 16, 19).
+   * replica was barred from running (identity.md rules 16, 19).
    */
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
@@ -115,7 +116,7 @@ public record Identity(
 
   /**
    * Returns whether {@code pair} identifies one of this replica's last 4,096 starts. If a peer
-   * remembers a start that is missing here, this storage may be an old copy (identity 12).
+   * remembers a start that is missing here, this storage may be an old copy (identity.md rule 12).
    */
   public boolean holds(StartPair pair) {
     return starts.holds(pair);
@@ -139,7 +140,7 @@ public record Identity(
 
   /**
    * Returns a copy in which bootstrap, the initial members' agreement to form the group, has
-   * progressed to {@code next} (identity 2 to 4).
+   * progressed to {@code next} (identity.md rules 2 to 4).
    *
    * @throws IllegalStateException if the transition is not allowed
    */
@@ -182,7 +183,7 @@ public record Identity(
 
   /**
    * Throws {@link IllegalStateException} unless bootstrap is complete. No vote or entry may be
-   * written before then (durability O2).
+   * written before then (durability.md rule O2).
    */
   public void requireFounded() {
     if (!founding.isComplete()) {
@@ -192,7 +193,7 @@ public record Identity(
     }
   }
 
-  /** Throws if this identity belongs to another cluster, group or node (identity 6). */
+  /** Throws if this identity belongs to another cluster, group or node (identity.md rule 6). */
   public void requireOwner(String where, ClusterId ofCluster, GroupId ofGroup, NodeId ofNode)
       throws StorageException {
     requireSame(where, "cluster", cluster.value(), ofCluster.value());
@@ -216,7 +217,7 @@ public record Identity(
     }
   }
 
-  /** Throws if the replica is fenced, that is, barred from running (identity 12). */
+  /** Throws if the replica is fenced, that is, barred from running (identity.md rule 12). */
   public void requireNotFenced(String where) throws StorageException {
     if (fenced()) {
       throw new StorageException(where + " is fenced: " + fence + ". " + StorageException.COPIES);
@@ -272,7 +273,7 @@ public record Identity(
 
   /**
    * Records one forced recovery, in which an operator made this replica the only member of a new
-   * group after the majority was lost (identity 19).
+   * group after the majority was lost (identity.md rule 19).
    *
    * @param from the bootstrap ID, which identifies the group as it was before the recovery
    * @param entry the single-member membership entry that the recovery appended; earlier entries
@@ -283,7 +284,7 @@ public record Identity(
   /**
    * The history of a replica's starts. Each start is identified by a boot ID, which consists of a
    * counter and a random nonce. Peers remember it in order to detect a replica restored from an old
-   * copy (identity 11).
+   * copy (identity.md rule 11).
    *
    * @param counter the number of the latest start, beginning at 1
    * @param nonces the random nonces of the last 4,096 starts, oldest first
@@ -299,8 +300,10 @@ public record Identity(
         throw new IllegalArgumentException(
             "invalid history of replica starts: "
                 + nonces.size()
-                + " nonces do not match boot counter "
-                + counter);
+                + " random start IDs are stored, but "
+                + counter
+                + " starts need one each, up to "
+                + KEPT);
       }
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The node's log stage, the serial task that performs its disk writes, calls {@link
  * #saveBallot}, {@link #append} and {@link #idle} one at a time, each after the previous one has
  * completed. Other threads may call {@link #read} concurrently. After a write fails, every later
- * write must fail too (durability D-e).
+ * write must fail too (durability.md rule D-e).
  */
 public interface RaftStorage extends AutoCloseable {
   /**
@@ -37,9 +37,9 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Saves the progress of bootstrap, in which the initial members agree to form the group. The new
-   * state either replaces the proposed initial membership or marks it as agreed (identity 2 to 4).
-   * Blocks until it is durable. Like {@link #remember} and {@link #fence}, it may be called
-   * concurrently with any other method.
+   * state either replaces the proposed initial membership or marks it as agreed (identity.md rules
+   * 2 to 4). Blocks until it is durable. Like {@link #remember} and {@link #fence}, it may be
+   * called concurrently with any other method.
    *
    * @throws StorageException if the state could not be made durable
    * @throws IllegalStateException if bootstrap is already complete
@@ -48,7 +48,7 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Returns the latest boot ID (start counter and nonce) of each peer passed to {@link #remember}.
-   * The handshake uses them to detect a peer restored from an old copy (identity 11).
+   * The handshake uses them to detect a peer restored from an old copy (identity.md rule 11).
    */
   Map<Incarnation, StartPair> remembered();
 
@@ -80,7 +80,7 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Durably bars this replica from running, because it was restored from an old copy and may have
-   * forgotten votes or entries (identity 12). The storage then rejects writes and cannot be
+   * forgotten votes or entries (identity.md rule 12). The storage then rejects writes and cannot be
    * reopened as the same replica. If several groups share the directory, every replica that was
    * copied together with this one is barred too.
    *
@@ -93,8 +93,8 @@ public interface RaftStorage extends AutoCloseable {
   Ballot ballot();
 
   /**
-   * Returns a summary of the log as it was when opened. All its entries are durable (durability
-   * D-h).
+   * Returns a summary of the log as it was when opened. All its entries are durable (durability.md
+   * rule D-h).
    */
   LogShape log();
 
@@ -103,26 +103,26 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Makes the term and vote durable. The storage keeps them twice to survive corruption, and calls
-   * {@code done} after both copies are written (durability F5).
+   * {@code done} after both copies are written (durability.md rule F5).
    *
-   * @throws IllegalStateException if bootstrap is not complete (durability O2)
+   * @throws IllegalStateException if bootstrap is not complete (durability.md rule O2)
    */
   void saveBallot(Ballot ballot, Completion done);
 
   /**
    * Writes the batches as one group commit. Each batch either extends the log or replaces the
-   * suffix from its first index (durability F6). No entry's term may exceed the durable term
-   * (durability O2).
+   * suffix from its first index (durability.md rule F6). No entry's term may exceed the durable
+   * term (durability.md rule O2).
    *
    * @param commitIndex the current commit index, stored as a recovery hint
    * @throws IllegalArgumentException if the indexes leave a gap, or a term or time decreases
-   * @throws IllegalStateException if bootstrap is not complete (durability O2)
+   * @throws IllegalStateException if bootstrap is not complete (durability.md rule O2)
    */
   void append(List<EntryBatch> batches, long commitIndex, Completion done);
 
   /**
    * Signals that the group is idle. The storage records that its last write was durable, so that
-   * recovery can distinguish later corruption from a torn write (durability D-c).
+   * recovery can distinguish later corruption from a torn write (durability.md rule D-c).
    */
   void idle(Completion done);
 
@@ -138,15 +138,17 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Sets the listener for a full disk; called before the first write. Failing to reserve space for
-   * future entries damages no data, so it is reported to this listener and is not fatal (durability
-   * D-e). The node then transfers leadership and refuses proposals until space is available.
+   * future entries damages no data, so it is reported to this listener and is not fatal
+   * (durability.md rule D-e). The node then transfers leadership and refuses proposals until space
+   * is available.
    */
   void onRoom(RoomListener listener);
 
   /**
    * Sets a listener for fatal errors that did not arise from this group's own calls, as can happen
-   * in a shared log (durability D-e). The listener is called on any thread and must not block. An
-   * error that occurred before this call must be reported too; reporting it twice is harmless.
+   * in a shared log (durability.md rule D-e). The listener is called on any thread and must not
+   * block. An error that occurred before this call must be reported too; reporting it twice is
+   * harmless.
    */
   default void onFailure(Consumer<IOException> listener) {}
 
@@ -233,8 +235,8 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Closes the files and releases the directory lock. Unless a write has failed, the storage first
-   * records how far the log is durable, so that the next start can detect lost data (durability
-   * F5).
+   * records how far the log is durable, so that the next start can detect lost data (durability.md
+   * rule F5).
    */
   @Override
   void close();

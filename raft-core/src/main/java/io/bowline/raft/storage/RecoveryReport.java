@@ -9,7 +9,7 @@ import java.util.List;
  * @param blocks the number of valid blocks
  * @param entries the number of entries in the log
  * @param bytes the number of bytes read
- * @param tornBytes the size of a discarded incomplete write (durability D-b); 0 if none
+ * @param tornBytes the size of a discarded incomplete write (durability.md rule D-b); 0 if none
  * @param findings a description of each notable event
  */
 public record RecoveryReport(

@@ -26,7 +26,7 @@ public interface StorageProvider {
   /**
    * Creates and opens an empty storage for an initial member of a new group, with a new random
    * replica ID. The storage accepts no term, vote or entries until the members have agreed to form
-   * the group (identity 1, 6).
+   * the group (identity.md rules 1, 6).
    *
    * @param list all initial members, as configured on this node
    * @throws StorageException if a storage already exists or cannot be created
@@ -37,7 +37,7 @@ public interface StorageProvider {
 
   /**
    * Creates and opens an empty storage for a replica that waits to be added to an existing group
-   * (identity 16).
+   * (identity.md rule 16).
    *
    * @param self a membership with only this node and its advertised address
    * @throws StorageException if a storage already exists or cannot be created
@@ -51,7 +51,7 @@ public interface StorageProvider {
    * ID.
    *
    * @throws StorageException if the storage is missing, locked, corrupt or fenced, or belongs to
-   *     another cluster, group or node (identity 6, 12)
+   *     another cluster, group or node (identity.md rules 6, 12)
    */
   RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException;

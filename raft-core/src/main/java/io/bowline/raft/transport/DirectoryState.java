@@ -5,7 +5,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 
 /**
- * The identity and state that a replica announces to a peer in a group handshake (identity 1, 11).
+ * The identity and state that a replica announces to a peer in a group handshake (identity.md rules
+ * 1, 11).
  *
  * @param start the boot ID (restart counter and nonce) of its current startup
  * @param listHash the {@code Membership.listHash()} of its initial member list

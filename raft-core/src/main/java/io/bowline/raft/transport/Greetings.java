@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The handshake state of one client connection. For each group it holds the bootstrap ID that was
  * confirmed to the client, which tells the group apart from any other created under the same name
- * (identity 20). The transport keeps one instance per connection, and the host updates it.
+ * (identity.md rule 20). The transport keeps one instance per connection, and the host updates it.
  * Thread-safe.
  */
 public final class Greetings {

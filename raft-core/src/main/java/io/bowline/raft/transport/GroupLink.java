@@ -38,7 +38,7 @@ public interface GroupLink {
    * Allows the group's Raft messages on this link after a successful handshake, and attributes
    * incoming ones to {@code peer}. Any older stream of the same kind that was admitted for that
    * replica is closed, so that the side that opened it reconnects. Streams of replicas with the
-   * same node ID but another incarnation (data directory) are unaffected (identity 15).
+   * same node ID but another incarnation (data directory) are unaffected (identity.md rule 15).
    */
   void admit(Peer peer);
 

@@ -6,7 +6,7 @@ import io.bowline.raft.model.StartPair;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handshake message for one group on one stream (identity 5, 11, 12).
+ * A handshake message for one group on one stream (identity.md rules 5, 11, 12).
  *
  * <p>The initiator, which opened the stream, sends {@link Hello} and receives {@link Answer}. If
  * both replicas have completed the same bootstrap, they exchange {@link Confirm} and {@link
@@ -26,8 +26,8 @@ public sealed interface GroupWord {
   /**
    * Starts the handshake with the initiator's identity and bootstrap state.
    *
-   * @param named whether the sender's current membership includes the receiving replica (identity
-   *     16)
+   * @param named whether the sender's current membership includes the receiving replica
+   *     (identity.md rule 16)
    */
   record Hello(GroupId group, long number, DirectoryState self, boolean named)
       implements GroupWord {
@@ -44,7 +44,8 @@ public sealed interface GroupWord {
    * The second handshake message, which replies to {@code Hello} with the responder's identity and
    * bootstrap state.
    *
-   * @param named whether the responder's current membership includes the initiator (identity 16)
+   * @param named whether the responder's current membership includes the initiator (identity.md
+   *     rule 16)
    * @param remembered the boot ID of the initiator's latest startup that the responder knows of, or
    *     null
    */
@@ -78,8 +79,8 @@ public sealed interface GroupWord {
   record Confirmed(GroupId group, long number) implements GroupWord {}
 
   /**
-   * Tells the initiator that the committed membership at {@code index} removed it (identity 17).
-   * Sent instead of {@link Confirmed} or at any later time.
+   * Tells the initiator that the committed membership at {@code index} removed it (identity.md rule
+   * 17). Sent instead of {@link Confirmed} or at any later time.
    */
   record Removed(GroupId group, long number, Incarnation directory, long index)
       implements GroupWord {}

@@ -43,8 +43,8 @@ public interface Transport extends AutoCloseable {
    *
    * <p>A request, such as {@code RequestVote} or {@code AppendEntries}, uses this host's outgoing
    * connection. A reply uses the connection on which the replica's requests arrive. The stream must
-   * have been admitted for exactly this replica (identity 15). {@code AppendEntries} and their
-   * replies never share a connection with votes and heartbeats.
+   * have been admitted for exactly this replica (identity.md rule 15). {@code AppendEntries} and
+   * their replies never share a connection with votes and heartbeats.
    *
    * @return false if the message was dropped because there is no such stream or its queue is full
    */

@@ -38,8 +38,8 @@ public interface TransportHandler {
    * connection for votes and heartbeats, and no stream from it remains. Deliver all its messages
    * first. Do not call this for a local close, a refused handshake or a timeout.
    *
-   * <p>This is only a hint (protocol 30). Without it, failover takes an election timeout. A false
-   * report causes at worst a leader change.
+   * <p>This is only a hint (protocol.md rule 30). Without it, failover takes an election timeout. A
+   * false report causes at worst a leader change.
    *
    * @param connection the number of the outgoing stream; the transport counts them from 1
    */

@@ -67,7 +67,7 @@ final class BootstrapModelState {
 
   /**
    * Connects member a to member b. Member a then sends a new handshake request to every peer
-   * (identity 5).
+   * (identity.md rule 5).
    */
   void connect(int a, int b, boolean keepsStaleReplies) {
     isAlive[a][b] = true;

@@ -15,9 +15,9 @@ import io.bowline.raft.transport.DirectoryState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests each rule of a successful bootstrap (identity 2 to 5 and 10). */
+/** Tests each rule of a successful bootstrap (identity.md rules 2 to 5 and 10). */
 class BootstrapProtocolTest extends BootstrapTestBase {
-  // ---- only the first member creates records (identity 2)
+  // ---- only the first member creates records (identity.md rule 2)
 
   @Test
   void firstListedMemberStoresInitialMembershipAfterAllPeersReply() {
@@ -85,7 +85,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
     assertThat(record).isEqualTo(list.naming(id(1), fresh(1).incarnation()));
   }
 
-  // ---- other members adopt the record (identity 3)
+  // ---- other members adopt the record (identity.md rule 3)
 
   @Test
   void memberAdoptsFirstListedMembersProposalIfItIsIncluded() {
@@ -114,7 +114,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
     assertNoEffects();
   }
 
-  // ---- completion requires every member (identity 4)
+  // ---- completion requires every member (identity.md rule 4)
 
   @Test
   void completesWhenAllMembersHaveStoredTheSameInitialMembership() {
@@ -158,7 +158,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
     assertThat(protocol.isComplete()).isTrue();
   }
 
-  // ---- only replies to the latest hello count (identity 5)
+  // ---- only replies to the latest hello count (identity.md rule 5)
 
   @Test
   void replyToOlderHelloIsIgnored() {
@@ -237,7 +237,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
     assertThatThrownBy(() -> protocol.onWriteDurable()).isInstanceOf(IllegalStateException.class);
   }
 
-  // ---- a single initial member (identity 10)
+  // ---- a single initial member (identity.md rule 10)
 
   @Test
   void singleMemberCompletesImmediately() {

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how bootstrap handles peers from a separately created group, with a duplicate node ID, or
- * with a different configured member list (identity 7 to 9). These rules stop a wiped or
+ * with a different configured member list (identity.md rules 7 to 9). These rules stop a wiped or
  * misconfigured node from disrupting a running group.
  */
 class BootstrapRejectionTest extends BootstrapTestBase {
-  // ---- different bootstrap records (identity 7)
+  // ---- different bootstrap records (identity.md rule 7)
 
   @Test
   void replicaIsExcludedIfAPeerCompletedBootstrapWithoutIt() {
@@ -83,7 +83,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
     assertThat(protocol.allowsMessagesWith(complete(2, other))).isFalse();
   }
 
-  // ---- rejoining with an existing log (identity 16)
+  // ---- rejoining with an existing log (identity.md rule 16)
 
   @Test
   void replicaWithLogRejoinsOnlyItsOriginalGroup() {
@@ -112,7 +112,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
     onlyEffect(BootstrapEffect.Refuse.class);
   }
 
-  // ---- duplicate node IDs (identity 8)
+  // ---- duplicate node IDs (identity.md rule 8)
 
   @Test
   void duplicateNodeIdPausesBootstrap() {
@@ -144,7 +144,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
     assertNoEffects();
   }
 
-  // ---- different initial lists (identity 9)
+  // ---- different initial lists (identity.md rule 9)
 
   @Test
   void peerWithDifferentInitialMembersIsRejectedAndErrorNamesBothHashes() {

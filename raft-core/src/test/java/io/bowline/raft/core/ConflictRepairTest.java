@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that a leader repairs even an extremely divergent follower log in few round trips, using
- * the per-term index ranges that the follower lists when it rejects AppendEntries (protocol 8).
+ * the per-term index ranges that the follower lists when it rejects AppendEntries (protocol.md rule
+ * 8).
  */
 class ConflictRepairTest {
   private static final NodeId LEADER = NodeId.of("n1");

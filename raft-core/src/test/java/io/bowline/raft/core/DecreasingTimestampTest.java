@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a follower rejects an entry whose timestamp is earlier than its predecessor's
- * (protocol 13). Reading the log rejects such entries, so the follower would otherwise acknowledge
- * data that it cannot recover after a restart.
+ * (protocol.md rule 13). Reading the log rejects such entries, so the follower would otherwise
+ * acknowledge data that it cannot recover after a restart.
  */
 class DecreasingTimestampTest {
   private final ScenarioCoreHarness world =

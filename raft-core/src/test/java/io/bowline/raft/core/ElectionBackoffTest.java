@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how the election timeout grows after repeated elections. The base timeout is 1 s, and the
- * random jitter is fixed at its maximum (protocol 40).
+ * random jitter is fixed at its maximum (protocol.md rule 40).
  */
 class ElectionBackoffTest {
   private static final long SECOND = 1_000_000_000L;

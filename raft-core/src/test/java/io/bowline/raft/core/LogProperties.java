@@ -130,7 +130,7 @@ class LogProperties {
 
   /**
    * Compares the tracked durable index with a simple model, in which an index is durable once the
-   * most recent write of every entry up to that index has completed (durability O3).
+   * most recent write of every entry up to that index has completed (durability.md rule O3).
    */
   @Property(tries = 500)
   void durableIndexMatchesTheModel(@ForAll("changes") List<Change> changes, @ForAll int when) {

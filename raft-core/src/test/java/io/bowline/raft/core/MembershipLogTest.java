@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that quorums use the newest membership in the log, whereas a replica counts as removed only
- * once its removal has committed (identity 13, 14).
+ * once its removal has committed (identity.md rules 13, 14).
  */
 class MembershipLogTest {
   private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
@@ -43,7 +43,7 @@ class MembershipLogTest {
   }
 
   @Test
-  void nodeIsAMemberOnlyWithTheListedDataDirectory() {
+  void nodeWithAMembersIdButAnotherDiskIsNotAMember() {
     Membership initial = Membership.of(member(N1), member(N2), Member.voter(N3.id(), ""));
     MembershipLog log = new MembershipLog(N1, initial, List.of());
 

@@ -64,8 +64,8 @@ final class RaftSafetyChecker {
   }
 
   /**
-   * Checks State Machine Safety, and that committed entries are durable on a quorum (durability
-   * O4).
+   * Checks State Machine Safety, and that committed entries are durable on a quorum (durability.md
+   * rule O4).
    */
   void committed(TestNode node, long index) {
     require(index > node.commitIndex, () -> node.id + " commits " + index + " again");
@@ -138,7 +138,7 @@ final class RaftSafetyChecker {
                 + node.durableBallot);
   }
 
-  /** Checks that no durable entry has a term above the durable term (durability O2). */
+  /** Checks that no durable entry has a term above the durable term (durability.md rule O2). */
   void checkDurableTerm(TestNode node) {
     int last = node.durableLog.size();
     long term = last == 0 ? 0 : node.durableLog.get(last - 1).termAt(last);
@@ -152,7 +152,7 @@ final class RaftSafetyChecker {
 
   /**
    * Returns whether the group can survive the loss of one node's disk. A node with a new disk no
-   * longer counts as a member (identity 13), so the remaining voters must form a quorum.
+   * longer counts as a member (identity.md rule 13), so the remaining voters must form a quorum.
    */
   boolean toleratesWipe() {
     return initial.members().stream().filter(m -> m.role().votesIncoming()).count() >= 3;

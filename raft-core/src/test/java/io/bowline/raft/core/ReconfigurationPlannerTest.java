@@ -219,7 +219,7 @@ class ReconfigurationPlannerTest {
 
     assertThat(plan(new AddLearner(N2, "n2:1")).refused())
         .asString()
-        .contains("REMOVED", "index 2", "tools renew");
+        .contains("REMOVED", "index 2", "bowline renew");
     assertThat(refusal(new Promote(N2))).isEqualTo(Reason.UNKNOWN_MEMBER);
     assertThat(refusal(new Replace(N2, N2, "n2:1"))).isEqualTo(Reason.UNKNOWN_MEMBER);
   }

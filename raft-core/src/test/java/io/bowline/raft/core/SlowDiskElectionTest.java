@@ -7,7 +7,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that three nodes elect and keep a leader on slow disks, because election timers start only
- * once the vote is durable (protocol 3). The election timeout is 1 s, and a vote takes two fsyncs.
+ * once the vote is durable (protocol.md rule 3). The election timeout is 1 s, and a vote takes two
+ * fsyncs.
  */
 class SlowDiskElectionTest {
   private static final int SEEDS = 25;

@@ -90,7 +90,10 @@ final class SnapshotSimulator {
         from.from(), from.term(), from.replication(), meta(chunk.last().index()));
   }
 
-  /** Corrupts all of a node's snapshots, leaving only its log, term and vote (durability P6). */
+  /**
+   * Corrupts all of a node's snapshots, leaving only its log, term and vote (durability.md rule
+   * P6).
+   */
   void corrupt(TestNode node) {
     node.hasLostState = node.compactedIndex > 0;
   }
@@ -113,7 +116,9 @@ final class SnapshotSimulator {
     node.compactedIndex = index;
   }
 
-  /** Reconciles the log with the newest snapshot before a core restarts (durability D-i). */
+  /**
+   * Reconciles the log with the newest snapshot before a core restarts (durability.md rule D-i).
+   */
   void recover(TestNode node) {
     long index = node.snapshot;
     node.newestSnapshot = null;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Presents a batch of committed entries to the state machine as a sequence of commands.
  *
  * <p>The cursor applies membership and session entries itself, and skips duplicate commands and
- * those that their session rejects (protocol 13).
+ * those that their session rejects (protocol.md rule 13).
  *
  * <p>Owned by the apply stage. Each cursor is used for one batch.
  */

@@ -51,7 +51,7 @@ public final class ApplyPipeline extends Actor {
 
   /**
    * Called with true when the state machine cannot be rebuilt without a leader's snapshot, and with
-   * false once it has been (durability P6).
+   * false once it has been (durability.md rule P6).
    */
   private final Consumer<Boolean> onStateLost;
 
@@ -138,9 +138,9 @@ public final class ApplyPipeline extends Actor {
 
   /**
    * Allows entries to be applied up to this index, which is committed and locally durable
-   * (durability O5). The node's event loop calls this in every iteration. The apply stage is woken
-   * only if the index has risen, because waking it every time would mask missed-wakeup bugs in
-   * simulation tests.
+   * (durability.md rule O5). The node's event loop calls this in every iteration. The apply stage
+   * is woken only if the index has risen, because waking it every time would mask missed-wakeup
+   * bugs in simulation tests.
    *
    * @param diskFirst whether this node is a follower that has just started a log write. The leader
    *     waits for that write but not for the follower's state machine, so applying is postponed by

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * applied entry, and the membership and sessions at that entry. After a restart, applying resumes
  * with the next entry.
  *
- * <p>Only locally durable entries are applied (durability O5), so a state that is ahead of the log
- * belongs to a different log and is rejected.
+ * <p>Only locally durable entries are applied (durability.md rule O5), so a state that is ahead of
+ * the log belongs to a different log and is rejected.
  *
  * <p>Owned by the apply stage.
  */
@@ -149,7 +149,7 @@ final class DurableStateRecords {
     FoundingId own = storage.identity().founding().id();
     // The stored state must belong to this group, which its bootstrap ID identifies. Disaster
     // recovery assigns a new ID, so state with the previous ID is also accepted, up to the last
-    // log index that the recovery kept (identity 19).
+    // log index that the recovery kept (identity.md rule 19).
     if (!id.equals(own) && !storage.identity().past().inherits(id, last.index())) {
       throw new StorageException(
           "the state machine holds state with bootstrap ID "

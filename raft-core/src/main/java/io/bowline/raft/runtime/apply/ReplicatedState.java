@@ -47,7 +47,7 @@ public final class ReplicatedState {
     RESTORE,
     /**
      * Wait for a snapshot from the leader, because no local snapshot covers all the entries that
-     * were compacted out of the log (durability P6).
+     * were compacted out of the log (durability.md rule P6).
      */
     WAIT
   }

@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the state machine and the sessions from the newest intact snapshot (durability P6).
- * Called by the apply stage.
+ * Restores the state machine and the sessions from the newest intact snapshot (durability.md rule
+ * P6). Called by the apply stage.
  */
 final class SnapshotRestorer {
 

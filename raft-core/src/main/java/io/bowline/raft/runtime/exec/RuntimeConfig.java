@@ -22,7 +22,7 @@ import io.bowline.raft.model.SnapshotCompression;
  * @param maxPinnedLogBytes limit on the log retained for members that are receiving a snapshot
  * @param compression compression for the snapshots that this node takes
  * @param idleNanos time without a write after which the storage is notified that it is idle
- *     (durability D-c)
+ *     (durability.md rule D-c)
  */
 public record RuntimeConfig(
     int maxMailboxItems,

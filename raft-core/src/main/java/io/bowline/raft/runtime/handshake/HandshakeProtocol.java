@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the replica at the other end of each link before Raft messages may use that link
- * (identity 5, 7, 11, 12).
+ * (identity.md rules 5, 7, 11, 12).
  *
  * <ol>
  *   <li>{@code Hello}: the dialer sends its identity and boot ID.
@@ -73,7 +73,7 @@ final class HandshakeProtocol {
 
     /**
      * A peer remembers a startup of this replica that the local data directory has no record of, so
-     * the directory was restored from a copy (identity 12).
+     * the directory was restored from a copy (identity.md rule 12).
      */
     void onRestoredCopy(Peer witness, String reason);
 
@@ -187,7 +187,7 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Notifies joining replicas that the new membership includes them (identity 16). */
+  /** Notifies joining replicas that the new membership includes them (identity.md rule 16). */
   void onMembershipChanged() {
     for (LinkState state : List.copyOf(links.values())) {
       DirectoryState known = state.remote;
@@ -223,9 +223,9 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Builds the rejection for a peer that was removed (identity 17) or runs too old a version, or
-   * returns null. The peer cannot learn either from the log: a removed replica receives no entries,
-   * and an old one cannot read them.
+   * Builds the rejection for a peer that was removed (identity.md rule 17) or runs too old a
+   * version, or returns null. The peer cannot learn either from the log: a removed replica receives
+   * no entries, and an old one cannot read them.
    */
   private @Nullable GroupWord dismissal(Membership membership, DirectoryState remote, long number) {
     OptionalLong removedAt = membership.removedAt(remote.incarnation());
@@ -399,7 +399,7 @@ final class HandshakeProtocol {
     if (!bootstrap.allowsMessagesWith(remote)) {
       // Restart the handshake if the peer has completed bootstrap since it answered, or if it has
       // yet to be told that it is a member. The first Hello message cannot tell it that, because
-      // this node learns the peer's identity only from the answer (identity 16).
+      // this node learns the peer's identity only from the answer (identity.md rule 16).
       if (hasSinceBootstrapped(remote) || (isKnownMember(remote) && !state.sentIsMember)) {
         sendHello(state, bootstrap.nextHelloNumber());
       }
@@ -464,7 +464,7 @@ final class HandshakeProtocol {
 
   /**
    * Allows Raft messages on the link once the peer's boot ID, which identifies its current startup,
-   * is stored durably (identity 11).
+   * is stored durably (identity.md rule 11).
    */
   private void admit(LinkState state, DirectoryState remote, @Nullable GroupWord last) {
     long number = state.number;
@@ -504,7 +504,7 @@ final class HandshakeProtocol {
 
   /**
    * Returns an error message if the peer's boot ID (restart counter and nonce) shows that it was
-   * restored from a copy, otherwise null (identity 12).
+   * restored from a copy, otherwise null (identity.md rule 12).
    */
   private @Nullable String describeIfRestored(LinkState state, DirectoryState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())

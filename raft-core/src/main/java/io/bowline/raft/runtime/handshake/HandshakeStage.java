@@ -365,7 +365,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     public void onRestoredCopy(Peer witness, String reason) {
       // The peer claims that this node's data directory was restored from an old copy. Acting on
       // that makes the directory permanently unusable, so only a current member is believed
-      // (identity 12).
+      // (identity.md rule 12).
       if (peers.isMember(witness.incarnation())) {
         background.execute(() -> fenceAndHalt(reason));
       } else {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the latest boot ID (restart counter and nonce) of each peer. A peer that later presents
- * an older or conflicting one was restored from a copy of its data (identity 11, 12).
+ * an older or conflicting one was restored from a copy of its data (identity.md rules 11, 12).
  *
  * <p>A boot ID is made durable before any Raft message from that run of the peer is accepted. This
  * includes non-members, because a log entry can make them members at any time.

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * combined into one batch with a single fsync.
  *
  * <p>Writes are issued in the order in which they were queued, one batch at a time, so a term and
- * vote are durable before any later entry is written (durability O1, O2). Each iteration issues
- * only one batch, so that other writers on the same executor are not starved.
+ * vote are durable before any later entry is written (durability.md rules O1, O2). Each iteration
+ * issues only one batch, so that other writers on the same executor are not starved.
  *
  * <p>The Raft stage queues writes. The log stage owns the write in progress.
  */
@@ -38,7 +38,7 @@ public final class LogWriter extends Actor {
   private enum State {
     IDLE,
     WRITING,
-    /** A write failed or the storage threw. No further write is issued (durability D-e). */
+    /** A write failed or the storage threw. No further write is issued (durability.md rule D-e). */
     FAILED,
     CLOSED
   }
@@ -148,7 +148,7 @@ public final class LogWriter extends Actor {
 
   /**
    * Handles a report, on any thread, that the disk is full or has space again. A full disk does not
-   * fail the write; the writer checks periodically until space is freed (durability D-e).
+   * fail the write; the writer checks periodically until space is freed (durability.md rule D-e).
    */
   private void onDiskSpaceChanged(@Nullable IOException diskFullCause) {
     diskFull = diskFullCause != null;
@@ -193,7 +193,7 @@ public final class LogWriter extends Actor {
 
   /**
    * Sets the commit index to record with the next log write, as a hint for recovery. It must be
-   * locally durable (durability O5).
+   * locally durable (durability.md rule O5).
    */
   public void setCommitIndex(long index) {
     commitIndex = index;
@@ -266,7 +266,7 @@ public final class LogWriter extends Actor {
     } else if (idleTimer.resetIfDue() && state == State.IDLE) {
       // When idle, append a small marker block. If crash recovery finds it, the previous block
       // must have been durable, so damage there is corruption and not an interrupted write
-      // (durability D-c).
+      // (durability.md rule D-c).
       issue(storage::idle, () -> {});
     }
   }

@@ -77,7 +77,7 @@ public final class HealthState {
     stopped = true;
   }
 
-  /** Records that this replica was removed from the group (identity 17). */
+  /** Records that this replica was removed from the group (identity.md rule 17). */
   public void onRemoved() {
     removed = true;
   }
@@ -93,7 +93,8 @@ public final class HealthState {
   }
 
   /**
-   * Records whether a leader's message conflicts with locally committed entries (durability P4).
+   * Records whether a leader's message conflicts with locally committed entries (durability.md rule
+   * P4).
    */
   public void setContradicted(boolean active) {
     contradicted = active;

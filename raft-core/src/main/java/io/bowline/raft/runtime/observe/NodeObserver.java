@@ -293,7 +293,7 @@ public final class NodeObserver {
         });
   }
 
-  /** Reports a message that contradicts entries committed on this node (durability P4). */
+  /** Reports a message that contradicts entries committed on this node (durability.md rule P4). */
   public void onContradiction(String reason) {
     log.error(null, "the group is unhealthy: " + reason + "; see docs/operations/contradiction.md");
   }

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * Holds messages such as votes and acknowledgements until the write that they depend on is durable
- * (durability O4).
+ * (durability.md rule O4).
  *
  * <p>Held messages from an earlier term are dropped. If one fsync releases several successful
  * append replies with the same peer, term and replication ID, only the last is sent, because it

@@ -86,7 +86,7 @@ public final class Outbox {
 
   /**
    * Records the term that is being written to disk. Messages from earlier terms that are still
-   * waiting for a write will be dropped instead of sent (durability O4).
+   * waiting for a write will be dropped instead of sent (durability.md rule O4).
    */
   public void term(long current) {
     deferred.setTerm(current);

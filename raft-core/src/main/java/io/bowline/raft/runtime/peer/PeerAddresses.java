@@ -94,7 +94,7 @@ public final class PeerAddresses {
   /**
    * Sets the latest membership and passes its addresses to the transport. While a member is being
    * replaced, the old and new replicas can have the same node ID. The transport keeps one
-   * connection per ID, so it is told to try the new replica's address first (identity 18).
+   * connection per ID, so it is told to try the new replica's address first (identity.md rule 18).
    */
   public void setMembership(Membership effective) {
     membership = effective;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds proposals from their append until the log decides their outcome. They stay pending after
- * the leader steps down (protocol 15).
+ * the leader steps down (protocol.md rule 15).
  *
  * <p>A proposal succeeds when its entry is applied. It is refused if an entry of a higher term is
  * applied first: every later leader has that entry, and no entry of a lower term can follow it

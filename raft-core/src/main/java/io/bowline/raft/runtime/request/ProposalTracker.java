@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * {@link PendingProposals}, where the apply stage completes them. They stay there after the leader
  * steps down, because their entries may still commit.
  *
- * <p>During a leadership transfer new proposals are deferred instead of refused (protocol 28).
- * Afterwards they are appended, or refused with a redirect to the new leader. {@link
+ * <p>During a leadership transfer new proposals are deferred instead of refused (protocol.md rule
+ * 28). Afterwards they are appended, or refused with a redirect to the new leader. {@link
  * AdmissionControl} bounds their number and size.
  *
  * <p>Owned by the Raft stage. Not thread-safe.

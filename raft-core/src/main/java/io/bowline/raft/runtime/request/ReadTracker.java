@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A read waits first for the core to confirm its read index, and then for the apply stage to
  * reach that index. The reads of one loop iteration share one core input per mode.
  *
- * <p>A <em>member read</em> is one that any member can serve (protocol 33, 34). Its index comes
- * from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays here
- * until that index is committed and durable locally, because the apply stage answers in order and
- * one read of a distant index would block all others.
+ * <p>A <em>member read</em> is one that any member can serve (protocol.md rules 33, 34). Its index
+ * comes from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays
+ * here until that index is committed and durable locally, because the apply stage answers in order
+ * and one read of a distant index would block all others.
  *
  * <p>Owned by the Raft stage. Not thread-safe.
  */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Updates two files of an open data directory: the identity file, which describes this replica, and
  * the peers file, which records the latest known start of each peer. Each change replaces the file
- * atomically (durability F7) and is durable on return. Thread-safe.
+ * atomically (durability.md rule F7) and is durable on return. Thread-safe.
  */
 final class DirectoryMetadata {
   private final Disk disk;
@@ -45,14 +45,17 @@ final class DirectoryMetadata {
     return identity;
   }
 
-  /** Durably records this replica's progress in forming or joining its group (identity 2 to 4). */
+  /**
+   * Durably records this replica's progress in forming or joining its group (identity.md rules 2 to
+   * 4).
+   */
   synchronized void saveBootstrapState(Founding next) throws StorageException {
     replace(identity.movedTo(next));
   }
 
   /**
    * Durably marks this replica as unusable: log writes stop, and the directory cannot be opened
-   * again as the same replica (identity 12).
+   * again as the same replica (identity.md rule 12).
    */
   synchronized void fence(String why) throws StorageException {
     replace(identity.fencedBecause(why));

@@ -208,8 +208,8 @@ final class DirectoryStorage implements RaftStorage {
         termVoteFile;
         Closeable logFiles = log::close) { // closed even if the final write below fails
       if (!poison.isSet()) {
-        // Record how far the log is durable, so that the next start detects lost data (durability
-        // F5).
+        // Record how far the log is durable, so that the next start detects lost data
+        // (durability.md rule F5).
         termVoteFile.saveBlocking(termVoteFile.ballot(), hints());
       }
     } catch (IOException e) {

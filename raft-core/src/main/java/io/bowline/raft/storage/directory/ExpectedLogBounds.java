@@ -41,7 +41,7 @@ record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
 
   /**
    * Throws if the stored hints say that a repair of the log is in progress. This release cannot
-   * repair logs, so a newer release must have written them (durability P1).
+   * repair logs, so a newer release must have written them (durability.md rule P1).
    */
   static void requireNoRepair(LogRecoveryHints hints, Path directory) throws StorageException {
     if (hints.intactUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {

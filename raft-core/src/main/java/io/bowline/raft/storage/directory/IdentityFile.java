@@ -28,9 +28,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes {@code DIR/identity}, which names the directory's owner (durability F0). The file is
- * replaced atomically: write a temporary file, fsync, rename, fsync the directory (durability F7).
- * Bootstrap renames it into place last, so its presence implies that all other files exist.
+ * Encodes {@code DIR/identity}, which names the directory's owner (durability.md rule F0). The file
+ * is replaced atomically: write a temporary file, fsync, rename, fsync the directory (durability.md
+ * rule F7). Bootstrap renames it into place last, so its presence implies that all other files
+ * exist.
  */
 final class IdentityFile {
   static final String NAME = "identity";
@@ -94,8 +95,8 @@ final class IdentityFile {
   }
 
   /**
-   * Reads the file. A failure prevents startup, because a voter must know its identity (durability
-   * F0).
+   * Reads the file. A failure prevents startup, because a voter must know its identity
+   * (durability.md rule F0).
    */
   static Identity read(Disk disk, Path file) throws IOException {
     return decode(file, WholeFile.read(disk, file, MAX_BYTES));

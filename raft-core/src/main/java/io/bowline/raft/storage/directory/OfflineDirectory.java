@@ -70,7 +70,7 @@ final class OfflineDirectory implements Closeable {
 
   /**
    * Returns the latest stored term and vote, or {@code null} if corruption may have destroyed them
-   * (durability D-d).
+   * (durability.md rule D-d).
    */
   @Nullable TermVoteSlot readTermVote() throws IOException {
     try {

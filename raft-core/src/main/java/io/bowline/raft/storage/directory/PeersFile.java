@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes {@code DIR/peers}, which holds the boot ID (start counter and nonce) last seen from each
- * peer, least recently updated first (durability F0, identity 11). A peer that does not know its
- * own recorded start has been restored from an old copy. The file is replaced atomically
- * (durability F7).
+ * peer, least recently updated first (durability.md rule F0, identity.md rule 11). A peer that does
+ * not know its own recorded start has been restored from an old copy. The file is replaced
+ * atomically (durability.md rule F7).
  */
 final class PeersFile {
   static final String NAME = "peers";

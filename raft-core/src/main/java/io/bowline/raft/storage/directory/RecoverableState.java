@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The fully verified data in a stopped directory from which a group can continue.
  *
- * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability D-d)
+ * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability.md rule
+ *     D-d)
  * @param snapshot the newest intact snapshot, or {@code null}
  * @param corruptSnapshots corrupt snapshots that are newer than {@code snapshot}, newest first
  */
@@ -71,7 +72,7 @@ record RecoverableState(
 
   /**
    * Returns the last entry that can be recovered without a gap. If the log ends before the snapshot
-   * or conflicts with it, this is the snapshot's last entry (durability D-i).
+   * or conflicts with it, this is the snapshot's last entry (durability.md rule D-i).
    */
   EntryId last() {
     EntryId base = base();

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forces a group that has permanently lost its majority to continue from the directory of one
- * stopped node (identity 19). The replica and the group both get new IDs (incarnation and bootstrap
- * ID), so that they cannot be confused with the old ones. A membership with only this node is
- * appended to the retained entries. Entries that only other replicas had are lost, even if they
- * were acknowledged.
+ * stopped node (identity.md rule 19). The replica and the group both get new IDs (incarnation and
+ * bootstrap ID), so that they cannot be confused with the old ones. A membership with only this
+ * node is appended to the retained entries. Entries that only other replicas had are lost, even if
+ * they were acknowledged.
  *
  * <p>The first write stores the entire plan in the identity file, with a mark that prevents a node
  * from starting. If the recovery is interrupted, the next call finishes it as originally planned,
@@ -181,7 +181,7 @@ public final class Recovery {
       SnapshotMeta snapshot = recoverable.snapshot();
       long time = snapshot == null ? 0 : snapshot.replicatedTime();
       // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
-      // (durability D-i).
+      // (durability.md rule D-i).
       if (!log.contains(recoverable.base())) {
         log.resetAfter(recoverable.base(), time);
       }
@@ -195,7 +195,7 @@ public final class Recovery {
               .build();
       await(done -> log.append(List.of(own), 0, done));
       // Record the new entry as durable, so that later corruption is not mistaken for an
-      // interrupted write (durability D-c).
+      // interrupted write (durability.md rule D-c).
       await(log::idle);
     }
   }

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which entries a forced recovery keeps, or refuses the recovery (identity 19). Writes
- * nothing.
+ * Decides which entries a forced recovery keeps, or refuses the recovery (identity.md rule 19).
+ * Writes nothing.
  */
 final class RecoveryPlan {
   /** Orders logs by how up-to-date they are (Raft paper, section 5.4.1). */

@@ -15,10 +15,10 @@ import java.util.random.RandomGenerator;
 
 /**
  * Turns a stopped node's directory into a new replica, with a new random ID (incarnation), while
- * keeping its log (identity 16). Use it for a replica that was removed or excluded from its group,
- * is barred from running, or lost its term and vote. The new replica has no vote and counts toward
- * no quorum until a leader adds it. If it has a log, it can join only the group that wrote that
- * log.
+ * keeping its log (identity.md rule 16). Use it for a replica that was removed or excluded from its
+ * group, is barred from running, or lost its term and vote. The new replica has no vote and counts
+ * toward no quorum until a leader adds it. If it has a log, it can join only the group that wrote
+ * that log.
  */
 public final class Renewal {
   private Renewal() {}

@@ -35,8 +35,8 @@ import java.util.random.RandomGenerator;
 /**
  * Restores a backup into the directory of a new single-member group. The group and its replica get
  * new IDs (bootstrap ID and incarnation), so they reject members and clients of the old group
- * (identity 7, 20). The state, index, term and replicated time are preserved; client sessions are
- * not.
+ * (identity.md rules 7, 20). The state, index, term and replicated time are preserved; client
+ * sessions are not.
  *
  * <p>The identity file is written first, with a mark that prevents startup and is removed last, so
  * a node never starts on a partial restore.

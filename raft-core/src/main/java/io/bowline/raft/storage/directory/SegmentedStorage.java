@@ -37,8 +37,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Stores one group in its own directory: lock, identity, term and vote, segmented log and snapshots
- * (durability F0). Opening runs crash recovery and makes all recovered data durable before the node
- * sends anything (durability D-h).
+ * (durability.md rule F0). Opening runs crash recovery and makes all recovered data durable before
+ * the node sends anything (durability.md rule D-h).
  */
 public final class SegmentedStorage implements StorageProvider {
 
@@ -342,8 +342,8 @@ public final class SegmentedStorage implements StorageProvider {
 
   /**
    * Throws if the directory holds a term or entries although its identity file says that the group
-   * has not been formed yet. The identity file must then be older than the other files (identity
-   * 6).
+   * has not been formed yet. The identity file must then be older than the other files (identity.md
+   * rule 6).
    */
   private void requireNoDataBeforeBootstrap(Identity found, long term, boolean hasEntries)
       throws StorageException {
@@ -362,7 +362,7 @@ public final class SegmentedStorage implements StorageProvider {
 
   /**
    * Opens a verified directory for use, updating the identity file, the term and vote, and the log,
-   * in that order. Each step can safely be repeated after a crash (durability D-h).
+   * in that order. Each step can safely be repeated after a crash (durability.md rule D-h).
    */
   private RaftStorage reopen(
       Closeable lock,
@@ -412,7 +412,7 @@ public final class SegmentedStorage implements StorageProvider {
     try {
       SnapshotMeta newest = snapshots.newest();
       // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
-      // (durability D-i).
+      // (durability.md rule D-i).
       if (newest != null && !log.contains(newest.last())) {
         log.resetAfter(newest.last(), newest.replicatedTime());
       }

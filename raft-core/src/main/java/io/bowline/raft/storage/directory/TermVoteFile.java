@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the term and vote. The file has two fixed-size records (slots) that saves alternate
  * between, so a crash during a save cannot destroy the latest saved value. A second file mirrors
- * the first to survive corruption (durability F5). A save completes after the slot and then its
- * copy have been fsynced. Owned by the log stage, which performs the node's disk writes.
+ * the first to survive corruption (durability.md rule F5). A save completes after the slot and then
+ * its copy have been fsynced. Owned by the log stage, which performs the node's disk writes.
  */
 final class TermVoteFile implements AutoCloseable {
   static final String NAME = "ballot";
@@ -66,7 +66,7 @@ final class TermVoteFile implements AutoCloseable {
    *
    * @throws StorageException if a slot is corrupt in both the main file and its mirror. The slot
    *     may have held the latest vote, so the node must not start with an older term or vote
-   *     (durability D-d)
+   *     (durability.md rule D-d)
    */
   static Slots readSlots(Disk disk, Path directory, Identity identity) throws IOException {
     Path name = directory.resolve(NAME);
@@ -86,7 +86,7 @@ final class TermVoteFile implements AutoCloseable {
   /**
    * Opens and locks the term and vote file and its mirror. They are never replaced, so these locks
    * exclude a second process even if someone deleted the directory's LOCK file. If one of the two
-   * is missing, it is recreated (durability F7) after the other has been locked.
+   * is missing, it is recreated (durability.md rule F7) after the other has been locked.
    */
   static TermVoteFile open(Disk disk, Path directory, Slots found) throws IOException {
     Path name = directory.resolve(NAME);
@@ -220,7 +220,7 @@ final class TermVoteFile implements AutoCloseable {
             return;
           }
           // Write the mirror file only after the main file is fsynced, so that a crash cannot
-          // leave both half written (durability F5).
+          // leave both half written (durability.md rule F5).
           write(
               copy,
               bytes.rewind(),

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One saved term and vote. A {@link TermVoteFile} has two such slots and writes them alternately.
- * Each is a 512-byte record at the start of a 4096-byte block (durability F5).
+ * Each is a 512-byte record at the start of a 4096-byte block (durability.md rule F5).
  *
  * @param sequence increases by one per write; its lowest bit selects the slot
  */

@@ -9,20 +9,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of a block, the unit in which the log is written (durability F2). It is followed by
- * frames, each of which encodes one entry. Node-local data belongs here, never in a frame.
+ * The header of a block, the unit in which the log is written (durability.md rule F2). It is
+ * followed by frames, each of which encodes one entry. Node-local data belongs here, never in a
+ * frame.
  *
  * @param epoch the random epoch of the containing segment
  * @param offset the block's offset in its file
- * @param number the block's sequence number across all segments (durability F3)
+ * @param number the block's sequence number across all segments (durability.md rule F3)
  * @param durableBlock all blocks up to this number had been fsynced when this one was written
- * @param previousBlockFirstIndex the first index of the previous block (durability D-g)
+ * @param previousBlockFirstIndex the first index of the previous block (durability.md rule D-g)
  * @param previous the entry before the block's first entry
  * @param first the first entry's index; for a sync block, the log's next index
  * @param last the last entry; for a sync block, the log's last entry
  * @param count the number of entries
  * @param byteLength the total size of the frames
- * @param commit the commit index, capped at the last durable entry (durability O5)
+ * @param commit the commit index, capped at the last durable entry (durability.md rule O5)
  * @param headersCrc CRC32C of the concatenated frame headers
  */
 record BlockHeader(
@@ -55,16 +56,16 @@ record BlockHeader(
   enum Kind {
     /** Appends entries after the last one. */
     APPEND(1),
-    /** Replaces all entries from its first index on (durability F6). */
+    /** Replaces all entries from its first index on (durability.md rule F6). */
     OVERWRITE(2),
     /**
      * Reserved for a future log repair feature: a block that restores lost entries without removing
-     * the entries after them (durability P1).
+     * the entries after them (durability.md rule P1).
      */
     FILL(3),
     /**
      * A block without entries. It records that earlier blocks were fsynced, so that recovery does
-     * not mistake damage to them for an interrupted write (durability D-c).
+     * not mistake damage to them for an interrupted write (durability.md rule D-c).
      */
     SYNC(4);
 

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds the log's in-memory indexes at startup by replaying its blocks of entries in file order
- * (durability F6). A block stays pending until something written later (a block header, a segment
- * footer or the term and vote file) records that it was fsynced. A block without such proof may
- * exist only in the page cache, so recovery must write it again before use (durability D-h). Not
- * thread-safe.
+ * (durability.md rule F6). A block stays pending until something written later (a block header, a
+ * segment footer or the term and vote file) records that it was fsynced. A block without such proof
+ * may exist only in the page cache, so recovery must write it again before use (durability.md rule
+ * D-h). Not thread-safe.
  */
 final class BlockReplayer {
   private final TermAndMembershipIndex termIndex;

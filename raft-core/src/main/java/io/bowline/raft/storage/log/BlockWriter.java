@@ -58,8 +58,8 @@ final class BlockWriter {
    * @param durableBlock the number of the log's last block; it and all earlier ones are durable
    * @param firstOfLastBlock the first index of that block
    * @param commit the last known commit index
-   * @param lastNumber the highest block number ever seen; new blocks get higher ones (durability
-   *     F3)
+   * @param lastNumber the highest block number ever seen; new blocks get higher ones (durability.md
+   *     rule F3)
    */
   BlockWriter(
       Segment segment,
@@ -148,14 +148,17 @@ final class BlockWriter {
     }
   }
 
-  /** Marks all written blocks as durable. The next block header records this (durability F3). */
+  /**
+   * Marks all written blocks as durable. The next block header records this (durability.md rule
+   * F3).
+   */
   void markDurable() {
     durableBlock = lastBlock;
   }
 
   /**
    * Raises the commit index that later block headers record for use by recovery. The value is
-   * capped at the last durable entry (durability O5).
+   * capped at the last durable entry (durability.md rule O5).
    */
   void advanceCommitHint(long index) {
     commit = Math.max(commit, Math.min(index, termIndex.last().index()));
@@ -190,7 +193,10 @@ final class BlockWriter {
     }
   }
 
-  /** Writes an empty block that records the durability of all earlier blocks (durability D-c). */
+  /**
+   * Writes an empty block that records the durability of all earlier blocks (durability.md rule
+   * D-c).
+   */
   void writeSync() throws IOException {
     beginStaging();
     EntryId last = termIndex.last();
@@ -208,7 +214,7 @@ final class BlockWriter {
 
   /**
    * Writes the footer that marks the segment file as complete. All its blocks must already be
-   * durable (durability F4).
+   * durable (durability.md rule F4).
    */
   void writeFooter() throws IOException {
     SegmentHeader header = segment.header();

@@ -6,8 +6,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether preallocation is failing for lack of space (durability D-e), and notifies a
- * listener of each change. Thread-safe.
+ * Tracks whether preallocation is failing for lack of space (durability.md rule D-e), and notifies
+ * a listener of each change. Thread-safe.
  */
 final class DiskFullTracker {
   private @Nullable RoomListener listener;

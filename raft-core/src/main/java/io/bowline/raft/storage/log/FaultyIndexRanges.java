@@ -3,8 +3,8 @@ package io.bowline.raft.storage.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the indexes that cannot be trusted when blocks are missing (durability D-g). A missing
- * block may have overwritten earlier entries, so the range can start before the gap.
+ * Computes the indexes that cannot be trusted when blocks are missing (durability.md rule D-g). A
+ * missing block may have overwritten earlier entries, so the range can start before the gap.
  */
 final class FaultyIndexRanges {
   private FaultyIndexRanges() {}

@@ -8,8 +8,8 @@ final class FrameCursor {
   private FrameCursor() {}
 
   /**
-   * Returns the CRC32C of the concatenated frame headers, as stored in the block header (durability
-   * F2).
+   * Returns the CRC32C of the concatenated frame headers, as stored in the block header
+   * (durability.md rule F2).
    */
   static int headersCrc(EntryBatch batch, FrameHeaderChecksum run) {
     run.reset();

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A corrupt region of the log and the indexes that it makes untrustworthy (durability D-a, D-g).
+ * A corrupt region of the log and the indexes that it makes untrustworthy (durability.md rules D-a,
+ * D-g).
  */
 sealed interface LogCorruption {
   /** A last index that means "to the end of the log". */
@@ -16,7 +17,7 @@ sealed interface LogCorruption {
 
   /**
    * Returns the number of the first affected log block. Unless that block is known to have been
-   * fsynced, the damage may be just a write that a crash interrupted (durability D-b).
+   * fsynced, the damage may be just a write that a crash interrupted (durability.md rule D-b).
    */
   long firstBlock();
 

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates or recovers the log in {@code DIR/log}. Recovery has two steps: {@link #read} verifies
- * the log without changing it, and {@link #reopen} makes the recovered entries durable (durability
- * D-h). Not thread-safe.
+ * the log without changing it, and {@link #reopen} makes the recovered entries durable
+ * (durability.md rule D-h). Not thread-safe.
  */
 public final class LogDirectory {
   private static final int COPY_BUFFER_BYTES = 1 << 20;
@@ -56,11 +56,11 @@ public final class LogDirectory {
    *
    * @param durableBlock the highest block number that the ballot file records as durable
    * @param usedBlock block numbers up to this one must not be reused
-   * @param ballotTerm the stored term, which no entry may exceed (durability O2)
-   * @param snapshot the newest snapshot's last entry; entries up to it may be missing (durability
-   *     D-i)
+   * @param ballotTerm the stored term, which no entry may exceed (durability.md rule O2)
+   * @param snapshot the newest snapshot's last entry; entries up to it may be missing
+   *     (durability.md rule D-i)
    * @param namedIndex the index of the newest snapshot file, even if corrupt; compaction cannot
-   *     have passed it (durability F7)
+   *     have passed it (durability.md rule F7)
    * @throws StorageException if the log is corrupt or incomplete
    */
   public void read(

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes a recovered log durable and opens it for appending (durability D-h). After a crash, the
- * last blocks may exist only in the page cache. This class therefore ends the last segment file
+ * Makes a recovered log durable and opens it for appending (durability.md rule D-h). After a crash,
+ * the last blocks may exist only in the page cache. This class therefore ends the last segment file
  * with a footer, starts a new file, and copies into it the blocks not known to have been fsynced.
  * Each step is idempotent, so a crash at any write leads to the same recovered log.
  */
@@ -131,7 +131,7 @@ final class LogReopener {
 
   /**
    * Creates the segment atomically: write a temporary file, fsync, rename, fsync the directory
-   * (durability F7).
+   * (durability.md rule F7).
    */
   private RecoveredLog publish(
       SegmentHeader header,
@@ -161,7 +161,7 @@ final class LogReopener {
 
   /**
    * Writes the segment header and copies the blocks not known to be durable, with new numbers
-   * (durability F3).
+   * (durability.md rule F3).
    */
   private BlockWriter write(
       Segment segment, DiskFile file, BlockReplayer replay, long highestNumber) throws IOException {

@@ -10,9 +10,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares the log's next segment file under a temporary name, zero-filled and fsynced (durability
- * F4). The file holds no entries yet, so running out of space here loses nothing and can be retried
- * (durability D-e).
+ * Prepares the log's next segment file under a temporary name, zero-filled and fsynced
+ * (durability.md rule F4). The file holds no entries yet, so running out of space here loses
+ * nothing and can be retried (durability.md rule D-e).
  *
  * <p>Thread-safe. A background task normally creates the file; the log writer does so itself if it
  * needs the file first.

@@ -18,7 +18,7 @@ public final class ReadOnlyLog implements Closeable {
 
   /**
    * The entries at the end of the log that are not known to have been fsynced. A starting node
-   * would keep them and write them again, so this view includes them (durability D-h).
+   * would keep them and write them again, so this view includes them (durability.md rule D-h).
    */
   private final List<EntryBatch> unprovenTail = new ArrayList<>();
 
@@ -36,7 +36,7 @@ public final class ReadOnlyLog implements Closeable {
     }
   }
 
-  /** Appends a batch, replacing any entries from its first index on (durability F6). */
+  /** Appends a batch, replacing any entries from its first index on (durability.md rule F6). */
   private void add(EntryBatch batch) {
     long end = batch.firstIndex() - 1;
     lastProven = Math.min(lastProven, end);

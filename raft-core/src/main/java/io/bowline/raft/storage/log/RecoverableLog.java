@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The intact prefix of a log, for offline recovery and renewal.
  *
  * @param shape a summary of the blocks before the first corruption
- * @param intactUpTo the last trustworthy index (durability D-g); at most the shape's last index
+ * @param intactUpTo the last trustworthy index (durability.md rule D-g); at most the shape's last
+ *     index
  * @param lastSeen the highest index that the log is known to have held
  * @param commit the commit index recorded in the last intact block
  * @param highestTerm the highest term of any entry, including overwritten and torn ones

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The read-only phase of crash recovery: scans all segments and decides which entries are valid
- * (durability D-a to D-h).
+ * (durability.md rules D-a to D-h).
  *
  * <p>A block is <i>proven</i> if a later header, a footer or the ballot file records it as durable.
  * An invalid proven block is corruption and prevents startup. An invalid unproven block is a torn
@@ -198,7 +198,7 @@ final class RecoveryScan {
 
   /**
    * Returns whether recovery can treat this segment as the start of the log, because a snapshot
-   * covers the missing or corrupt entries before it (durability D-i). This is normal after
+   * covers the missing or corrupt entries before it (durability.md rule D-i). This is normal after
    * compaction or snapshot installation.
    */
   private boolean restartsAfterSnapshot(long number, SegmentHeader header) {
@@ -223,7 +223,7 @@ final class RecoveryScan {
   /**
    * Handles a segment file without a valid header. The newest file counts as empty, because a crash
    * may have interrupted its first write, unless one of its blocks records that data in it was
-   * fsynced. In any older file, the invalid header is corruption (durability F4).
+   * fsynced. In any older file, the invalid header is corruption (durability.md rule F4).
    */
   private void readWithoutHeader(long number, SegmentScan scan, boolean last) throws IOException {
     scan.scanWithoutHeader(replay.appliedNumber());
@@ -235,7 +235,7 @@ final class RecoveryScan {
 
   private LogCorruption corruptSegment(long number, String why, @Nullable SegmentHeader next) {
     Path path = segment(number);
-    // The lost blocks may have overwritten any uncommitted entry (durability D-g).
+    // The lost blocks may have overwritten any uncommitted entry (durability.md rule D-g).
     long first = lastHeader == null ? 1 : lastHeader.commit() + 1;
     long last = next == null ? LogCorruption.OPEN_END : next.first() - 1;
     return new LogCorruption.CorruptSegment(path, first, last, why);
@@ -253,7 +253,7 @@ final class RecoveryScan {
 
   /**
    * Checks a completed (sealed) segment file. It must have a footer, and be intact up to the last
-   * block that the footer names (durability D-a).
+   * block that the footer names (durability.md rule D-a).
    */
   private void verifySealed(Segment segment, SegmentScan scan) throws StorageException {
     SegmentFooter footer = scan.footer();
@@ -299,8 +299,8 @@ final class RecoveryScan {
 
   /**
    * Decides what invalid data at the end of the log means. It is corruption if a later write
-   * recorded it as fsynced (durability D-a). Otherwise it is a write that a crash interrupted, and
-   * can be dropped (durability D-b).
+   * recorded it as fsynced (durability.md rule D-a). Otherwise it is a write that a crash
+   * interrupted, and can be dropped (durability.md rule D-b).
    */
   private void classifyTail() throws IOException {
     SegmentScan scan = tailScan;
@@ -330,8 +330,8 @@ final class RecoveryScan {
 
   /**
    * Throws if the log has an entry with a higher term than the stored current term. A node saves a
-   * term before it writes any entry of that term (durability O2), so the latest term and vote must
-   * have been lost (durability D-d).
+   * term before it writes any entry of that term (durability.md rule O2), so the latest term and
+   * vote must have been lost (durability.md rule D-d).
    */
   private void requireNoTermAbove(long ballotTerm) throws StorageException {
     if (highestTerm > ballotTerm) {
@@ -382,7 +382,9 @@ final class RecoveryScan {
     return tailScan == null ? 0 : tailScan.end();
   }
 
-  /** Returns the highest block number seen. Block numbers are never reused (durability F3). */
+  /**
+   * Returns the highest block number seen. Block numbers are never reused (durability.md rule F3).
+   */
   long highestNumber() {
     return highestNumber;
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps segment files that compaction has freed, for reuse. Their disk blocks are already
  * allocated, so fsync is cheaper than in a new file, and the file system need not free them.
  * Recovery ignores the old content of a reused file, because each use tags its data with a new
- * random value, the epoch (durability F2). Startup deletes leftover files. Thread-safe.
+ * random value, the epoch (durability.md rule F2). Startup deletes leftover files. Thread-safe.
  */
 final class RecycledSegmentPool {
   /**

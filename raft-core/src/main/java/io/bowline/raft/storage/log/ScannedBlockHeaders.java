@@ -37,7 +37,7 @@ final class ScannedBlockHeaders {
     for (LogCorruption damage : damages) {
       intactUpTo = Math.min(intactUpTo, damage.firstIndex() - 1);
     }
-    // exclude entries that a block after the damage replaced (durability F6)
+    // exclude entries that a block after the damage replaced (durability.md rule F6)
     for (BlockHeader block : overwrites) {
       if (!damages.isEmpty() && block.number() > replay.appliedNumber()) {
         intactUpTo = Math.min(intactUpTo, block.first() - 1);

@@ -68,7 +68,7 @@ final class SealedSegments {
   /**
    * Drops the oldest segments whose entries are all at or below {@code upTo}. A segment is dropped
    * only if its successor's header is durable, because recovery reads the start of the log from it
-   * (durability D-i).
+   * (durability.md rule D-i).
    *
    * @param open the active segment
    * @param isProven whether the active segment contains a durable block

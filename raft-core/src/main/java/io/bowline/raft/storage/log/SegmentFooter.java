@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The record that seals a segment. It is durable before the next segment is renamed into place
- * (durability F4).
+ * (durability.md rule F4).
  *
  * @param offset the footer's offset in its file
  * @param lastBlock the number of the last valid block, or the first block number minus one if there
- *     is none. Later blocks in the file were copied to the next segment and are ignored (durability
- *     D-h)
+ *     is none. Later blocks in the file were copied to the next segment and are ignored
+ *     (durability.md rule D-h)
  * @param last the log's last entry when the segment was sealed
  * @param blocks the number of blocks
  * @param entries the number of entries in those blocks

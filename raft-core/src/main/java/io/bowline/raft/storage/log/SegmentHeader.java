@@ -13,14 +13,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first 512 bytes of a log file (durability F1).
+ * The first 512 bytes of a log file (durability.md rule F1).
  *
  * @param number the segment number, as in the file name
  * @param alignment the block alignment in bytes, and the offset of the first block
  * @param epoch a random value that distinguishes this segment's blocks from stale ones in a reused
  *     file
- * @param firstBlock the number of the first block; numbers may skip between segments (durability
- *     F3)
+ * @param firstBlock the number of the first block; numbers may skip between segments (durability.md
+ *     rule F3)
  * @param first the log's next index when the segment was created
  * @param previous the log's last entry when the segment was created
  */

@@ -7,12 +7,12 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Preallocates a segment by writing zeros ahead of the log (durability F4). An fsync then needs no
- * block allocation, which halves the cost of an append.
+ * Preallocates a segment by writing zeros ahead of the log (durability.md rule F4). An fsync then
+ * needs no block allocation, which halves the cost of an append.
  *
  * <p>Thread-safe. Entries are written only below {@link #allocatedEnd}, and zeros only above it.
  * This class never fsyncs, because the kernel reports a write-back error only once and the log
- * writer must see it (durability D-e).
+ * writer must see it (durability.md rule D-e).
  */
 final class SegmentPreallocator {
   /**
@@ -132,7 +132,8 @@ final class SegmentPreallocator {
   }
 
   /**
-   * Writes zeros up to at least the given offset. A failure here affects no entry (durability D-e).
+   * Writes zeros up to at least the given offset. A failure here affects no entry (durability.md
+   * rule D-e).
    */
   void allocateTo(long minEnd) throws IOException {
     long end = alignUp(minEnd);

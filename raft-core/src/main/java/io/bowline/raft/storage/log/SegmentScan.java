@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one log segment file sequentially, and passes the blocks before the first invalid byte to a
  * callback. Beyond that byte, it searches every aligned offset for block headers, because they
- * record which earlier blocks had been fsynced (durability F3) and show which are lost. It writes
- * nothing; {@link RecoveryScan} interprets the result.
+ * record which earlier blocks had been fsynced (durability.md rule F3) and show which are lost. It
+ * writes nothing; {@link RecoveryScan} interprets the result.
  */
 final class SegmentScan {
   private final Path path;
@@ -109,7 +109,8 @@ final class SegmentScan {
 
   /**
    * Searches the rest of the file, after the footer, for block headers left by an interrupted
-   * write. Their sequence numbers are recorded so that new blocks never reuse them (durability F3).
+   * write. Their sequence numbers are recorded so that new blocks never reuse them (durability.md
+   * rule F3).
    */
   private void collectEvidence(long from, SegmentHeader header) throws IOException {
     for (long offset = from; offset < window.size(); offset += header.alignment()) {
@@ -117,7 +118,9 @@ final class SegmentScan {
     }
   }
 
-  /** Collects block numbers and terms from a file without a valid header (durability F4). */
+  /**
+   * Collects block numbers and terms from a file without a valid header (durability.md rule F4).
+   */
   void scanWithoutHeader(long numbersAbove) throws IOException {
     for (long offset = 0; offset < window.size(); offset += SegmentHeader.BYTES) {
       BlockHeader block = window.load(offset, BlockHeader.HEADER_BYTES) ? decode(offset) : null;
@@ -213,7 +216,9 @@ final class SegmentScan {
     return frames.corruptions().isEmpty();
   }
 
-  /** Returns the invalid regions in file order, including any torn tail (durability D-b). */
+  /**
+   * Returns the invalid regions in file order, including any torn tail (durability.md rule D-b).
+   */
   List<LogCorruption> corruptions() {
     return corruptions;
   }
@@ -227,7 +232,7 @@ final class SegmentScan {
     return lastHeader;
   }
 
-  /** Returns the highest block number seen (durability F3). */
+  /** Returns the highest block number seen (durability.md rule F3). */
   long highestNumber() {
     return highestNumber;
   }

@@ -126,7 +126,7 @@ public final class SegmentedLog {
   /**
    * Writes an empty block whose header records that all earlier entries were fsynced, unless the
    * log already ends with one. If those entries are later corrupted, recovery then reports an error
-   * instead of dropping them as an interrupted write (durability D-c).
+   * instead of dropping them as an interrupted write (durability.md rule D-c).
    */
   public void idle(Completion done) {
     if (poison.refuses(done)) {
@@ -167,7 +167,7 @@ public final class SegmentedLog {
         return;
       }
       freeSpace.reportShortage(
-          e); // nothing was written, so the write can be retried (durability D-e)
+          e); // nothing was written, so the write can be retried (durability.md rule D-e)
       blockedWrite = new BlockedWrite(() -> startWrite(bytes, write, done), done);
       if (closing) {
         stopWaitingForSpace();
@@ -201,7 +201,7 @@ public final class SegmentedLog {
 
   /**
    * Seals the active segment and starts the next. The footer must be durable before the next file
-   * is renamed into place (durability F4).
+   * is renamed into place (durability.md rule F4).
    */
   private void seal(Completion done) {
     try {
@@ -266,8 +266,9 @@ public final class SegmentedLog {
   }
 
   /**
-   * Discards all entries and restarts the log after a snapshot's last entry (durability D-i). The
-   * new segment is durable before the old ones are removed, so any crash leaves a valid log.
+   * Discards all entries and restarts the log after a snapshot's last entry (durability.md rule
+   * D-i). The new segment is durable before the old ones are removed, so any crash leaves a valid
+   * log.
    */
   public void resetAfter(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();

@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * An in-memory summary of the log: the index range of each term, and the membership entries.
- * Updated on every append and overwrite (durability F6). Not thread-safe.
+ * Updated on every append and overwrite (durability.md rule F6). Not thread-safe.
  */
 final class TermAndMembershipIndex {
   private TermRuns terms;

@@ -104,7 +104,7 @@ final class ActiveSegment implements Closeable {
   /**
    * Reserves disk space for a block with {@code length} bytes of records, and for one more block
    * header. The extra header is needed to record later that this block was fsynced. A retryable
-   * error leaves the log intact (durability D-e).
+   * error leaves the log intact (durability.md rule D-e).
    */
   BlockBuilder reserve(int length) throws IOException {
     long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The header of a block, the set of records that the shared log writes with one fsync
- * (host-directory F3). Blocks are page-aligned, so a torn write cannot corrupt the previous block.
+ * (durability.md, host-directory rule F3). Blocks are page-aligned, so a torn write cannot corrupt
+ * the previous block.
  *
  * @param durableBlock the highest block that had been fsynced when this one was built
  * @param length the total size of the records in bytes

@@ -245,7 +245,8 @@ final class GroupCommitWriter {
   }
 
   /**
-   * Fails all pending and future writes, because the log can no longer be trusted (durability D-e).
+   * Fails all pending and future writes, because the log can no longer be trusted (durability.md
+   * rule D-e).
    */
   void poison(IOException cause) {
     locked(() -> fail(cause));

@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Rebuilds one group's log index from its records in the shared log. To free old files, the segment
  * cleaner copies old entries to the end of the log, so they can appear after newer ones. A gap in
- * the indexes is therefore an error only if it remains when replay ends (host-directory D4).
+ * the indexes is therefore an error only if it remains when replay ends (durability.md,
+ * host-directory rule D4).
  */
 final class GroupLogReplayer {
   private final EntryExtentList appended = new EntryExtentList();

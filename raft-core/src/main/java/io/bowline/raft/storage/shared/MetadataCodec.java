@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the shared log's metadata records (host-directory F4). */
+/**
+ * Encodes and decodes the shared log's metadata records (durability.md, host-directory rule F4).
+ */
 final class MetadataCodec {
   private static final List<Founding.State> STATES =
       List.of(

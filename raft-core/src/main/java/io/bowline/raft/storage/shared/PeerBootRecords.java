@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the latest boot ID (start counter and nonce) of one group's peers, which is used to detect
- * a peer restored from an old copy (identity 11). All groups share one record per peer data
+ * a peer restored from an old copy (identity.md rule 11). All groups share one record per peer data
  * directory, so a peer host's restart costs only one write. Thread-safe.
  */
 final class PeerBootRecords {

@@ -21,7 +21,8 @@ final class PendingWrite {
 
   /**
    * Whether the write must wait, after its own fsync, until a later block records that fsync. From
-   * then on, recovery cannot mistake damage to it for an interrupted write (host-directory O2).
+   * then on, recovery cannot mistake damage to it for an interrupted write (durability.md,
+   * host-directory rule O2).
    */
   final boolean requiresProof;
 

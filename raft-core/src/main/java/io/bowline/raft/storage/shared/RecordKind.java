@@ -4,8 +4,8 @@ import io.bowline.raft.model.NewerFormatException;
 import java.util.List;
 
 /**
- * Record types of the shared log (host-directory F4). The ordinal is stored on disk; never reorder
- * them.
+ * Record types of the shared log (durability.md, host-directory rule F4). The ordinal is stored on
+ * disk; never reorder them.
  */
 enum RecordKind {
   /** Entries that replace the group's log from their first index on. */

@@ -17,9 +17,9 @@ import java.util.function.Consumer;
  * Reclaims disk space in the shared log. A record is <i>live</i> until it is compacted or
  * superseded. While the log is larger than twice its live records plus two segment files, the
  * cleaner copies the oldest segment's live records to the end in batches and deletes the segment
- * (host-directory O4). Cleaning oldest first ensures that an obsolete record never outlives the
- * record that superseded it, which would revive it at the next start. Runs on the background
- * executor.
+ * (durability.md, host-directory rule O4). Cleaning oldest first ensures that an obsolete record
+ * never outlives the record that superseded it, which would revive it at the next start. Runs on
+ * the background executor.
  */
 final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);

@@ -94,7 +94,10 @@ final class SegmentFiles {
     }
   }
 
-  /** Records an fsynced segment in the manifest as the end of the log (host-directory O3). */
+  /**
+   * Records an fsynced segment in the manifest as the end of the log (durability.md, host-directory
+   * rule O3).
+   */
   synchronized void publishNewest(long segment, long durableBlock) throws IOException {
     disk.syncDirectory(directory.resolve(LOG));
     publish(manifest.withNewest(segment, durableBlock));
@@ -111,7 +114,7 @@ final class SegmentFiles {
   /**
    * Deletes the oldest segment, whose records must no longer be needed. It is removed from the
    * manifest (the stored list of segments) first, so that a crash cannot leave a listed file
-   * missing (host-directory O4).
+   * missing (durability.md, host-directory rule O4).
    */
   synchronized void dropOldest() throws IOException {
     long oldest = manifest.firstSegment();

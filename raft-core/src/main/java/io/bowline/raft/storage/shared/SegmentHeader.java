@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first page of a segment (host-directory F2).
+ * The first page of a segment (durability.md, host-directory rule F2).
  *
  * @param epoch a random value that distinguishes this segment's blocks from those of other files
  * @param firstBlock the first block number; blocks from this number on in the previous segment are

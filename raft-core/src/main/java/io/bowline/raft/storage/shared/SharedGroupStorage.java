@@ -85,7 +85,7 @@ final class SharedGroupStorage implements RaftStorage {
    */
   private void reconcile(@Nullable SnapshotMeta newest) throws IOException {
     // A node saves a term before any snapshot of that term, so a snapshot with a higher term means
-    // that the stored term and vote are out of date (durability O2).
+    // that the stored term and vote are out of date (durability.md rule O2).
     if (newest != null && newest.last().term() > recoveredBallot.term()) {
       throw new StorageException(
           directory.storageProvider(identity.group())
@@ -98,7 +98,7 @@ final class SharedGroupStorage implements RaftStorage {
     }
     snapshots.settle();
     // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
-    // (durability D-i).
+    // (durability.md rule D-i).
     if (newest != null && !log.contains(newest.last())) {
       writer.writeBlocking(reset(newest, any -> {}));
     } else if (writer.isWriting(owner)) {
@@ -226,7 +226,7 @@ final class SharedGroupStorage implements RaftStorage {
     long bytes = 0;
     for (EntryBatch batch : batches) {
       bytes += RecordKind.HEADER_BYTES + batch.byteLength();
-      // A term must be durable before any entry of that term is written (durability O2).
+      // A term must be durable before any entry of that term is written (durability.md rule O2).
       if (batch.last().term() > durableTerm && writer.failure() == null) {
         throw new IllegalArgumentException(
             "cannot append "

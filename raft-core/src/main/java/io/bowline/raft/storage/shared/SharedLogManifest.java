@@ -18,8 +18,8 @@ import java.util.zip.CRC32C;
 
 /**
  * Describes a multi-group data directory: the node that owns it, the history of its starts, and the
- * range of its log segment files. Stored in {@code DIR/identity} (host-directory F1). A segment is
- * part of the log exactly while the manifest lists it.
+ * range of its log segment files. Stored in {@code DIR/identity} (durability.md, host-directory
+ * rule F1). A segment is part of the log exactly while the manifest lists it.
  *
  * @param id 64 random bits from which the IDs of the directory's replicas are derived
  * @param durableBlock the last log block known to be durable when the file was written
@@ -61,7 +61,7 @@ record SharedLogManifest(
         cluster, node, id, starts.next(nonce), firstSegment, newestSegment, durableBlock);
   }
 
-  /** Atomically replaces the stored manifest (durability F7). */
+  /** Atomically replaces the stored manifest (durability.md rule F7). */
   void publish(Disk disk, Path directory) throws IOException {
     byte[] bytes = new byte[NONCES_OFFSET + Long.BYTES * starts.nonces().size() + 4];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);

@@ -15,8 +15,9 @@ import java.util.random.RandomGenerator;
 
 /**
  * Crash recovery for the shared log. It verifies the log first. Then it copies the blocks not known
- * to be durable into a new segment and adds that segment to the manifest (host-directory D1 to D3).
- * A crash before the manifest is written leaves the log unchanged. Not thread-safe.
+ * to be durable into a new segment and adds that segment to the manifest (durability.md,
+ * host-directory rules D1 to D3). A crash before the manifest is written leaves the log unchanged.
+ * Not thread-safe.
  */
 final class SharedLogRecovery {
   private final SegmentFiles segments;
@@ -201,7 +202,7 @@ final class SharedLogRecovery {
 
   /**
    * Starts a new segment with copies of the blocks not known to be durable, because they may exist
-   * only in the page cache (durability D-h).
+   * only in the page cache (durability.md rule D-h).
    */
   ActiveSegment reopen(long segmentBytes, RandomGenerator random) throws IOException {
     SegmentHeader header =

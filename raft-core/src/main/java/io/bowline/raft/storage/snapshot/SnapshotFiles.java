@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The snapshot store in {@code DIR/snapshots}. Each snapshot is one file, named after the index and
  * term of its last entry. A file is published under that name only after it has been fsynced, read
- * back and verified (durability F7). The newest two snapshots are retained, as is any that is being
- * read.
+ * back and verified (durability.md rule F7). The newest two snapshots are retained, as is any that
+ * is being read.
  *
  * <p>Thread-safe; calls block on disk I/O.
  */
@@ -81,7 +81,7 @@ public final class SnapshotFiles {
 
   /**
    * Deletes leftover files and fsyncs the directory. Call this before relying on a snapshot,
-   * because its rename may not be durable yet (durability D-h).
+   * because its rename may not be durable yet (durability.md rule D-h).
    */
   public void settle() throws IOException {
     if (disk.exists(directory)) {
@@ -103,7 +103,7 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Verifies and publishes a fully received snapshot (durability F7).
+   * Verifies and publishes a fully received snapshot (durability.md rule F7).
    *
    * @return its metadata, or null if that failed and some or all of it must be sent again
    */
@@ -371,7 +371,7 @@ public final class SnapshotFiles {
     prune();
   }
 
-  /** Marks a snapshot as corrupt, so that it is no longer used (durability P6). */
+  /** Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6). */
   public synchronized void damaged(EntryId last) {
     damaged.add(name(last));
     verified.remove(name(last));

@@ -123,8 +123,8 @@ final class SnapshotReceiver {
       int length = (int) (end - found.offset);
       pace.moved(length);
       // Write the chunk again although it reads back correctly. After a failed fsync it may exist
-      // only in the page cache, marked clean, so that no later fsync would write it (durability
-      // D-h).
+      // only in the page cache, marked clean, so that no later fsync would write it (durability.md
+      // rule D-h).
       found.file.write(found.chunk.slice(0, length), found.offset);
       found.offset = end;
       end = found.end(found.file.read(found.chunk.clear(), end));
@@ -165,7 +165,7 @@ final class SnapshotReceiver {
 
   /**
    * Fsyncs and closes the received file. A failed fsync is not retried, because the kernel may have
-   * dropped the data, and a retry could then succeed without writing it (durability D-e).
+   * dropped the data, and a retry could then succeed without writing it (durability.md rule D-e).
    */
   private synchronized void fsyncAndClose() throws IOException {
     Transfer all = transfer;

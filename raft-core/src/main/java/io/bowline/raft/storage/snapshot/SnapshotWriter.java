@@ -95,8 +95,8 @@ public final class SnapshotWriter implements Closeable {
   }
 
   /**
-   * Fsyncs the snapshot, reads it back to verify it, and durably renames it into place (durability
-   * F7).
+   * Fsyncs the snapshot, reads it back to verify it, and durably renames it into place
+   * (durability.md rule F7).
    *
    * @throws StorageException if any step fails; the temporary file is deleted
    */

@@ -249,8 +249,8 @@ class StageExecutorTest {
             }
             holdsFirst.release();
             awaitParked(first);
-            // A task that resubmits itself wakes no other worker, so the first worker stays
-            // parked.
+            // A task that resubmits itself wakes no other worker, so the idle thread "first" is
+            // still parked after this call.
             executor.execute(this);
             second.complete(Thread.currentThread());
             restOfFirstRun.run();

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a data directory durably stores its bootstrap progress, the starts of this replica and
- * its peers, and the mark that bars a replica from running (identity 1 to 12, durability F0).
+ * its peers, and the mark that bars a replica from running (identity.md rules 1 to 12,
+ * durability.md rule F0).
  */
 class DirectoryMetadataTest {
   private static final Path IDENTITY = DIRECTORY.resolve(IdentityFile.NAME);

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that only resource shortages are retried, and other disk errors are fatal (durability D-e).
+ * Tests that only resource shortages are retried, and other disk errors are fatal (durability.md
+ * rule D-e).
  */
 class DiskErrorTest {
   /** Fails every file creation while {@code failure} is set. */

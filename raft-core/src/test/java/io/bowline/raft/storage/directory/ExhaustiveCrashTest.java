@@ -165,7 +165,8 @@ class ExhaustiveCrashTest {
     assertThat(storage.ballot().term())
         .isBetween(progress.ballot, Math.max(1, progress.ballotAsked));
 
-    // Recovered data is durable before use, so a second power cut loses nothing (durability D-h).
+    // Recovered data is durable before use, so a second power cut loses nothing (durability.md rule
+    // D-h).
     RaftStorage again = resume(disk.afterPowerCut(false), options);
     assertThat(recovered(again)).isEqualTo(found);
     assertThat(again.ballot()).isEqualTo(storage.ballot());

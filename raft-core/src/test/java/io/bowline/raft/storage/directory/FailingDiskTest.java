@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests failed writes, failed fsyncs and a full disk (durability D-e). */
+/** Tests failed writes, failed fsyncs and a full disk (durability.md rule D-e). */
 class FailingDiskTest {
   @Test
   void failedFsyncFailsAllLaterWrites() throws Exception {

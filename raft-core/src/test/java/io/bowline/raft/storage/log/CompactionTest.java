@@ -23,7 +23,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests log compaction and restarting the log after a snapshot, including crashes (durability D-i).
+ * Tests log compaction and restarting the log after a snapshot, including crashes (durability.md
+ * rule D-i).
  */
 class CompactionTest {
   private static final int ENTRIES = 300;
@@ -299,7 +300,7 @@ class CompactionTest {
 
   /**
    * Corrupts only a segment's footer. Startup must fail at first, and must skip the segment once a
-   * snapshot covers its entries (durability D-i).
+   * snapshot covers its entries (durability.md rule D-i).
    */
   @Test
   void corruptFooterIsToleratedIfSnapshotCoversSegment() throws Exception {

@@ -24,8 +24,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests corruption of durable data (durability D-a, D-g). The node must refuse to start, report the
- * location, indexes and remedy, and change nothing.
+ * Tests corruption of durable data (durability.md rules D-a, D-g). The node must refuse to start,
+ * report the location, indexes and remedy, and change nothing.
  */
 class DamagedLogTest {
   private static final String RUNBOOK = "Ways out: docs/operations/damaged-log.md";
@@ -160,7 +160,7 @@ class DamagedLogTest {
     LogBlockCorruptor.zero(cut, segment(1), 8192, 12288);
 
     // The eight lost blocks could have replaced any uncommitted entry, so no index above the
-    // commit index can be trusted (durability D-g).
+    // commit index can be trusted (durability.md rule D-g).
     assertRefused(cut, "blocks 16 to 23 cannot be read at byte 8192", "indexes 6 to 23 are faulty");
   }
 
@@ -343,8 +343,8 @@ class DamagedLogTest {
     CrashDisk before = disk.afterPowerCut(false);
     LogBlockCorruptor.flip(before, segment(1), LogBlockCorruptor.of(before, 1).get(0).end() - 1);
     assertThat(recovered(resume(before)))
-        // The corrupt entry is dropped, because it looks like an interrupted write (durability
-        // D-c).
+        // The corrupt entry is dropped, because it looks like an interrupted write (durability.md
+        // rule D-c).
         .isEmpty();
 
     idle(storage);

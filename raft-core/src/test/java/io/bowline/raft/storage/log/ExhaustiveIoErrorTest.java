@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Fails each disk call in turn, and checks that the error is reported, no acknowledged data is lost
- * and no file stays open (durability D-e).
+ * and no file stays open (durability.md rule D-e).
  */
 class ExhaustiveIoErrorTest {
   /** Fails one call, after {@code callsLeft} successful ones. */

@@ -202,7 +202,7 @@ class StoredFieldValidationTest {
 
   /**
    * Bytes 64 and 80 of the term and vote record are reserved for log repair, so only a newer
-   * release sets them (durability P1).
+   * release sets them (durability.md rule P1).
    */
   @ParameterizedTest
   @ValueSource(ints = {64, 80})

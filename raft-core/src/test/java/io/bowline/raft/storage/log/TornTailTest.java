@@ -20,8 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that recovery drops an incomplete last write instead of reporting corruption (durability
- * D-b).
+ * Tests that recovery drops an incomplete last write instead of reporting corruption (durability.md
+ * rule D-b).
  */
 class TornTailTest {
   /** Writes three blocks. The last has one entry and records the first two as durable. */
@@ -155,7 +155,7 @@ class TornTailTest {
     cut.lose(segment(2));
 
     // An earlier recovery moved entry 4 into the segment file that is now lost. Nothing else
-    // records that this file existed, so only entries 1 to 3 are expected (durability D-h).
+    // records that this file existed, so only entries 1 to 3 are expected (durability.md rule D-h).
     assertThat(recovered(resume(cut))).startsWith("1@1:30", "2@1:30", "3@1:30");
   }
 

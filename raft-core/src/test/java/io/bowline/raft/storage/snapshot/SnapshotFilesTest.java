@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that published snapshots are intact, failed ones leave no files, and two are retained
- * (durability F7, P6).
+ * (durability.md rules F7, P6).
  */
 class SnapshotFilesTest {
   private final CrashDisk disk = new CrashDisk();
@@ -152,7 +152,7 @@ class SnapshotFilesTest {
     requireDamaged(mixed);
   }
 
-  /** A corrupt snapshot must not cause the previous one to be deleted (durability P6). */
+  /** A corrupt snapshot must not cause the previous one to be deleted (durability.md rule P6). */
   @Test
   void corruptSnapshotIsIgnoredAndDeletedOnceReplaced() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);

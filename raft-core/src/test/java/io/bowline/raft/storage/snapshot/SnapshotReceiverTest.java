@@ -19,7 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests receiving a leader's snapshot in chunks, and resuming a partial transfer (durability F7).
+ * Tests receiving a leader's snapshot in chunks, and resuming a partial transfer (durability.md
+ * rule F7).
  */
 class SnapshotReceiverTest {
   private static final int STATE = 600_000;
@@ -177,7 +178,7 @@ class SnapshotReceiverTest {
 
   /**
    * The transfer must restart, because retrying the fsync could succeed without writing anything
-   * (durability D-e).
+   * (durability.md rule D-e).
    */
   @Test
   void failedFsyncRestartsTransfer() throws IOException {
@@ -196,7 +197,7 @@ class SnapshotReceiverTest {
 
   /**
    * After a failed fsync, readable chunks may exist only in the page cache, so they must be written
-   * again (durability D-h).
+   * again (durability.md rule D-h).
    */
   @Test
   void restartRewritesChunksAfterFailedFsync() throws IOException {

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a replica's boot counter, the number of starts recorded in its data directory, grows
- * with every completed start (identity 11). A start that was interrupted may also have incremented
- * the counter.
+ * with every completed start (identity.md rule 11). A start that was interrupted may also have
+ * incremented the counter.
  */
 public final class BootCounterChecks {
   private @Nullable Incarnation directory;

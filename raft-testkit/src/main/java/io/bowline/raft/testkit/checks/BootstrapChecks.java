@@ -28,9 +28,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a group is bootstrapped only once (identity 4). To bootstrap, the initial replicas
- * agree on a record that lists them all. A replica may complete bootstrap only after every listed
- * replica has written that record durably, and no two existing replicas may have completed
+ * Checks that a group is bootstrapped only once (identity.md rule 4). To bootstrap, the initial
+ * replicas agree on a record that lists them all. A replica may complete bootstrap only after every
+ * listed replica has written that record durably, and no two existing replicas may have completed
  * bootstrap with different records.
  */
 public final class BootstrapChecks {
@@ -166,7 +166,7 @@ public final class BootstrapChecks {
   /**
    * Whether the joining replica may regard itself as added to the group. An operator's request to
    * add it is enough, because the replica can learn that it was added before the checks see the
-   * membership entry in a message or on a disk (identity 16).
+   * membership entry in a message or on a disk (identity.md rule 16).
    */
   private boolean isAdded(Peer joiner) {
     return members.wasEverMember(joiner) || invited.contains(joiner.id());
@@ -207,7 +207,7 @@ public final class BootstrapChecks {
    * Whether the simulator may erase this replica's disk during bootstrap without costing the group
    * its quorum. Once a replica has written the list of initial replicas, the others can complete
    * bootstrap with that list. The erased node then comes back as a new replica that is not listed
-   * (identity 7), so only a minority may be erased at that point.
+   * (identity.md rule 7), so only a minority may be erased at that point.
    */
   public boolean mayLose(int slot) {
     boolean hasWritten = written[slot].state() == Founding.State.WRITTEN;

@@ -50,7 +50,7 @@ public final class DiskCorruptionBudget {
 
   /**
    * Records that the node has no intact snapshot. It cannot be elected until a leader sends it one
-   * (durability P6).
+   * (durability.md rule P6).
    */
   public void lostState(int slot) {
     stateless[slot] = true;

@@ -220,7 +220,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
           from,
           "transferred leadership by priority to "
               + Names.id(to)
-              + ", which started only at "
+              + ", which has not been running long enough to be trusted: it started at "
               + started / 1e9
               + " s");
     }

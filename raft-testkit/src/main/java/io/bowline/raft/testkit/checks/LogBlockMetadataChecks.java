@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /**
  * Checks the metadata stored with a node's log entries. The commit index stored with each write
  * (the commit hint) must keep up with the applied index. An idle log must end in a sync block: an
- * empty block which shows recovery that all earlier entries were fsynced (durability D-c).
+ * empty block which shows recovery that all earlier entries were fsynced (durability.md rule D-c).
  */
 public final class LogBlockMetadataChecks {
   private final Simulation simulation;

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a node never accepts messages from a peer that was restored from an old disk copy,
- * which may have lost votes and acknowledgements (identity 12).
+ * which may have lost votes and acknowledgements (identity.md rule 12).
  *
  * <p>Each start of a replica has a unique boot ID. A peer's history of boot IDs must contain the
  * last one that the node accepted from it. The node must save each boot ID durably before accepting
- * messages under it, so that this holds across restarts (identity 11).
+ * messages under it, so that this holds across restarts (identity.md rule 11).
  */
 final class PeerBootIdChecks {
   private final Simulation simulation;

@@ -11,8 +11,8 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 
 /**
  * Checks that terms, votes and entries are durable before a node sends a message that depends on
- * them (durability O4). Also checks that a node stops sending after a failed write (durability
- * D-e), and that a leader steps down when its disk stalls or is full.
+ * them (durability.md rule O4). Also checks that a node stops sending after a failed write
+ * (durability.md rule D-e), and that a leader steps down when its disk stalls or is full.
  */
 public final class PersistBeforeSendChecks {
   private static final long MILLI = 1_000_000L;
@@ -67,8 +67,8 @@ public final class PersistBeforeSendChecks {
   }
 
   /**
-   * Checks that a new leader's vote for itself is durable, even if it is the only voter (durability
-   * O4).
+   * Checks that a new leader's vote for itself is durable, even if it is the only voter
+   * (durability.md rule O4).
    */
   public void checkNewLeader(int slot, long term) {
     Ballot ballot = ballot(slot);

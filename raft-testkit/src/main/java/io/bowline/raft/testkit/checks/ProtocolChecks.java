@@ -383,7 +383,9 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     return members;
   }
 
-  /** Checks that the applied index is committed and durable on this node (durability O5). */
+  /**
+   * Checks that the applied index is committed and durable on this node (durability.md rule O5).
+   */
   public void applied(int slot, long index) {
     LogTermModel held = nodes[slot].durable().log();
     boolean durable =

@@ -87,7 +87,7 @@ final class SnapshotChecks {
 
   /**
    * Compacts the log and checks that it still reaches back to the oldest retained snapshot
-   * (durability F7).
+   * (durability.md rule F7).
    */
   void compactAndCheck(RaftStorage storage, long upTo) {
     long before = storage.beginsBehind();
@@ -124,7 +124,7 @@ final class SnapshotChecks {
 
   /**
    * Checks that every finished snapshot file (one that no longer has a temporary name) would
-   * survive a power cut (durability F7).
+   * survive a power cut (durability.md rule F7).
    */
   private void requireDurable() {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);

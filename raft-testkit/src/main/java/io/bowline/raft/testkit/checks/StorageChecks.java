@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The node must write no term, vote or entry before bootstrap completes. The term never
  * decreases, a vote never changes within a term, and a term is durable before its entries are
- * written (durability O2). Entries are written once and without gaps, and the commit index stored
- * with them covers only durable entries (durability O5). Each restart must recover a state that the
- * {@link DurableStateModel} allows.
+ * written (durability.md rule O2). Entries are written once and without gaps, and the commit index
+ * stored with them covers only durable entries (durability.md rule O5). Each restart must recover a
+ * state that the {@link DurableStateModel} allows.
  */
 public final class StorageChecks {
   /** Upper bound on the time to pass work from one of a node's executors to another. */
@@ -184,7 +184,7 @@ public final class StorageChecks {
 
   /**
    * Checks that the recovered state is durable, by recovering it again without the page cache
-   * (durability D-h).
+   * (durability.md rule D-h).
    */
   public void requireDurableRecovery(Path directory, StorageOptions options) {
     try {

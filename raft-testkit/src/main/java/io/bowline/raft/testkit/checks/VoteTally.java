@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that each replica's vote counts for at most one candidate per term, and that every leader
  * was elected by a quorum. A vote counts when it reaches a node that is a candidate in that term,
  * and only if the candidate's membership lists the voter with the ID of its current data directory
- * (identity 13).
+ * (identity.md rule 13).
  */
 final class VoteTally {
   /** The votes of one term. */

@@ -101,7 +101,7 @@ final class WriteOrderChecks {
     busy = true;
     busySince = simulation.now();
     long hash = hashesBuffers && !batches.isEmpty() ? hash(batches) : 0;
-    // A term-and-vote write needs two fsyncs because it stores two copies (durability F5).
+    // A term-and-vote write needs two fsyncs because it stores two copies (durability.md rule F5).
     int fsyncs = batches.isEmpty() ? 2 : 1;
     long maxFsyncs = disk.counts().logFsyncs - disk.counts().logFiles + fsyncs;
     boolean[] completed = new boolean[1];

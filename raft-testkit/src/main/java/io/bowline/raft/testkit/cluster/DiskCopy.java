@@ -39,8 +39,8 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
 
   /**
    * Copies a machine's data directory and gives the copy a new ID (incarnation), keeping its log
-   * (identity 16). Returns null if the node is down, a write is in progress or the storage refuses
-   * the new ID.
+   * (identity.md rule 16). Returns null if the node is down, a write is in progress or the storage
+   * refuses the new ID.
    */
   static @Nullable DiskCopy renewed(Cluster cluster, int slot, Prng random) {
     DurableStateModel durable = cluster.protocol().node(slot).durable();

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Tries, during a fault-free phase, to add a replica that has a member's node ID but a different
  * data directory. The leader must not report success, because this replica is not that member
- * (identity 13).
+ * (identity.md rule 13).
  */
 final class DuplicateMemberIdChecks implements FaultFreePhaseListener {
   /** Time for the leader to reconnect and complete a handshake with every node. */

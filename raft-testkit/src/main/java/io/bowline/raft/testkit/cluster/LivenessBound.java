@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The time within which a healed cluster must serve calls and become idle (protocol 7, 10). It is
- * derived from the run's settings, because a generous fixed timeout would hide slow recovery. It
- * covers elections, pending calls, pauses, and catching up at one batch per round trip.
+ * The time within which a healed cluster must serve calls and become idle (protocol.md rules 7,
+ * 10). It is derived from the run's settings, because a generous fixed timeout would hide slow
+ * recovery. It covers elections, pending calls, pauses, and catching up at one batch per round
+ * trip.
  *
  * @param electionNanos the largest election timeout
  * @param callNanos the largest call timeout

@@ -71,7 +71,7 @@ public final class NodeStartupPolicy {
    * Gives the machine an empty disk without starting it.
    *
    * @param joins whether the node joins; if false, an initial member tries to bootstrap again and
-   *     must be kept out of the group (identity 7)
+   *     must be kept out of the group (identity.md rule 7)
    */
   public void install(boolean joins) {
     install(DiskCopy.empty(), joins);
@@ -100,7 +100,7 @@ public final class NodeStartupPolicy {
    * Decides how an initial member starts after its disk was replaced. It may try to bootstrap again
    * only if another initial member has completed bootstrap and will therefore reject the attempt.
    * Otherwise it must join, because nodes with empty disks could create the group a second time
-   * (identity 7).
+   * (identity.md rule 7).
    */
   void onDiskReplaced() {
     BootstrapChecks bootstrap = cluster.protocol().bootstrap();

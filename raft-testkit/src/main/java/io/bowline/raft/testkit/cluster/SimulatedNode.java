@@ -258,7 +258,8 @@ public final class SimulatedNode {
           "HALT_SAYS_WHY",
           cluster.id(slot) + " halted with a reason that omits the injected exception: " + reason);
     }
-    // Shut the process down, because a halted node recovers only by restarting (durability D-e).
+    // Shut the process down, because a halted node recovers only by restarting (durability.md rule
+    // D-e).
     if (byDisk || byUserCode) {
       simulation.world(
           simulation.now(), slot, "shut down after halt", () -> shutDownHalted(current));

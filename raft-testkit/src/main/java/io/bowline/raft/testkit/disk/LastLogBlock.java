@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param number the block number, which increases across segments
  * @param isSyncBlock whether this is a sync block, which has no entries and proves that all earlier
- *     blocks are durable (durability D-c)
+ *     blocks are durable (durability.md rule D-c)
  * @param last the log's last index when the block was written
  * @param commit the commit index recorded in the block
  */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A directory on the simulated disk. It tracks both the file names that processes see and those
- * that are certain to survive a power cut (durability F7).
+ * that are certain to survive a power cut (durability.md rule F7).
  */
 final class SimulatedDirectory {
   /** A creation, rename or deletion since the last directory fsync. */

@@ -96,7 +96,7 @@ public sealed interface DirectoryFault extends Fault {
         machine.markRestoredFromOldCopy();
         // Start and crash the restored copy repeatedly, unseen by its peers, so that its restart
         // counter overtakes the original's. Peers must still detect that it is an old copy
-        // (identity 12).
+        // (identity.md rule 12).
         for (int hiddenRestarts = running ? 0 : machine.startCount() - before;
             hiddenRestarts > 0;
             hiddenRestarts--) {

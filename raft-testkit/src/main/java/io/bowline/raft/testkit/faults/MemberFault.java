@@ -98,7 +98,7 @@ public sealed interface MemberFault extends Fault {
 
   /**
    * Partitions one voter away while all others are replaced in turn. It rejoins a group in which it
-   * knows no other member (identity 14).
+   * knows no other member (identity.md rule 14).
    *
    * @param order the seed that selects the voter
    */

@@ -108,8 +108,8 @@ sealed interface StormFault extends Fault {
 
   /**
    * Tests that recovery does not trust the page cache. A process crashes between a write and its
-   * fsync, restarts, acknowledges the entries that it recovered, and then loses power (durability
-   * D-h).
+   * fsync, restarts, acknowledges the entries that it recovered, and then loses power
+   * (durability.md rule D-h).
    *
    * @param stallNanos how long fsync stalls before the crash
    * @param aliveNanos the time from the restart to the power cut

@@ -80,7 +80,7 @@ sealed interface TimingStorm extends Fault {
 
   /**
    * Fills the disk and stalls the background task that preallocates log files. Once the log runs
-   * out of allocated space, its writes must wait until the fault ends (durability D-e).
+   * out of allocated space, its writes must wait until the fault ends (durability.md rule D-e).
    */
   record HeldForRoom(NodeId node) implements TimingStorm {
     @Override
@@ -294,8 +294,8 @@ sealed interface TimingStorm extends Fault {
   /**
    * Stalls a leader's fsync of unreplicated entries. The next leader overwrites them and announces
    * its commit index over a new connection before the fsync returns. That fsync must not count for
-   * the replacement entries (durability O3). Client writes are blocked so that the first probe on
-   * the new connection matches.
+   * the replacement entries (durability.md rule O3). Client writes are blocked so that the first
+   * probe on the new connection matches.
    *
    * @param stallNanos how long the fsync takes
    */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks each leadership transfer ordered by the balancer, which spreads the leaders of many groups
- * evenly across hosts (protocol 38).
+ * evenly across hosts (protocol.md rule 38).
  */
 final class LeaderBalanceChecks {
   private static final long SECOND = 1_000_000_000L;

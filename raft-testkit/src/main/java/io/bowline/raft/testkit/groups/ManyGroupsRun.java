@@ -300,7 +300,8 @@ public final class ManyGroupsRun {
 
   /**
    * Checks that restarting a host deposes no healthy leader, even though a starting host begins
-   * elections early for some groups. Only the leader balancer may move leadership (protocol 39).
+   * elections early for some groups. Only the leader balancer may move leadership (protocol.md rule
+   * 39).
    */
   private void requireStartKeepsLeaders(SimulatedHost host) {
     long elections = elections();

@@ -234,7 +234,7 @@ final class SimulatedHost {
 
   /**
    * Checks that a failure of the log that the host's groups share halts all of them, even idle
-   * groups that write nothing (host-directory O5).
+   * groups that write nothing (durability.md, host-directory rule O5).
    */
   private void requireAllHalt(Running life) {
     simulation.marks().hit(MultiGroupCoverage.SHARED_LOG_POISONED);

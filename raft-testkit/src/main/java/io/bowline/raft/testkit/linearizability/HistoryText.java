@@ -140,7 +140,10 @@ public final class HistoryText<I, O> {
       if (c == '\\') {
         if (i + 1 == text.length()) {
           throw new IllegalArgumentException(
-              "'" + text + "' ends in a backslash: double it, or restore the space after it");
+              "'"
+                  + text
+                  + "' ends in a backslash: double it for a literal backslash. If it escaped a"
+                  + " trailing space that an editor removed, put the space back");
         }
         i++;
         char next = text.charAt(i);

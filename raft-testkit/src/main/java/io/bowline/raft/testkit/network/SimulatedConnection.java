@@ -17,8 +17,8 @@ import java.util.Map;
 
 /**
  * An established connection between two nodes. Requests flow from the dialer to the acceptor, and
- * replies flow back. Each group completes a handshake on it before sending any message (identity 5,
- * 12).
+ * replies flow back. Each group completes a handshake on it before sending any message (identity.md
+ * rule 5, 12).
  */
 final class SimulatedConnection {
   private final SimulatedNetwork network;

@@ -63,7 +63,7 @@ public final class DurableStateModel {
 
     /**
      * Whether all bytes are in the page cache, including both copies of the term and vote
-     * (durability F5).
+     * (durability.md rule F5).
      */
     boolean isComplete() {
       return ballot == null ? writtenBytes >= bytes : regions.size() >= 2;
@@ -161,7 +161,7 @@ public final class DurableStateModel {
 
   /**
    * Whether recovery may return this term and vote. The value of an unfinished write is allowed
-   * too: it is stored in two copies, and the first may already be on disk (durability F5).
+   * too: it is stored in two copies, and the first may already be on disk (durability.md rule F5).
    */
   public boolean mayBeRead(Ballot read) {
     applyDurableWrites();
@@ -341,7 +341,7 @@ public final class DurableStateModel {
    * Checks a recovered state and resets the model to it. Recovery must return the durable state
    * plus a prefix of the pending writes, and all readable writes if the crash lost nothing.
    * Alternatively, a durable snapshot from the leader replaces a log that lacks its last entry
-   * (durability D-i).
+   * (durability.md rule D-i).
    *
    * @param before the entry just before the first recovered entry
    * @return the violation, or {@code null} if there is none

@@ -11,10 +11,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether one membership may follow another (Raft paper, section 6; identity 17). Voters
- * may change only through a joint configuration, which must be followed by the configuration of its
- * new voters. A new voter must have been a learner first. A removed replica must be recorded with
- * the index of its removal, and may never be added again. No two node IDs may share an address.
+ * Decides whether one membership may follow another (Raft paper, section 6; identity.md rule 17).
+ * Voters may change only through a joint configuration, which must be followed by the configuration
+ * of its new voters. A new voter must have been a learner first. A removed replica must be recorded
+ * with the index of its removal, and may never be added again. No two node IDs may share an
+ * address.
  */
 public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}

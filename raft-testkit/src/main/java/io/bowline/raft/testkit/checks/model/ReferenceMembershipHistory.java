@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The group's membership history, built from the bootstrap record and all membership entries sent
- * or written. It determines which replicas' votes and acknowledgements count (identity 13).
+ * or written. It determines which replicas' votes and acknowledgements count (identity.md rule 13).
  */
 public final class ReferenceMembershipHistory {
   /**
@@ -57,7 +57,7 @@ public final class ReferenceMembershipHistory {
 
   /**
    * Records that a replica has completed bootstrap, with {@code record} as the group's initial
-   * membership (identity 4).
+   * membership (identity.md rule 4).
    */
   public void onBootstrapped(Membership record) {
     if (!record.equals(bootstrapRecord())) {

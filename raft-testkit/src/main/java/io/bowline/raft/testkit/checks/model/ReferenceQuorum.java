@@ -59,7 +59,10 @@ public final class ReferenceQuorum {
     return count;
   }
 
-  /** Whether the member has both the replica's node ID and its data directory ID (identity 13). */
+  /**
+   * Whether the member has both the replica's node ID and its data directory ID (identity.md rule
+   * 13).
+   */
   public static boolean isReplica(Member member, Peer replica) {
     return replica.equals(member.peer());
   }

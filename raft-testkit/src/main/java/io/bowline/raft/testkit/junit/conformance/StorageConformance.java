@@ -141,7 +141,7 @@ public abstract class StorageConformance extends StorageCrashContract {
     }
   }
 
-  /** After a write or fsync fails, every later write must fail too (durability D-e). */
+  /** After a write or fsync fails, every later write must fail too (durability.md rule D-e). */
   @Test
   final void allWritesFailAfterWriteOrFsyncFailure() throws StorageException {
     int poisoned = 0;
@@ -240,7 +240,8 @@ public abstract class StorageConformance extends StorageCrashContract {
   }
 
   /**
-   * A storage must not serve recovered data that it failed to make durable (durability D-e, D-h).
+   * A storage must not serve recovered data that it failed to make durable (durability.md rules
+   * D-e, D-h).
    */
   @Test
   final void openFailsWhenRecoveryCannotWrite() throws StorageException {
@@ -296,7 +297,7 @@ public abstract class StorageConformance extends StorageCrashContract {
 
   /**
    * On a full disk, the storage must notify its listener and wait for free space, without failing a
-   * write or losing data (durability D-e).
+   * write or losing data (durability.md rule D-e).
    */
   @Test
   final void fullDiskNotifiesListenerAndDelaysWrite() throws StorageException {

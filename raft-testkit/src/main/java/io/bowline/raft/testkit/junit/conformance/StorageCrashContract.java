@@ -106,7 +106,7 @@ abstract class StorageCrashContract extends StorageIdentityContract {
 
   /**
    * Data read during recovery may exist only in the page cache, so recovery must make it durable
-   * (durability D-h).
+   * (durability.md rule D-h).
    */
   @Test
   final void recoveredDataSurvivesPowerCut() throws StorageException {

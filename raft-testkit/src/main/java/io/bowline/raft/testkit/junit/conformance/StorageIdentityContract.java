@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a storage persists its bootstrap state, its boot IDs (a counter and nonce for each
- * start), and whether it is fenced, that is, barred from further use (identity 1 to 6, 11, 12).
+ * start), and whether it is fenced, that is, barred from further use (identity.md rules 1 to 6, 11,
+ * 12).
  */
 abstract class StorageIdentityContract extends StorageContract {
   private static final Incarnation PEER_INCARNATION = StorageFixture.OTHER_PEER.incarnation();
@@ -54,7 +55,8 @@ abstract class StorageIdentityContract extends StorageContract {
   }
 
   /**
-   * A replica must not store a term, vote or entry until its bootstrap is complete (durability O2).
+   * A replica must not store a term, vote or entry until its bootstrap is complete (durability.md
+   * rule O2).
    */
   @Test
   final void rejectsWritesUntilBootstrapIsComplete() throws StorageException {

@@ -115,7 +115,7 @@ final class StorageModel {
 
   /**
    * Makes the recovered log, term and vote the expected contents from now on. Recovery must make
-   * what it finds durable, so no later crash may lose it (durability D-h).
+   * what it finds durable, so no later crash may lose it (durability.md rule D-h).
    */
   void adoptRecoveredState(List<EncodedEntry> found, Ballot foundBallot) {
     log = new ArrayList<>(found);

@@ -18,9 +18,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that each stream is bound to one replica (identity 5, 12, 15). Handshake messages arrive in
- * order, no Raft message is delivered before the host has accepted the peer's handshake, and a
- * message never reaches a replica with the same node ID but a different data directory.
+ * Tests that each stream is bound to one replica (identity.md rules 5, 12, 15). Handshake messages
+ * arrive in order, no Raft message is delivered before the host has accepted the peer's handshake,
+ * and a message never reaches a replica with the same node ID but a different data directory.
  */
 abstract class TransportIdentityContract extends TransportDeliveryContract {
   private static final long SECOND_INCARNATION = 2;
