@@ -17,6 +17,7 @@ import io.bowline.raft.testkit.cluster.LivenessBound;
 import io.bowline.raft.testkit.cluster.NodeCoverage;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.groups.RestoredHostRun;
@@ -178,6 +179,7 @@ public final class SimulatedRun {
     try {
       runOrThrow();
       if (served instanceof Ledger && plan.hasManyGroups()) {
+        runLostLeaseScenario();
         new RestoredHostRun(plan.seed()).run();
         long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
       }
@@ -227,6 +229,21 @@ public final class SimulatedRun {
     } catch (RuntimeException | AssertionError broken) {
       throw simulation.failure("END", String.valueOf(broken.getMessage()));
     }
+  }
+
+  /**
+   * Restarts a voter without its snapshots during a lease, in a separate cluster with no other
+   * faults. The voter must be asked for its vote within one election timeout, and among random
+   * faults that almost never happens.
+   */
+  private void runLostLeaseScenario() {
+    FaultSchedule schedule = FaultSchedule.parse("3s for 11s LostLeaseBound node=n2");
+    RunPlan scenario =
+        RunPlan.of(plan.seed())
+            .withNodes(3)
+            .withLength(Duration.ofSeconds(14))
+            .withSchedule(schedule);
+    new SimulatedRun(scenario, RunObserver.NONE).runOrThrow();
   }
 
   private Duration length() {
