@@ -300,7 +300,7 @@ public record Identity(
         throw new IllegalArgumentException(
             "invalid history of replica starts: "
                 + nonces.size()
-                + " random start IDs are stored, but "
+                + " nonces (random start IDs) are stored, but "
                 + counter
                 + " starts need one each, up to "
                 + KEPT);
