@@ -90,7 +90,7 @@ final class Attacker {
   private String stop() {
     stopped = true;
     connections.forEach(RawHttp2Connection::close);
-    return "tries=" + tries + " greeted=" + handshakes;
+    return "tries=" + tries + " handshakes=" + handshakes;
   }
 
   private void run() {

@@ -253,7 +253,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
             && underAttack.mebibytes() - baseline.mebibytes() <= MAX_EXTRA_MIB;
     boolean ended =
         attackerReport.number("tries") > 0
-            && (attackerReport.number("greeted") == 0)
+            && (attackerReport.number("handshakes") == 0)
                 == (attack.expectedResponse == Attack.ExpectedResponse.REFUSED);
     boolean isTooSlow = underAttack.p99() > MAX_P99_RATIO * baseline.p99();
     bounds.check(
@@ -269,7 +269,7 @@ final class HostileTrafficBenchmark implements Callable<Integer> {
             "| %s | %,d | %d | %+d | %+.0f | %+.0f %% | %.1f | %.1f | %s%.2f | %.0f | %d |",
             text,
             attackerReport.number("tries"),
-            attackerReport.number("greeted"),
+            attackerReport.number("handshakes"),
             underAttack.descriptors() - baseline.descriptors(),
             underAttack.mebibytes() - baseline.mebibytes(),
             100 * (underAttack.cpu() - baseline.cpu()),

@@ -121,7 +121,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     switch (request) {
       case "clear" -> monitor.clear();
       case "damage" -> monitor.setCorrupting(true);
-      case "mend" -> monitor.setCorrupting(false);
+      case "repair" -> monitor.setCorrupting(false);
       case "snapshot" -> {
         // Do not wait for the snapshot. The test process polls this node's status to see when it
         // is complete.

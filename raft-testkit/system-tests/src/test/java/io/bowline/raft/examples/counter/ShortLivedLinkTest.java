@@ -105,7 +105,7 @@ class ShortLivedLinkTest {
       Report after = cluster.send(follower, "status");
       double damaged = (after.number("damaged") - before.number("damaged")) / seconds;
       double attempts = (network.connectionAttempts(leader, follower) - dialled) / seconds;
-      cluster.send(follower, "mend");
+      cluster.send(follower, "repair");
       long repairedNanos = System.nanoTime();
       await()
           .atMost(ChaosCluster.TIMEOUT)
