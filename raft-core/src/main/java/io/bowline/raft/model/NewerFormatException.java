@@ -1,7 +1,6 @@
 package io.bowline.raft.model;
 
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +37,7 @@ public final class NewerFormatException extends IllegalArgumentException {
   /** Returns whether the failure or any of its causes is a {@code NewerFormatException}. */
   public static boolean caused(@Nullable Throwable failure) {
     // Track the exceptions already visited, because a chain of causes can contain a cycle.
-    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    Set<Throwable> seen = new HashSet<>();
     for (Throwable cause = failure; cause != null && seen.add(cause); cause = cause.getCause()) {
       if (cause instanceof NewerFormatException) {
         return true;
