@@ -59,7 +59,8 @@ class InconsistentMessageTest {
     String reason =
         inconsistent.getClass().getSimpleName() + " is inconsistent: " + inconsistent.problem();
     await().until(() -> !warnings.containing("invalid message from a peer", reason).isEmpty());
-    await().until(() -> !n2.closed.isEmpty());
+    // Wait for both ends, because a vote that n1 sends before it notices the close is lost.
+    await().until(() -> !n2.closed.isEmpty() && !n1.closed.isEmpty());
     await().until(() -> n1.send(n2, vote())); // The nodes reconnect.
     await().until(() -> n2.messages().size() > 1);
     assertThat(n2.messages()).allMatch(vote()::equals);
