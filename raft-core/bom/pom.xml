@@ -9,9 +9,7 @@
   <name>Bowline :: BOM</name>
   <description>The artifacts of Bowline at one version.</description>
   <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
-  <url>https://bowline.io</url>
   <developers><developer><name>The Bowline authors</name></developer></developers>
-  <scm><url>https://github.com/bowline-raft/bowline</url><connection>scm:git:https://github.com/bowline-raft/bowline.git</connection></scm>
   <dependencyManagement><dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>

@@ -241,8 +241,7 @@ final class ClientRequestBatch<C, R> {
         if (bufferFull != null) {
           return new Answer(() -> refused(bufferFull), 0);
         }
-        R answer = adapter.query(adapter.commands().decode(query.view()));
-        Payload encoded = Payload.of(adapter.encodeReply(answer));
+        Payload encoded = Payload.of(adapter.answerEncoded(query));
         return new Answer(
             () -> replies.add(new ClientReply.Done(id, lastApplied, encoded)), encoded.length());
       } catch (Exception | Error e) {

@@ -45,6 +45,9 @@ public final class GroupBuilder<C, R> {
   private SnapshotConfig snapshots = SnapshotConfig.defaults();
   private int applicationLevel = 1;
 
+  /** Collected during validation, so that an invalid list is refused before any file is created. */
+  private @Nullable QueryHandlerRegistry typedQueries;
+
   GroupBuilder(RaftHost host, GroupId group, StateMachine<C, R> stateMachine) {
     this.host = host;
     this.group = group;
@@ -300,6 +303,7 @@ public final class GroupBuilder<C, R> {
     problems.given("commands", commands, "set the command codec");
     problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
     problems.given("replies", replies, "set the reply codec");
+    typedQueries = QueryHandlerRegistry.of(stateMachine, problems);
     problems.unless(
         directory == null ^ storage == null,
         "directory=%s and storage=%s: set exactly one of them",
@@ -405,7 +409,10 @@ public final class GroupBuilder<C, R> {
       throws RaftException {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
-            stateMachine, Objects.requireNonNull(commands), Objects.requireNonNull(replies));
+            stateMachine,
+            Objects.requireNonNull(commands),
+            Objects.requireNonNull(replies),
+            Objects.requireNonNull(typedQueries));
     ListenerAdapter events = new ListenerAdapter(listener, environment);
     boolean usesSharedLog = SharedLog.isShared(storage);
     NodeSetup setup =

@@ -5,24 +5,18 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Query;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
 /** A read from a caller in this process. Its outcome completes a future. */
-final class LocalQuery<C, R> extends Query {
+final class LocalQuery<R> extends Query {
   private final NodeRuntime runtime;
-  private final StateMachineAdapter<C, R> adapter;
-  private final C query;
+  private final Callable<R> query;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
-  LocalQuery(
-      NodeRuntime runtime,
-      StateMachineAdapter<C, R> adapter,
-      C query,
-      ReadMode mode,
-      long deadlineNanos) {
+  LocalQuery(NodeRuntime runtime, Callable<R> query, ReadMode mode, long deadlineNanos) {
     super(mode, 0, deadlineNanos, null);
     this.runtime = runtime;
-    this.adapter = adapter;
     this.query = query;
   }
 
@@ -33,7 +27,7 @@ final class LocalQuery<C, R> extends Query {
   @Override
   protected Answer run(long lastApplied) {
     try {
-      R answer = adapter.query(query);
+      R answer = query.call();
       return new Answer(
           () -> outcome.complete(LocalOutcomeFactory.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {

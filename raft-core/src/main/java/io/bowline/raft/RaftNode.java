@@ -1,13 +1,18 @@
 package io.bowline.raft;
 
+import io.bowline.raft.client.ClientTransportProvider;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
@@ -24,10 +29,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +81,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   /**
    * Proposes a command, without retries (Raft paper §5.3, §8). Retrying after {@link
-   * Outcome.Unknown} may apply the command twice; use {@link #openSession} to retry safely.
+   * Outcome.Unknown} may apply the command twice; use {@link #openClient} to retry safely.
    *
    * <p>If the proposal is refused immediately, the returned future is already complete. A callback
    * that retries without a delay then recurses until the stack overflows, so schedule retries
@@ -154,9 +161,28 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
+    return startRead(() -> adapter.query(query), mode);
+  }
+
+  /**
+   * Runs a typed query of a {@link QueryableStateMachine}.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
+   * @param request passed to the handler directly, without being encoded or copied
+   * @param mode how fresh the answer must be
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, as described for {@link #read(Object, ReadMode)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
+    Objects.requireNonNull(type, "type");
+    return startRead(() -> adapter.typedQueries().answer(type, request), mode);
+  }
+
+  private <A> CompletableFuture<Outcome<A>> startRead(Callable<A> query, ReadMode mode) {
     Objects.requireNonNull(mode, "mode");
     StackSpaceProbe.require();
-    LocalQuery<C, R> read = new LocalQuery<>(runtime, adapter, query, mode, deadline());
+    LocalQuery<A> read = new LocalQuery<>(runtime, query, mode, deadline());
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
       read.refused(refusal);
@@ -208,6 +234,53 @@ public final class RaftNode<C, R> implements AutoCloseable {
       opening.refused(refusal);
     }
     return opening.outcome();
+  }
+
+  /**
+   * Opens a client for this node's group. Unlike {@link #propose}, the client works on any member:
+   * it sends each command to the leader, and retries without applying it twice. Open one client,
+   * share it among threads, and close it before the host.
+   *
+   * @return a new client, configured as {@link #clientBuilder} describes
+   * @throws io.bowline.raft.model.ConfigException if the host's transport is not a {@link
+   *     ClientTransportProvider}, which the gRPC transport is
+   */
+  public RaftClient<C, R> openClient() {
+    return clientBuilder().open();
+  }
+
+  /**
+   * Returns a client builder with this node's group, codecs, member addresses, tracer, command size
+   * limit and transport credentials. With TLS, the client authenticates as this node. Timeouts are
+   * the client's defaults, or this node's if those are longer.
+   *
+   * @return a new builder, whose settings you may change
+   */
+  public RaftClientBuilder<C, R> clientBuilder() {
+    // This host's address comes last. It is the only one known to a node that is still joining.
+    List<String> addresses =
+        Stream.concat(
+                runtime.membership().members().stream().map(Member::address),
+                Stream.of(host.address()))
+            .toList();
+    RaftClientBuilder<C, R> builder =
+        RaftClient.builder()
+            .group(group)
+            .commands(adapter.commands())
+            .replies(adapter.replies())
+            .addresses(addresses)
+            .maxCommandBytes(config.maxCommandBytes());
+    if (config.proposalTimeout().compareTo(RaftClientBuilder.DEFAULT_TIMEOUT) > 0) {
+      builder.timeout(config.proposalTimeout());
+    }
+    if (config.electionTimeout().compareTo(RaftClientBuilder.DEFAULT_ATTEMPT_TIMEOUT) > 0) {
+      builder.attemptTimeout(config.electionTimeout());
+    }
+    Optional.ofNullable(host.tracer()).ifPresent(builder::tracer);
+    if (host.transport() instanceof ClientTransportProvider provider) {
+      builder.transport(provider.clientTransport());
+    }
+    return builder;
   }
 
   /**

@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts the application's state machine and codecs to the runtime's {@link Applier} interface. */
 record StateMachineAdapter<C, R>(
-    StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> replies) implements Applier {
+    StateMachine<C, R> stateMachine,
+    Codec<C> commands,
+    Codec<R> replies,
+    QueryHandlerRegistry typedQueries)
+    implements Applier {
   @Override
   public void apply(Commands cursor) throws Exception {
     stateMachine.apply(new DecodingCommittedBatch<>(cursor, commands));
@@ -128,6 +132,12 @@ record StateMachineAdapter<C, R>(
 
   R decodeReply(Payload encoded) {
     return replies.decode(encoded.view());
+  }
+
+  /** Answers a client's encoded query, typed or not, and returns the encoded reply. */
+  byte[] answerEncoded(Payload request) throws Exception {
+    byte[] typed = typedQueries.answerEncoded(request);
+    return typed != null ? typed : encodeReply(query(commands.decode(request.view())));
   }
 
   R query(C query) throws Exception {

@@ -4,6 +4,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotWork.Kind;
@@ -184,6 +185,74 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /**
+   * Runs a linearizable query that has its own request and reply types.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if the node has no handler for it
+   * @param request encoded before this method returns; may be modified afterwards
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a future as for {@link #query(Object, ReadMode)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request) {
+    return read(type, request, ReadMode.linearizable());
+  }
+
+  /**
+   * Runs a query that has its own request and reply types, with the given consistency.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if the node has no handler for it
+   * @param request encoded before this method returns; may be modified afterwards
+   * @param mode the required consistency
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a future as for {@link #query(Object, ReadMode)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
+    return startRead(type, request, mode, false);
+  }
+
+  /**
+   * The blocking form of {@link #read(QueryType, Object)}.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if the node has no handler for it
+   * @param request encoded before this method returns; may be modified afterwards
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, within the client's timeout; never {@code Unknown}
+   * @throws InterruptedException if interrupted while waiting
+   * @throws IllegalStateException if called from a callback of this client
+   */
+  public <Q, A> Outcome<A> readAndWait(QueryType<Q, A> type, Q request)
+      throws InterruptedException {
+    return readAndWait(type, request, ReadMode.linearizable());
+  }
+
+  /**
+   * The blocking form of {@link #read(QueryType, Object, ReadMode)}.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if the node has no handler for it
+   * @param request encoded before this method returns; may be modified afterwards
+   * @param mode the required consistency
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, within the client's timeout; never {@code Unknown}
+   * @throws InterruptedException if interrupted while waiting
+   * @throws IllegalStateException if called from a callback of this client
+   */
+  public <Q, A> Outcome<A> readAndWait(QueryType<Q, A> type, Q request, ReadMode mode)
+      throws InterruptedException {
+    refuseInCallback();
+    return await(startRead(type, request, mode, true));
+  }
+
+  private <Q, A> CompletableFuture<Outcome<A>> startRead(
+      QueryType<Q, A> type, Q request, ReadMode mode, boolean waitedFor) {
+    Objects.requireNonNull(mode, "mode");
+    return startCall(
+        PendingCall.Kind.QUERY, mode, request, type.requests(), type.replies(), waitedFor);
+  }
+
+  /**
    * Returns this client's statistics.
    *
    * @return a copy of the counters, which are not read atomically
@@ -207,7 +276,16 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
   private CompletableFuture<Outcome<R>> startCall(
       PendingCall.Kind kind, ReadMode mode, C value, boolean waitedFor) {
-    Codec<C> codec = commands;
+    return startCall(kind, mode, value, commands, replies, waitedFor);
+  }
+
+  private <Q, A> CompletableFuture<Outcome<A>> startCall(
+      PendingCall.Kind kind,
+      ReadMode mode,
+      Q value,
+      Codec<Q> codec,
+      Codec<A> replyCodec,
+      boolean waitedFor) {
     byte[] bytes;
     try {
       bytes = codec.encode(value);
@@ -230,8 +308,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
       return refused(full);
     }
     long deadline = environment.nanoTime() + limits.timeoutNanos();
-    UserCall<R> call =
-        new UserCall<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replies, loop);
+    UserCall<A> call =
+        new UserCall<>(kind, mode, Payload.of(bytes), deadline, waitedFor, replyCodec, loop);
     if (traces != null && kind == PendingCall.Kind.COMMAND) {
       call.trace = traces.submitted(call.future);
     }
@@ -239,7 +317,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     return call.future;
   }
 
-  private CompletableFuture<Outcome<R>> refused(Refusal refusal) {
+  private static <A> CompletableFuture<Outcome<A>> refused(Refusal refusal) {
     return CompletableFuture.completedFuture(new Outcome.NotCommitted<>(refusal, null));
   }
 
@@ -260,7 +338,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
     loop.refuseWaitInCallback();
   }
 
-  private Outcome<R> await(CompletableFuture<Outcome<R>> future) throws InterruptedException {
+  private static <A> Outcome<A> await(CompletableFuture<Outcome<A>> future)
+      throws InterruptedException {
     try {
       return future.get();
     } catch (ExecutionException never) {

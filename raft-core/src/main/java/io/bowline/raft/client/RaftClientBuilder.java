@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the application's reply type
  */
 public final class RaftClientBuilder<C, R> {
+  /** The default of {@link #timeout}. */
+  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The default of {@link #attemptTimeout}. */
+  public static final Duration DEFAULT_ATTEMPT_TIMEOUT = Duration.ofSeconds(1);
+
   private static final Duration MIN_DURATION = Duration.ofMillis(1);
   private static final Duration MAX_DURATION = Duration.ofHours(24);
   private static final int MAX_IN_FLIGHT = 1 << 20;
@@ -36,8 +42,8 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable ClientEnvironment environment;
   private @Nullable Executor callbacks;
   private @Nullable Tracer tracer;
-  private Duration timeout = Duration.ofSeconds(10);
-  private Duration attemptTimeout = Duration.ofSeconds(1);
+  private Duration timeout = DEFAULT_TIMEOUT;
+  private Duration attemptTimeout = DEFAULT_ATTEMPT_TIMEOUT;
   private Duration backOff = Duration.ofMillis(10);
   private Duration maxBackOff = Duration.ofMillis(200);
   private int maxInFlight = 2_048;

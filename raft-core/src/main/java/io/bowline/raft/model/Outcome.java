@@ -1,6 +1,8 @@
 package io.bowline.raft.model;
 
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,4 +36,71 @@ public sealed interface Outcome<R> {
    * unavailable. {@code reason} gives details. A retry is safe only within a session (thesis §6.3).
    */
   record Unknown<R>(String reason) implements Outcome<R> {}
+
+  /**
+   * Returns whether this is {@link Committed}. False does not mean that a command had no effect;
+   * see {@link Unknown}.
+   */
+  default boolean hasReply() {
+    return this instanceof Committed<R>;
+  }
+
+  /**
+   * Returns the reply.
+   *
+   * @throws OutcomeException unless this is {@link Committed}
+   */
+  default R orElseThrow() {
+    if (this instanceof Committed<R> committed) {
+      return committed.reply();
+    }
+    throw this instanceof NotCommitted<R> refused
+        ? new OutcomeException(refused)
+        : new OutcomeException((Unknown<R>) this);
+  }
+
+  /** Returns the reply, or throws the exception that {@code failure} creates from this outcome. */
+  default <X extends Throwable> R orElseThrow(Function<? super Outcome<R>, ? extends X> failure)
+      throws X {
+    if (this instanceof Committed<R> committed) {
+      return committed.reply();
+    }
+    throw failure.apply(this);
+  }
+
+  /** Returns the reply, or {@code fallback} for both {@link NotCommitted} and {@link Unknown}. */
+  default R orElse(R fallback) {
+    return this instanceof Committed<R> committed ? committed.reply() : fallback;
+  }
+
+  /** Passes the reply to {@code action} if this is {@link Committed}. */
+  default void ifCommitted(Consumer<? super R> action) {
+    if (this instanceof Committed<R> committed) {
+      action.accept(committed.reply());
+    }
+  }
+
+  /** Converts the reply, if there is one. The case and its other components stay the same. */
+  default <S> Outcome<S> map(Function<? super R, ? extends S> mapper) {
+    if (this instanceof Committed<R> committed) {
+      return new Committed<>(
+          committed.founding(), committed.index(), mapper.apply(committed.reply()));
+    }
+    return this instanceof NotCommitted<R> refused
+        ? new NotCommitted<>(refused.refusal(), refused.leader())
+        : new Unknown<>(((Unknown<R>) this).reason());
+  }
+
+  /** Calls the one function that matches this case, and returns its result. */
+  default <T> T fold(
+      Function<? super R, ? extends T> onReply,
+      Function<? super Refusal, ? extends T> onRefusal,
+      Function<? super String, ? extends T> onUnknown) {
+    if (this instanceof Committed<R> committed) {
+      return onReply.apply(committed.reply());
+    }
+    return this instanceof NotCommitted<R> refused
+        ? onRefusal.apply(refused.refusal())
+        : onUnknown.apply(((Unknown<R>) this).reason());
+  }
 }

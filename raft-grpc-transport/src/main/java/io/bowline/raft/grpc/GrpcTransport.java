@@ -1,6 +1,8 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.grpc.internal.admin.AdminService;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * GrpcTransport transport = GrpcTransport.builder().listen("10.0.0.7:4000").tls(tls).build();
  * }</pre>
  */
-public final class GrpcTransport implements Transport {
+public final class GrpcTransport implements Transport, ClientTransportProvider {
   private static final GuardedLogger log = GuardedLogger.of(GrpcTransport.class);
 
   private final HostPort listen;
@@ -62,12 +64,19 @@ public final class GrpcTransport implements Transport {
   private volatile @Nullable String address;
   private boolean closed;
 
+  private final GrpcClientTransport.Builder clientSettings;
+
+  /** Created on first use. Guarded by {@code this}. */
+  private @Nullable GrpcClientTransport clientTransport;
+
   private GrpcTransport(
       HostPort listen,
       @Nullable HostPort advertised,
       TransportLimits limits,
       AccessControl accessControl,
+      GrpcClientTransport.Builder clientSettings,
       Scheduler timer) {
+    this.clientSettings = clientSettings;
     this.timer = timer;
     this.accessControl = accessControl;
     this.listen = listen;
@@ -152,6 +161,17 @@ public final class GrpcTransport implements Transport {
     requireExplicitMode();
     admin.restores.restorer = Objects.requireNonNull(restorer, "restorer");
     serveAdmin(host);
+  }
+
+  @Override
+  public synchronized ClientTransport clientTransport() {
+    if (closed) {
+      throw new IllegalStateException("cannot open a client, because the host is closed");
+    }
+    if (clientTransport == null) {
+      clientTransport = clientSettings.build();
+    }
+    return clientTransport;
   }
 
   private void requireExplicitMode() {
@@ -329,11 +349,16 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public void close() {
+    GrpcClientTransport clients;
     synchronized (this) {
       if (closed) {
         return;
       }
       closed = true;
+      clients = clientTransport;
+    }
+    if (clients != null) {
+      clients.close();
     }
     TransportContext started = context;
     if (started != null) {
@@ -487,8 +512,14 @@ public final class GrpcTransport implements Transport {
                   authorizer == null ? Authorizer.ALL_GROUPS : authorizer);
       TransportLimits limits = TransportLimits.defaults().with(controlBytes, entriesBytes, budget);
       Scheduler timer = scheduler == null ? new SystemScheduler("bowline-grpc-timer") : scheduler;
+      GrpcClientTransport.Builder clients = GrpcClientTransport.builder();
+      if (tls != null) {
+        clients.tls(tls);
+      } else if (plaintext) {
+        clients.plaintext();
+      }
       return new GrpcTransport(
-          Objects.requireNonNull(own), advertised, limits, accessControl, timer);
+          Objects.requireNonNull(own), advertised, limits, accessControl, clients, timer);
     }
   }
 }

@@ -1,0 +1,29 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.QueryType;
+import java.util.List;
+
+/**
+ * A state machine whose queries have their own request and reply types. Callers pass a {@link
+ * QueryType} to {@code RaftClient.read} or {@code RaftNode.read}.
+ *
+ * @param <C> the command type
+ * @param <R> the type of replies to commands
+ */
+public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
+  /**
+   * Lists the queries that this state machine answers. Called once, when the node opens. If {@code
+   * restore} assigns a new object to a field, read that field in a lambda: a method reference such
+   * as {@code values::get} would keep the old object.
+   *
+   * @return one handler per query name, each from {@link QueryType#handledBy}
+   */
+  List<QueryType.Handler<?, ?>> queryHandlers();
+
+  /** Refuses a query that names no {@link QueryType}. Override it to answer such queries too. */
+  @Override
+  default R query(C query) throws Exception {
+    throw new UnsupportedOperationException(
+        "this state machine answers only typed queries: call read with a QueryType");
+  }
+}
