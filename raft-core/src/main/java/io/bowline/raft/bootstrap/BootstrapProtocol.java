@@ -397,7 +397,8 @@ public class BootstrapProtocol {
    */
   final @Nullable Membership createRecord() {
     List<Member> members = new ArrayList<>();
-    int level = state.featureLevel();
+    // Never exceed the requested level, because a higher one would prevent a rollback.
+    int level = initialMembers.settings().featureLevel();
     int application = state.applicationLevel();
     for (Member member : initialMembers.members()) {
       DirectoryState one = member.id().equals(self) ? state : peerState(member.id()).reply;

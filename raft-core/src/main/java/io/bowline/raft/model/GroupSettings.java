@@ -98,10 +98,11 @@ public record GroupSettings(
 
   /**
    * Returns the defaults: a session lifetime of one hour, 10,000 sessions, 4,096 replies per
-   * session, 64 MiB of replies in total, and no leases.
+   * session, 64 MiB of replies in total, no leases, and feature level 1, which every release can
+   * run.
    */
   public static GroupSettings defaults() {
-    return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, Membership.FEATURE_LEVEL);
+    return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, 1);
   }
 
   /**

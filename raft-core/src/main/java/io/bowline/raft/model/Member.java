@@ -168,7 +168,7 @@ public record Member(
    * null until the group is bootstrapped.
    */
   public static Member voter(NodeId id, String address) {
-    return new Member(id, null, address, Role.VOTER, 0, Membership.FEATURE_LEVEL);
+    return new Member(id, null, address, Role.VOTER, 0, 1);
   }
 
   /** Returns this member's node ID and incarnation, or null if the incarnation is not yet known. */

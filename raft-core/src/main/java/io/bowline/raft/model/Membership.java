@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Membership(
     List<Member> members, GroupSettings settings, List<Removal> removed, Origin origin) {
-  /** The newest format that this library reads and writes. */
-  public static final int FEATURE_LEVEL = 1;
+  /**
+   * The highest feature level that this library supports. A group uses level 1 unless it was
+   * bootstrapped {@linkplain #withFeatureLevel with a higher one} or an operator has raised it.
+   */
+  public static final int FEATURE_LEVEL = 2;
 
   /** The maximum number of members in a group. */
   public static final int MAX_MEMBERS = 64;
@@ -84,6 +87,19 @@ public record Membership(
   /** The initial voters of a new group under the default settings. */
   public static Membership of(Member... members) {
     return new Membership(List.of(members), GroupSettings.defaults());
+  }
+
+  /**
+   * Returns a copy that bootstraps a group at the given feature level, or at the highest level that
+   * all initial members support if that is lower. Give every initial member the same value; if they
+   * differ, the member with the lowest ID decides. An existing group is not affected.
+   *
+   * @param level 1 to {@link #FEATURE_LEVEL}; a release that does not support it cannot run the
+   *     group
+   */
+  public Membership withFeatureLevel(int level) {
+    return new Membership(
+        members, settings.withLevels(level, settings.applicationLevel()), removed, origin);
   }
 
   /**

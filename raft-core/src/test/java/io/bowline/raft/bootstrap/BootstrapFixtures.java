@@ -100,7 +100,7 @@ final class BootstrapFixtures {
         new StartPair(1, 1),
         founding,
         list.listHash(),
-        Membership.FEATURE_LEVEL,
+        1,
         "host" + node + ":1");
   }
 }

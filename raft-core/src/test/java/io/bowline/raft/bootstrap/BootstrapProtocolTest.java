@@ -73,6 +73,30 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   @Test
+  void bootstrapsAtTheRequestedFeatureLevelOnlyIfAllMembersSupportIt() {
+    Membership list = BootstrapFixtures.list(1);
+
+    assertThat(bootstrappedLevel(list, 2)).isEqualTo(1);
+    assertThat(bootstrappedLevel(list.withFeatureLevel(2), 2)).isEqualTo(2);
+    assertThat(bootstrappedLevel(list.withFeatureLevel(2), 1)).isEqualTo(1);
+    assertThat(list.withFeatureLevel(2).listHash()).isEqualTo(list.listHash());
+  }
+
+  private static int bootstrappedLevel(Membership list, int supported) {
+    DirectoryState own =
+        new DirectoryState(
+            fresh(1).incarnation(),
+            fresh(1).start(),
+            Founding.FRESH,
+            list.listHash(),
+            supported,
+            "");
+    Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
+    assertThat(record).isNotNull();
+    return record.settings().featureLevel();
+  }
+
+  @Test
   void initialMembershipKeepsConfiguredPrioritiesAndAttributes() {
     Membership list = Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")));
 

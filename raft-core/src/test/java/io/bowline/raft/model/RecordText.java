@@ -200,7 +200,7 @@ public final class RecordText {
     if (member.priority() != 0) {
       out.append('!').append(member.priority());
     }
-    if (member.featureLevel() != Membership.FEATURE_LEVEL) {
+    if (member.featureLevel() != 1) {
       out.append('^').append(member.featureLevel());
     }
     if (!member.address().isEmpty()) {

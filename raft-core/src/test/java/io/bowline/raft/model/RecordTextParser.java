@@ -231,7 +231,7 @@ final class RecordTextParser {
   private static Member member(String token) {
     String address = after(token, '/', "");
     String head = before(token, '/');
-    int level = Integer.parseInt(after(head, '^', "" + Membership.FEATURE_LEVEL));
+    int level = Integer.parseInt(after(head, '^', "1"));
     head = before(head, '^');
     int priority = Integer.parseInt(after(head, '!', "0"));
     head = before(head, '!');

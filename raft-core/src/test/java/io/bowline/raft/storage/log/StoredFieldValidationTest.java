@@ -213,6 +213,6 @@ class StoredFieldValidationTest {
       put(disk, file, 4096, at, 1, 508);
     }
 
-    assertThatThrownBy(() -> resume(disk)).hasMessageContaining("its repair needs feature level 2");
+    assertThatThrownBy(() -> resume(disk)).hasMessageContaining("its repair needs feature level 3");
   }
 }

@@ -2,7 +2,6 @@ package io.bowline.raft.cli;
 
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Membership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +35,8 @@ final class RestoreOptions {
         sessions,
         GroupSettings.defaults().maxRepliesPerSession(),
         TimeUnit.MILLISECONDS.toNanos(leaseMillis),
-        Membership.FEATURE_LEVEL);
+        // The restored group keeps the level of the backup. Every server accepts the default.
+        GroupSettings.defaults().featureLevel());
   }
 
   AdminRequest request(String group) {

@@ -93,9 +93,10 @@ final class EmbeddingApplication implements ApplicationProcess {
 
   private static Membership initialMembership(int voters) {
     return Membership.of(
-        IntStream.range(0, voters)
-            .mapToObj(slot -> Member.voter(Names.id(slot), Names.address(slot)))
-            .toArray(Member[]::new));
+            IntStream.range(0, voters)
+                .mapToObj(slot -> Member.voter(Names.id(slot), Names.address(slot)))
+                .toArray(Member[]::new))
+        .withFeatureLevel(Membership.FEATURE_LEVEL);
   }
 
   private RaftNode<Long, Long> node() {

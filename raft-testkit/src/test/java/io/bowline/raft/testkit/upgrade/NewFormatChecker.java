@@ -6,7 +6,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
-import io.bowline.raft.testkit.upgrade.LevelTwo.NewFormat;
+import io.bowline.raft.testkit.upgrade.NextRelease.NewFormat;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -38,7 +38,7 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
       recordUse(NewFormat.FIELD, from);
     } else if (message instanceof Message.AppendEntries append) {
       for (EntryBatch.Cursor entry = append.entries().cursor(); entry.next(); ) {
-        if (entry.type().code() == LevelTwo.ENTRY_TYPE) {
+        if (entry.type().code() == NextRelease.ENTRY_TYPE) {
           lowestEntry = Math.min(lowestEntry, entry.index());
           recordUse(NewFormat.ENTRY, from);
         }
@@ -52,14 +52,14 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
    */
   private static boolean isStamped(Message heartbeat) {
     try {
-      return (int) heartbeat.getClass().getMethod(LevelTwo.FIELD).invoke(heartbeat) != 0;
+      return (int) heartbeat.getClass().getMethod(NextRelease.FIELD).invoke(heartbeat) != 0;
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("the simulation was not loaded from the level 2 build", e);
+      throw new LinkageError("the simulation was not loaded from the next release", e);
     }
   }
 
   void checkSnapshots(UpgradableMachine machine) {
-    if (!seen.contains(NewFormat.SECTION) && machine.anySnapshotContains(LevelTwo.SECTION)) {
+    if (!seen.contains(NewFormat.SECTION) && machine.anySnapshotContains(NextRelease.SECTION)) {
       recordUse(NewFormat.SECTION, machine.slot());
     }
   }

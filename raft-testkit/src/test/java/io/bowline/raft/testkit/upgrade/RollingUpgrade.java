@@ -17,7 +17,7 @@ import java.util.function.ObjLongConsumer;
  * the simulated network can carry the messages of both.
  */
 final class RollingUpgrade {
-  private static final MemberChange FEATURE = new MemberChange.RaiseFeatureLevel(2);
+  private static final MemberChange FEATURE = new MemberChange.RaiseFeatureLevel(NextRelease.LEVEL);
   private static final MemberChange APPLICATION = new MemberChange.RaiseApplicationLevel(2);
 
   /**
@@ -26,8 +26,8 @@ final class RollingUpgrade {
    */
   static final class EntryPoint implements ObjLongConsumer<ClassLoader> {
     @Override
-    public void accept(ClassLoader levelOne, long seed) {
-      new RollingUpgrade(levelOne, seed).run();
+    public void accept(ClassLoader currentBuild, long seed) {
+      new RollingUpgrade(currentBuild, seed).run();
     }
   }
 
@@ -36,11 +36,11 @@ final class RollingUpgrade {
   private final Release newApplication;
   private final UpgradeCluster cluster;
 
-  private RollingUpgrade(ClassLoader levelOne, long seed) {
-    ClassLoader levelTwo = Objects.requireNonNull(RollingUpgrade.class.getClassLoader());
-    this.old = new Release(levelOne, 1);
-    this.newLibrary = new Release(levelTwo, 1);
-    this.newApplication = new Release(levelTwo, 2);
+  private RollingUpgrade(ClassLoader currentBuild, long seed) {
+    ClassLoader nextBuild = Objects.requireNonNull(RollingUpgrade.class.getClassLoader());
+    this.old = new Release(currentBuild, 1);
+    this.newLibrary = new Release(nextBuild, 1);
+    this.newApplication = new Release(nextBuild, 2);
     this.cluster = new UpgradeCluster(seed, old);
   }
 
@@ -229,8 +229,12 @@ final class RollingUpgrade {
   private void assertStopsUntilUpgraded(
       UpgradableMachine machine, String level, long raise, Release supportedRelease) {
     cluster.await(machine.id() + " stops", () -> !machine.isUp());
+    int required = level.equals("feature") ? NextRelease.LEVEL : 2;
     assertThat(machine.stopReason())
-        .contains(level + " level 2", "has level 1", "docs/operations/upgrade.md");
+        .contains(
+            level + " level " + required,
+            "has level " + (required - 1),
+            "docs/operations/upgrade.md");
     assertThat(machine.lastCommandIndex()).isLessThan(raise);
     cluster.restartWithRelease(machine, supportedRelease);
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.testkit.upgrade.LevelTwo.NewFormat;
+import io.bowline.raft.testkit.upgrade.NextRelease.NewFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs {@link RollingUpgrade} from the current code to a hypothetical next release, which {@link
- * LevelTwo} builds. {@code -Dseed=N} runs a single seed.
+ * NextRelease} builds. {@code -Dseed=N} runs a single seed.
  */
 @Tag("slow")
 class RollingUpgradeSimTest {
@@ -23,37 +23,37 @@ class RollingUpgradeSimTest {
 
   @Test
   void rollingUpgradeSucceedsUnderLoad() throws IOException {
-    runSeeds(LevelTwo.build(classes, Set.of()), 1, 3);
+    runSeeds(NextRelease.build(classes, Set.of()), 1, 3);
   }
 
   @Test
   @Tag("long")
   void rollingUpgradeSucceedsAcrossManySeeds() throws IOException {
-    runSeeds(LevelTwo.build(classes, Set.of()), 4, Integer.getInteger("seeds", 60));
+    runSeeds(NextRelease.build(classes, Set.of()), 4, Integer.getInteger("seeds", 60));
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("long")
   void detectsNewFormatWrittenBeforeTheGroupHasEnabledIt(NewFormat early) throws IOException {
-    BuildClassLoader faultyBuild = LevelTwo.build(classes, Set.of(early));
+    BuildClassLoader faultyBuild = NextRelease.build(classes, Set.of(early));
 
     assertThatThrownBy(() -> runSeeds(faultyBuild, 1, 1))
         .hasMessageContainingAll("WAITS_FOR_THE_RAISE", "the new " + early);
   }
 
-  private static void runSeeds(BuildClassLoader levelTwo, long first, int count) {
-    BuildClassLoader levelOne = new BuildClassLoader("level 1", null);
+  private static void runSeeds(BuildClassLoader nextBuild, long first, int count) {
+    BuildClassLoader currentBuild = new BuildClassLoader("current release", null);
     // The cast is safe because EntryPoint implements this JDK interface in every class loader.
     @SuppressWarnings("unchecked")
     ObjLongConsumer<ClassLoader> scenario =
         (ObjLongConsumer<ClassLoader>)
-            BuildClassLoader.instantiate(levelTwo, RollingUpgrade.EntryPoint.class);
+            BuildClassLoader.instantiate(nextBuild, RollingUpgrade.EntryPoint.class);
     Long requestedSeed = Long.getLong("seed");
     for (int i = 0; i < (requestedSeed == null ? count : 1); i++) {
       long seed = requestedSeed == null ? first + i : requestedSeed;
       try {
-        scenario.accept(levelOne, seed);
+        scenario.accept(currentBuild, seed);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError("-Dseed=" + seed + ": " + e.getMessage(), e);
       }

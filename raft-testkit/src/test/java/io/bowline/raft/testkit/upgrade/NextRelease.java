@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.campaign.MutantCompiler;
 import io.bowline.raft.testkit.campaign.SeededBug;
 import java.io.File;
@@ -16,18 +17,19 @@ import java.util.stream.Stream;
 /**
  * Builds a hypothetical future release by patching a copy of the library's sources.
  *
- * <p>Its feature level 2 adds an entry type for session commands, a heartbeat field and a snapshot
- * section, and truncates apply timestamps to milliseconds. Each change is gated on the feature
- * level, as described in docs/design/architecture.md.
+ * <p>Its new feature level adds an entry type for session commands, a heartbeat field and a
+ * snapshot section, and truncates apply timestamps to milliseconds. Each change is gated on the
+ * feature level, as described in docs/design/architecture.md.
  */
-final class LevelTwo {
+final class NextRelease {
+  static final int LEVEL = Membership.FEATURE_LEVEL + 1;
   static final int ENTRY_TYPE = 7;
   static final String FIELD = "stamp";
-  static final String SECTION = "section of level two";
+  static final String SECTION = "section of the next release";
 
   /**
    * The data formats that the hypothetical next release adds. A node may write them only after the
-   * group has committed the switch to that release's features (feature level 2).
+   * group has committed the switch to that release's features.
    */
   enum NewFormat {
     ENTRY,
@@ -71,7 +73,7 @@ final class LevelTwo {
       }
       """;
 
-  private LevelTwo() {}
+  private NextRelease() {}
 
   /**
    * Compiles the hypothetical next release into {@code classes}. As a deliberate bug, it writes the
@@ -81,22 +83,25 @@ final class LevelTwo {
     List<SeededBug.Edit> edits =
         Stream.of(
                 List.of(
-                    edit("model/Membership", "int FEATURE_LEVEL = 1;", "int FEATURE_LEVEL = 2;")),
-                entryType(early.contains(NewFormat.ENTRY) ? 1 : 2),
-                messageField(early.contains(NewFormat.FIELD) ? 1 : 2),
-                fileSection(early.contains(NewFormat.SECTION) ? 1 : 2),
+                    edit(
+                        "model/Membership",
+                        "int FEATURE_LEVEL = " + Membership.FEATURE_LEVEL,
+                        "int FEATURE_LEVEL = " + LEVEL)),
+                entryType(early.contains(NewFormat.ENTRY) ? 1 : LEVEL),
+                messageField(early.contains(NewFormat.FIELD) ? 1 : LEVEL),
+                fileSection(early.contains(NewFormat.SECTION) ? 1 : LEVEL),
                 changedApply(),
                 exposeLevelsToEffectRunner())
             .flatMap(List::stream)
             .toList();
     Map<String, String> texts =
-        new SeededBug("level 2 (LevelTwo.java)", "", "", List.of(), edits).apply(ROOT);
+        new SeededBug("next release (NextRelease.java)", "", "", List.of(), edits).apply(ROOT);
     texts.put(CORE + "runtime/Stamps.java", NEW_CLASS);
     addSourcesUsingFeatureLevel(texts);
     try (MutantCompiler compiler = new MutantCompiler(builtClasses())) {
       assertThat(compiler.compile(texts, classes)).as("compiler errors").isEmpty();
     }
-    return new BuildClassLoader("level 2", classes);
+    return new BuildClassLoader("next release", classes);
   }
 
   private static List<SeededBug.Edit> entryType(int from) {
@@ -148,7 +153,9 @@ final class LevelTwo {
         edit(
             file,
             "if (in.hasRemaining()) {",
-            "if ((level >= 2 || in.hasRemaining()) && !in.equals(ByteBuffer.wrap("
+            "if ((level >= "
+                + LEVEL
+                + " || in.hasRemaining()) && !in.equals(ByteBuffer.wrap("
                 + section
                 + "))) {"));
   }
@@ -159,7 +166,9 @@ final class LevelTwo {
             "runtime/apply/ApplyCursor",
             "return entries.time();",
             "return entries.time()"
-                + " - (sessions.settings().featureLevel() >= 2 ? entries.time() % 1_000_000 : 0);"));
+                + " - (sessions.settings().featureLevel() >= "
+                + LEVEL
+                + " ? entries.time() % 1_000_000 : 0);"));
   }
 
   private static List<SeededBug.Edit> exposeLevelsToEffectRunner() {
