@@ -135,7 +135,7 @@ public final class RaftSession<C, R> {
     long sequence = nextSequence();
     try {
       return propose(sequence, command).whenComplete((outcome, never) -> forget(sequence));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       forget(sequence);
       throw e;
     }

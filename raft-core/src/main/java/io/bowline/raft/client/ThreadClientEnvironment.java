@@ -1,11 +1,11 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.threads.DaemonThreadFactory;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,7 +31,7 @@ final class ThreadClientEnvironment implements ClientEnvironment {
   ThreadClientEnvironment(String name) {
     timers =
         new ScheduledThreadPoolExecutor(
-            1, daemons(name + "-timer"), new ThreadPoolExecutor.DiscardPolicy());
+            1, new DaemonThreadFactory(name + "-timer"), new ThreadPoolExecutor.DiscardPolicy());
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     workers =
@@ -41,7 +41,7 @@ final class ThreadClientEnvironment implements ClientEnvironment {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedTransferQueue<>(),
-            daemons(name));
+            new DaemonThreadFactory(name));
     workers.allowCoreThreadTimeOut(true);
   }
 
@@ -105,13 +105,5 @@ final class ThreadClientEnvironment implements ClientEnvironment {
   public void close() {
     timers.shutdown();
     workers.shutdown();
-  }
-
-  private static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 }

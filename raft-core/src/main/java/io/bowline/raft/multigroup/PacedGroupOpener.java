@@ -29,6 +29,11 @@ public final class PacedGroupOpener {
 
   private static final int MAX_CONCURRENT_OPENS = 8;
 
+  /**
+   * An open that takes this long may be hung, so it stops counting towards the concurrency limit.
+   */
+  private static final long SLOW_OPEN_NANOS = 2_000_000_000L;
+
   /** Opening pauses while this many recently opened groups have no leader. */
   private static final int MAX_LEADERLESS = 32;
 
@@ -44,7 +49,9 @@ public final class PacedGroupOpener {
   // Guarded by this.
   private final Deque<GroupId> waiting;
   private final StartupElectionTracker elections;
-  private int started;
+
+  /** The start times of the opens that count towards the concurrency limit. */
+  private final Map<GroupId, Long> startedAt = new TreeMap<>();
 
   /**
    * Creates an opener. The {@code opening} function opens one group, and its result is an error
@@ -79,11 +86,13 @@ public final class PacedGroupOpener {
   private synchronized void tick() {
     long now = environment.nanoTime();
     int electing = elections.countLeaderless(now);
+    startedAt.keySet().removeIf(group -> Objects.requireNonNull(problems.get(group)).isDone());
+    startedAt.values().removeIf(start -> now - start >= SLOW_OPEN_NANOS);
     while (!waiting.isEmpty()
-        && started - finished.get() < MAX_CONCURRENT_OPENS
+        && startedAt.size() < MAX_CONCURRENT_OPENS
         && electing < MAX_LEADERLESS) {
       GroupId group = waiting.remove();
-      started++;
+      startedAt.put(group, now);
       electing++;
       elections.add(group, now);
       var unused = opening.apply(group).thenAccept(problem -> onFinished(group, problem));

@@ -78,7 +78,7 @@ public final class BackupJob {
                 BackupOutcome written = write();
                 node.callbacks().execute(() -> complete(written));
               });
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       complete(
           new NotWritten(Reason.SINK_FAILED, "no thread is available to write the backup: " + e));
     }
@@ -101,7 +101,7 @@ public final class BackupJob {
       return new BackupOutcome.Written(snapshot.meta().last().index(), bytes);
     } catch (SinkFailed e) {
       return new NotWritten(Reason.SINK_FAILED, String.valueOf(e.getMessage()));
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       return new NotWritten(Reason.UNREADABLE, e.toString());
     }
   }

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.exec;
 import io.bowline.raft.core.FailoverWarmup;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.threads.DaemonThreadFactory;
 import java.security.SecureRandom;
 import java.util.EnumMap;
 import java.util.Map;
@@ -12,7 +13,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -35,6 +35,12 @@ public final class RealEnvironment implements NodeEnvironment {
 
   /** How long tasks submitted in one burst share a thread before another thread is added. */
   private static final long SCALE_UP_DELAY_NANOS = 2_000_000L;
+
+  /** A task that runs this long while others wait no longer counts towards its pool's size. */
+  private static final long LONG_TASK_NANOS = 250_000_000L;
+
+  /** The same limit for snapshot tasks. It is higher, because they compete for disk bandwidth. */
+  private static final long LONG_STATE_TASK_NANOS = 2_000_000_000L;
 
   static {
     // Warm up the failover code once per JVM, so that the first real failover is not slow.
@@ -77,21 +83,18 @@ public final class RealEnvironment implements NodeEnvironment {
             SPARE_KEEP_ALIVE_SECONDS,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
-            daemonThreadFactory(name + "-spare-callback"));
-    timers = new ScheduledThreadPoolExecutor(1, daemonThreadFactory(name + "-timer"));
+            new DaemonThreadFactory(name + "-spare-callback"));
+    timers = new ScheduledThreadPoolExecutor(1, new DaemonThreadFactory(name + "-timer"));
     timers.setRemoveOnCancelPolicy(true);
+    executors.forEach(
+        (stage, executor) -> {
+          long delay = stage == Stage.STATE ? LONG_STATE_TASK_NANOS : LONG_TASK_NANOS;
+          executor.detachLongTasks(check -> schedule(nanoTime() + delay, check));
+        });
   }
 
   private void scheduleScaleUp(Runnable task) {
     Runnable unused = schedule(nanoTime() + SCALE_UP_DELAY_NANOS, task);
-  }
-
-  private static ThreadFactory daemonThreadFactory(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 
   @Override

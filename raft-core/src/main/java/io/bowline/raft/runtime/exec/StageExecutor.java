@@ -1,12 +1,14 @@
 package io.bowline.raft.runtime.exec;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.threads.DaemonThreadFactory;
 import io.bowline.raft.threads.DeferredWakeups;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +21,25 @@ import org.jspecify.annotations.Nullable;
  * workers are unparked, never interrupted, because an interrupt would close the log's file channel.
  * Inside a {@link DeferredWakeups} scope, wakeups wait until the scope ends.
  *
+ * <p>All groups of a host share the pool, so a few groups could occupy every thread. While tasks
+ * are waiting, a periodic check therefore <em>detaches</em> each worker that is still running the
+ * same task as at the previous check. A new thread takes its place, and it exits when the task
+ * returns.
+ *
  * <p>Thread-safe.
  */
 final class StageExecutor implements Executor {
   private static final GuardedLogger LOG = GuardedLogger.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
+  private static final int MAX_DETACHED_THREADS = 256;
+
+  private enum TaskState {
+    NONE,
+    RUNNING,
+    /** The task was already running at the last check for long tasks. */
+    OVERDUE,
+    DETACHED
+  }
 
   /** Idle time after which a non-core thread exits. */
   private static final long KEEP_ALIVE_NANOS = 20_000_000_000L;
@@ -32,10 +48,11 @@ final class StageExecutor implements Executor {
   private final int maxThreads;
   private final int coreThreads;
   private final Consumer<Thread> start;
+  private final DaemonThreadFactory threadFactory;
   private final @Nullable ScaleUpCheck scaleUp;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
-  /** The number of queued and running tasks. */
+  /** The number of queued and running tasks, excluding those of detached workers. */
   private final AtomicInteger outstandingTasks = new AtomicInteger();
 
   /** One bit per parked worker. The thread that clears another worker's bit must unpark it. */
@@ -45,6 +62,10 @@ final class StageExecutor implements Executor {
   private final @Nullable Worker[] workers;
   private volatile int started;
   private volatile boolean closed;
+
+  private final AtomicInteger detachedThreads = new AtomicInteger();
+  private final AtomicBoolean longTaskCheckScheduled = new AtomicBoolean();
+  private volatile @Nullable Consumer<Runnable> longTaskScheduler;
 
   StageExecutor(String name, int maxThreads) {
     this(name, maxThreads, Thread::start);
@@ -82,6 +103,7 @@ final class StageExecutor implements Executor {
     this.coreThreads = coreThreads;
     this.start = start;
     this.name = name;
+    this.threadFactory = new DaemonThreadFactory(name);
     this.maxThreads = Math.min(maxThreads, MAX_THREADS);
     this.workers = new Worker[this.maxThreads];
   }
@@ -90,12 +112,46 @@ final class StageExecutor implements Executor {
   public void execute(Runnable task) {
     outstandingTasks.incrementAndGet();
     queue.add(task);
+    if (outstandingTasks.get() > maxThreads) {
+      scheduleLongTaskCheck();
+    }
     if (isResubmittingItself(task)) {
       return; // no wakeup needed: this thread polls the queue next
     }
     if (started == 0
         || !DeferredWakeups.tryDefer(scaleUp == null ? () -> activateWorker(null) : scaleUp)) {
       activateWorker(task);
+    }
+  }
+
+  /** Enables the check for long tasks. {@code scheduler} runs each check after a delay. */
+  void detachLongTasks(Consumer<Runnable> scheduler) {
+    longTaskScheduler = scheduler;
+  }
+
+  private void scheduleLongTaskCheck() {
+    Consumer<Runnable> scheduler = longTaskScheduler;
+    if (scheduler != null
+        && !longTaskCheckScheduled.get()
+        && longTaskCheckScheduled.compareAndSet(false, true)) {
+      scheduler.accept(this::checkForLongTasks);
+    }
+  }
+
+  private void checkForLongTasks() {
+    synchronized (workersLock) {
+      for (Worker worker : workers) {
+        if (worker != null && !queue.isEmpty() && worker.tryDetach()) {
+          workers[worker.slot] = null;
+          started--;
+          outstandingTasks.decrementAndGet();
+        }
+        startWorker(null);
+      }
+    }
+    longTaskCheckScheduled.set(false);
+    if (outstandingTasks.get() > started) {
+      scheduleLongTaskCheck();
     }
   }
 
@@ -237,23 +293,36 @@ final class StageExecutor implements Executor {
   private final class Worker extends Thread {
     private final int slot;
     private final int bit;
+    private final AtomicReference<TaskState> taskState = new AtomicReference<>(TaskState.NONE);
     private boolean exited; // confined to this thread
     private @Nullable Runnable running; // confined to this thread
 
     Worker(int slot) {
-      super(name + "-" + slot);
+      super(null, null, name + "-" + slot, 0, false);
       this.slot = slot;
       this.bit = 1 << slot;
-      setDaemon(true);
+      threadFactory.configure(this);
+    }
+
+    /** Marks the current task as overdue, or detaches this worker if the task is already marked. */
+    boolean tryDetach() {
+      boolean detached =
+          !taskState.compareAndSet(TaskState.RUNNING, TaskState.OVERDUE)
+              && detachedThreads.get() < MAX_DETACHED_THREADS
+              && taskState.compareAndSet(TaskState.OVERDUE, TaskState.DETACHED);
+      if (detached) {
+        detachedThreads.incrementAndGet();
+      }
+      return detached;
     }
 
     boolean belongsTo(StageExecutor executor) {
-      return !exited && executor == StageExecutor.this;
+      return !exited && taskState.get() != TaskState.DETACHED && executor == StageExecutor.this;
     }
 
     @Override
     public void run() {
-      while (true) {
+      while (!exited) {
         Runnable task = queue.poll();
         if (task == null) {
           parkedMask.getAndUpdate(mask -> mask | bit);
@@ -290,13 +359,20 @@ final class StageExecutor implements Executor {
 
     private void run(Runnable task) {
       running = task;
+      taskState.lazySet(TaskState.RUNNING);
       try {
         task.run();
       } catch (Throwable e) {
         LOG.error(e, "uncaught exception in a stage task", "stage", name);
       } finally {
         running = null;
-        outstandingTasks.decrementAndGet();
+        if (taskState.getAndSet(TaskState.NONE) == TaskState.DETACHED) {
+          exited = true;
+          detachedThreads.decrementAndGet();
+          activateWorker(null); // the task may have queued work for this thread to take next
+        } else {
+          outstandingTasks.decrementAndGet();
+        }
         UserCodeGuard.clearInterrupt(false); // do not leak an interrupt to the next task
       }
     }

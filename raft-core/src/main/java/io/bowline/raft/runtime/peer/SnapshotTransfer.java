@@ -120,7 +120,7 @@ public final class SnapshotTransfer {
     }
     try {
       return from.nextChunk(request);
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) { // the core awaits a result in every case
       guard.reportFailure("failed to read a snapshot for a peer; will retry", e);
       return null;
     }

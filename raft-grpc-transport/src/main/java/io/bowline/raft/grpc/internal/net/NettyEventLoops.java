@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.net;
 
+import io.bowline.raft.threads.DaemonThreadFactory;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -47,12 +48,14 @@ public final class NettyEventLoops {
 
   private static ThreadFactory threads(String name, ThrottledWarnings warnings) {
     ThreadFactory daemons = new DefaultThreadFactory(name, true);
+    DaemonThreadFactory context = new DaemonThreadFactory(name);
     return task ->
-        daemons.newThread(
-            () -> {
-              GrpcLogBridge.redirectCurrentThread(warnings);
-              task.run();
-            });
+        context.configure(
+            daemons.newThread(
+                () -> {
+                  GrpcLogBridge.redirectCurrentThread(warnings);
+                  task.run();
+                }));
   }
 
   public ServerChannel newServerChannel() {

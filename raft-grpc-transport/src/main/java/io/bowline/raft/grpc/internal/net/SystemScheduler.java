@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.net;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.threads.DaemonThreadFactory;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -14,13 +15,7 @@ public final class SystemScheduler implements Scheduler {
   private final ScheduledExecutorService executor;
 
   public SystemScheduler(String name) {
-    this.executor =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.executor = Executors.newSingleThreadScheduledExecutor(new DaemonThreadFactory(name));
   }
 
   @Override
