@@ -14,13 +14,21 @@ import java.util.function.Consumer;
  * append replies with the same peer, term and replication ID, only the last is sent, because it
  * implies the others.
  *
+ * <p>Peers keep sending requests while the disk hangs, so only the newest few messages of each type
+ * are held per peer and write. Raft tolerates the loss of the others.
+ *
  * <p>Owned by the Raft stage.
  */
 final class DeferredSends {
+  static final int MAX_SIMILAR_MESSAGES = 8;
+
   private final List<Effect.Send> held = new ArrayList<>();
   private final Consumer<Effect.Send> out;
   private long durableWrite;
   private long term;
+
+  /** The highest write that any message has waited for. */
+  private long lastAwaitedWrite;
 
   DeferredSends(Consumer<Effect.Send> out) {
     this.out = out;
@@ -30,7 +38,25 @@ final class DeferredSends {
     if (send.afterWrite() <= durableWrite) {
       out.accept(send);
     } else {
+      if (send.afterWrite() <= lastAwaitedWrite) {
+        dropOldestSimilar(send);
+      }
+      lastAwaitedWrite = Math.max(lastAwaitedWrite, send.afterWrite());
       held.add(send);
+    }
+  }
+
+  private void dropOldestSimilar(Effect.Send send) {
+    int similar = 0;
+    for (int i = held.size() - 1; i >= 0; i--) {
+      Effect.Send other = held.get(i);
+      if (other.afterWrite() == send.afterWrite()
+          && other.message().getClass() == send.message().getClass()
+          && other.to().equals(send.to())
+          && ++similar == MAX_SIMILAR_MESSAGES) {
+        held.remove(i);
+        return;
+      }
     }
   }
 
