@@ -36,6 +36,9 @@ public final class SnapshotProgress {
     private volatile long done; // written by one thread at a time
     private long lastLoggedBytes;
 
+    /** Whether the shared timer was already running at the start, and so first fires too early. */
+    private volatile boolean skipsNextLog;
+
     Operation(Kind kind, @Nullable NodeId peer, long index, long total) {
       this.kind = kind;
       this.peer = peer;
@@ -75,6 +78,10 @@ public final class SnapshotProgress {
     }
 
     private void logProgress() {
+      if (skipsNextLog) {
+        skipsNextLog = false;
+        return;
+      }
       long now = done;
       String what = "snapshot: " + kind.name().toLowerCase(Locale.ROOT);
       if (now == lastLoggedBytes && peer != null) {
@@ -109,8 +116,9 @@ public final class SnapshotProgress {
   }
 
   /** Starts tracking an operation. {@code total} is its size in bytes, or 0 if unknown. */
-  public Operation begin(Kind kind, @Nullable NodeId peer, long index, long total) {
+  public synchronized Operation begin(Kind kind, @Nullable NodeId peer, long index, long total) {
     Operation begun = new Operation(kind, peer, index, total);
+    begun.skipsNextLog = logScheduled;
     operations.add(begun);
     scheduleLog();
     return begun;
