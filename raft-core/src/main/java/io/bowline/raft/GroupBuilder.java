@@ -433,6 +433,7 @@ public final class GroupBuilder<C, R> {
             given,
             listensFirst,
             applicationLevel,
+            host.services.receiveBudget,
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     try {

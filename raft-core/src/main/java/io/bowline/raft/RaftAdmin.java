@@ -44,19 +44,22 @@ public final class RaftAdmin {
   private final NodeRuntime runtime;
   private final OptionalLong expectedIndex;
   private final boolean force;
-  private final Duration timeout;
+
+  /** Null unless {@link #within} was called. */
+  private final @Nullable Duration timeout;
+
   private final long maxCatchUpBytes;
   private final Consumer<CatchUp> progress;
 
   RaftAdmin(RaftNode<?, ?> node) {
-    this(node, OptionalLong.empty(), false, Duration.ofMinutes(1), 64L << 30, ignored -> {});
+    this(node, OptionalLong.empty(), false, null, 64L << 30, ignored -> {});
   }
 
   private RaftAdmin(
       RaftNode<?, ?> node,
       OptionalLong expectedIndex,
       boolean force,
-      Duration timeout,
+      @Nullable Duration timeout,
       long maxCatchUpBytes,
       Consumer<CatchUp> progress) {
     this.node = node;
@@ -66,6 +69,10 @@ public final class RaftAdmin {
     this.timeout = timeout;
     this.maxCatchUpBytes = maxCatchUpBytes;
     this.progress = progress;
+  }
+
+  private Duration timeoutOrDefault() {
+    return timeout == null ? Duration.ofMinutes(1) : timeout;
   }
 
   /**
@@ -82,8 +89,8 @@ public final class RaftAdmin {
   }
 
   /**
-   * Sets the timeout for membership changes, backups and {@link #groups} calls. The leader checks
-   * the timeout of a change once per heartbeat interval.
+   * Sets the timeout for membership changes, snapshots, backups and {@link #groups} calls. The
+   * leader checks the timeout of a change once per heartbeat interval.
    *
    * @param maxDuration positive and at most one year; by default one minute
    * @return a copy of this object with the setting changed
@@ -141,7 +148,7 @@ public final class RaftAdmin {
    * @return an object that sends its requests from this node's host
    */
   public GroupAdmin groups() {
-    return node.groupAdmin(timeout);
+    return node.groupAdmin(timeoutOrDefault());
   }
 
   /**
@@ -154,12 +161,12 @@ public final class RaftAdmin {
   }
 
   /**
-   * Same as {@link RaftNode#snapshot}.
+   * Like {@link RaftNode#snapshot}, but waits no longer than {@link #within}, if that was set.
    *
    * @return the outcome of the snapshot
    */
   public CompletableFuture<SnapshotOutcome> snapshot() {
-    return node.snapshot();
+    return node.snapshot(timeout);
   }
 
   /**
@@ -191,12 +198,7 @@ public final class RaftAdmin {
    */
   public CompletableFuture<Done> members() {
     StackSpaceProbe.require();
-    CompletableFuture<Done> result = new CompletableFuture<>();
-    runtime.status(
-        core ->
-            result.complete(
-                new Done(core.committed().id().index(), core.committed().membership())));
-    return result;
+    return node.membershipRequests.request();
   }
 
   /**
@@ -352,7 +354,7 @@ public final class RaftAdmin {
     StackSpaceProbe.require();
     List<MemberChange> all = List.copyOf(changes);
     try {
-      MemberChangeValidator.requireValid(all, timeout, maxCatchUpBytes);
+      MemberChangeValidator.requireValid(all, timeoutOrDefault(), maxCatchUpBytes);
     } catch (ConfigException e) {
       return CompletableFuture.completedFuture(
           new Refused(Reason.INVALID, String.valueOf(e.getMessage())));
@@ -362,7 +364,7 @@ public final class RaftAdmin {
         .adminRequests()
         .changeMembers(
             new AdminRequests.MembershipRequest(
-                all, expectedIndex, force, timeout.toNanos(), maxCatchUpBytes, progress),
+                all, expectedIndex, force, timeoutOrDefault().toNanos(), maxCatchUpBytes, progress),
             result::complete);
     return result;
   }
@@ -409,7 +411,8 @@ public final class RaftAdmin {
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
     StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
-    long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365));
+    long nanos =
+        Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
     BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), nanos, result::complete);
     return result;
   }

@@ -9,6 +9,7 @@ import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
@@ -21,6 +22,7 @@ import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
@@ -56,6 +58,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
   private final String storageName;
+  private final StatusRequests<NodeStatus> statusRequests;
+  final StatusRequests<MembershipOutcome.Done> membershipRequests;
 
   /**
    * Generates the random key that proves ownership of each new client session. The generator is not
@@ -76,6 +80,18 @@ public final class RaftNode<C, R> implements AutoCloseable {
     this.runtime = runtime;
     this.adapter = adapter;
     this.storageName = storageName;
+    this.statusRequests =
+        new StatusRequests<>(
+            runtime,
+            core ->
+                new NodeStatusAssembler(runtime, core, host.environment().nanoTime(), config)
+                    .status());
+    this.membershipRequests =
+        new StatusRequests<>(
+            runtime,
+            core ->
+                new MembershipOutcome.Done(
+                    core.committed().id().index(), core.committed().membership()));
     this.sessionKeys = host.environment().random("session keys");
   }
 
@@ -295,15 +311,20 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   /**
    * Takes a snapshot now, even if none is due (Raft paper §7). It is written in the background,
-   * limited to {@link SnapshotConfig#bytesPerSecond()}.
+   * limited to {@link SnapshotConfig#bytesPerSecond()}. The call times out if a check, made once a
+   * minute, finds no progress. For a fixed timeout, use {@link RaftAdmin#snapshot}.
    *
    * @return a future that completes on the callback executor, never exceptionally: either after the
    *     snapshot has been written and verified, or with the reason why none was taken
    */
   public CompletableFuture<SnapshotOutcome> snapshot() {
+    return snapshot(null);
+  }
+
+  CompletableFuture<SnapshotOutcome> snapshot(@Nullable Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
-    runtime.snapshot(outcome::complete);
+    SnapshotCall.start(runtime, timeout, outcome::complete);
     return outcome;
   }
 
@@ -382,20 +403,15 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Returns the node's current status, or its final status if it has closed or halted.
+   * Returns the node's current status, or its final status if it has closed or halted. While 256
+   * calls are outstanding, further calls return the future of the last one.
    *
    * @return a future that completes on the callback executor. Its callbacks should not block (see
    *     {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<NodeStatus> status() {
     StackSpaceProbe.require();
-    CompletableFuture<NodeStatus> status = new CompletableFuture<>();
-    runtime.status(
-        core ->
-            status.complete(
-                new NodeStatusAssembler(runtime, core, host.environment().nanoTime(), config)
-                    .status()));
-    return status;
+    return statusRequests.request();
   }
 
   /**

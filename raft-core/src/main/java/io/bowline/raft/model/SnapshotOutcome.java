@@ -5,7 +5,10 @@ public sealed interface SnapshotOutcome {
   /** A complete snapshot of the state at {@code index} is on this node's disk. */
   record Taken(long index, long bytes) implements SnapshotOutcome {}
 
-  /** No snapshot was taken, and no partial snapshot remains. {@code detail} explains the reason. */
+  /**
+   * No snapshot was taken. {@code detail} explains the reason. No partial snapshot remains, unless
+   * the request timed out and the snapshot is still being written.
+   */
   record NotTaken(Reason reason, String detail) implements SnapshotOutcome {}
 
   /** Why no snapshot was taken. */
@@ -21,6 +24,10 @@ public sealed interface SnapshotOutcome {
     /** The state machine threw, or the disk failed. */
     FAILED,
     /** The node is closed or has halted. */
-    CLOSED
+    CLOSED,
+    /** The node has lost its state and is waiting for a snapshot from the leader. */
+    STATE_LOST,
+    /** The snapshot did not finish in time. It is not cancelled, and may still finish later. */
+    TIMED_OUT
   }
 }

@@ -4,6 +4,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.runtime.HostResources;
+import io.bowline.raft.runtime.ReceiveBudget;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;
@@ -27,6 +28,12 @@ public final class MultiGroupServices implements HostMessageSender {
     void onGuardedRequest(NodeId from, HostMessage.Guarded guarded);
   }
 
+  /**
+   * The receive budget equals the cache size, but replication needs this much even without a cache.
+   */
+  private static final long MIN_RECEIVE_BYTES = 32 << 20;
+
+  public final ReceiveBudget receiveBudget;
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
 
@@ -56,6 +63,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.quiesceAfter = quiesceAfter;
     this.heartbeats = new CoalescedHeartbeats(environment, this);
     this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
+    this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
     this.groupRequests = new ReplicaRequestSender(environment, this);
     this.requestGuard =
         new ReplicaRequestGuard(

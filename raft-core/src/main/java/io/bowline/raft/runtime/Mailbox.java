@@ -79,6 +79,16 @@ public final class Mailbox implements LogWriter.Listener {
   private final AtomicInteger callerItems = new AtomicInteger();
   private final AtomicInteger messages = new AtomicInteger();
   private final AtomicLong messageBytes = new AtomicLong();
+
+  /**
+   * Bytes reserved in the host's budget, from a message's arrival until its entries are durable.
+   */
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  /** The part of {@link #reservedBytes} that has left the queue. Owned by the Raft stage. */
+  private long polledBytes;
+
+  private final ReceiveBudget budget;
   private final RuntimeConfig config;
   private final AdmissionControl admission;
   private final LongSupplier undurableBytes;
@@ -96,10 +106,12 @@ public final class Mailbox implements LogWriter.Listener {
   public Mailbox(
       RuntimeConfig config,
       AdmissionControl admission,
+      ReceiveBudget budget,
       LongSupplier undurableBytes,
       Runnable wake,
       Runnable wakeInline) {
     this.config = config;
+    this.budget = budget;
     this.admission = admission;
     this.undurableBytes = undurableBytes;
     this.wake = wake;
@@ -109,7 +121,7 @@ public final class Mailbox implements LogWriter.Listener {
   /** Queues the proposals and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
-    Refusal refusal = checkItemLimit(count);
+    Refusal refusal = reserveItems(count);
     if (refusal == null) {
       refusal =
           admission.admitProposals(count, waiting.bytes() + (long) count * Frame.HEADER_BYTES);
@@ -120,7 +132,7 @@ public final class Mailbox implements LogWriter.Listener {
   /** Queues the queries and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Queries waiting) {
     int count = waiting.queries().size();
-    Refusal refusal = checkItemLimit(count);
+    Refusal refusal = reserveItems(count);
     if (refusal == null) {
       long bytes = 0;
       for (Query query : waiting.queries()) {
@@ -134,19 +146,24 @@ public final class Mailbox implements LogWriter.Listener {
   private @Nullable Refusal enqueueIfAdmitted(
       Item item, List<? extends PendingRequest> requests, @Nullable Refusal limitRefusal) {
     if (limitRefusal != null) {
+      callerItems.addAndGet(-requests.size());
       admission.onRefused(requests);
       return limitRefusal;
     }
-    Refusal shareRefusal = admission.checkFairShare(requests, callerItems.get() + requests.size());
+    Refusal shareRefusal = admission.checkFairShare(requests, callerItems.get());
     if (shareRefusal == null) {
-      callerItems.addAndGet(requests.size());
       items.add(item);
+    } else {
+      callerItems.addAndGet(-requests.size());
     }
     return shareRefusal;
   }
 
-  private @Nullable Refusal checkItemLimit(int count) {
-    int queued = callerItems.get();
+  /**
+   * Counts the requests as queued, even if it refuses them. The caller undoes that on any refusal.
+   */
+  private @Nullable Refusal reserveItems(int count) {
+    int queued = callerItems.getAndAdd(count);
     return queued + count > config.maxMailboxItems() && queued > 0
         ? new Refusal.Overloaded("maxMailboxItems", config.maxMailboxItems(), queued)
         : null;
@@ -154,23 +171,41 @@ public final class Mailbox implements LogWriter.Listener {
 
   /** Queues a peer's message, or drops it to bound memory use. Raft tolerates lost messages. */
   boolean offer(Received received) {
-    if (messages.get() >= config.maxMailboxMessages()) {
+    long bytes = received.entryBytes();
+    // The byte limits do not apply to heartbeats, so a slow follower still hears from its leader.
+    if (messages.incrementAndGet() > config.maxMailboxMessages()
+        || (bytes > 0 && !tryReserveBytes(bytes))) {
+      messages.decrementAndGet();
       admission.countDroppedMessage();
       return false;
     }
-    long bytes = received.entryBytes();
-    // The byte limit does not apply to heartbeats, so a slow follower still hears from its leader.
-    if (bytes > 0) {
-      long waiting = messageBytes.addAndGet(bytes) - bytes + undurableBytes.getAsLong();
-      if (waiting > 0 && waiting + bytes > config.maxReceivedBytes()) {
-        messageBytes.addAndGet(-bytes);
-        admission.countDroppedMessage();
-        return false;
-      }
-    }
-    messages.incrementAndGet();
     items.add(received);
     return true;
+  }
+
+  private boolean tryReserveBytes(long bytes) {
+    long waiting = messageBytes.getAndAdd(bytes) + undurableBytes.getAsLong();
+    if ((waiting > 0 && waiting + bytes > config.maxReceivedBytes())
+        || !budget.tryReserve(bytes, reservedBytes.get())) {
+      messageBytes.addAndGet(-bytes);
+      return false;
+    }
+    reservedBytes.addAndGet(bytes);
+    return true;
+  }
+
+  /**
+   * Returns the bytes of handled messages to the host's budget, except for entries that a running
+   * node has yet to make durable. The Raft stage calls this after each iteration.
+   */
+  void releaseHandledBytes(boolean stopped) {
+    long released =
+        stopped || polledBytes == 0 ? polledBytes : polledBytes - undurableBytes.getAsLong();
+    if (released > 0) {
+      polledBytes -= released;
+      budget.release(released);
+      reservedBytes.addAndGet(-released);
+    }
   }
 
   /** Queues an internal item, without checking limits, and wakes the loop. */
@@ -229,6 +264,7 @@ public final class Mailbox implements LogWriter.Listener {
     } else if (item instanceof Received received) {
       messages.decrementAndGet();
       messageBytes.addAndGet(-received.entryBytes());
+      polledBytes += received.entryBytes();
     }
     return item;
   }

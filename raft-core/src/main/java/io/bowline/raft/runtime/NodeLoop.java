@@ -145,6 +145,7 @@ final class NodeLoop extends Actor {
       health.check(now, applicable);
       lifecycle.checkGracefulClose(now);
     }
+    mailbox.releaseHandledBytes(stoppedBecause != null);
     outcomes.deliver(callbacks);
     publishMetrics.run();
   }

@@ -64,6 +64,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +113,9 @@ public final class NodeRuntime {
   /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
   private final @Nullable SnapshotMeta committedAtStart;
 
+  /** The index just before the first log entry at startup. */
+  private final long compactedAtStart;
+
   /** The last request ID given to a batch of proposals or reads. Owned by the Raft stage. */
   private long lastTicket;
 
@@ -159,6 +163,7 @@ public final class NodeRuntime {
         new Mailbox(
             config,
             admission,
+            setup.receiveBudget(),
             tail::undurableBytes,
             () -> loop().wake(),
             () -> loop().wakeInline());
@@ -207,6 +212,7 @@ public final class NodeRuntime {
             this::onApplied,
             this::onStateLost,
             this::halt);
+    this.compactedAtStart = storage.log().before().index();
     this.committedAtStart = state.committedAtStartup(storage);
 
     // Create the request trackers. The core refuses proposals and reads with the same effect, so
@@ -221,8 +227,7 @@ public final class NodeRuntime {
     this.reads =
         new ReadTracker(outcomes, tickets, deadlines, metrics, apply::read, apply::lastApplied);
     this.adminRequests =
-        new AdminRequests(
-            environment, request -> mailbox.put(new Mailbox.Admin(request)), mailbox::post);
+        new AdminRequests(environment, request -> mailbox.put(new Mailbox.Admin(request)));
 
     // Create the components for health, lifecycle and handshakes.
     this.health =
@@ -502,18 +507,43 @@ public final class NodeRuntime {
   /**
    * Called by the apply stage with true when the local snapshots and log no longer suffice to
    * rebuild the state machine, and with false once it is restored. Only a peer can supply the
-   * missing state, so the node halts if it is the only member (durability.md rule P6).
+   * missing state, so the node halts if it is the only voter (durability.md rule P6).
    */
   private void onStateLost(boolean lost) {
     mailbox.post(new Input.StateLost(lost));
-    if (lost && membership().members().size() == 1 && storage.remembered().isEmpty()) {
+    if (lost) {
+      mailbox.execute(this::haltOrAwaitSnapshot);
+    }
+  }
+
+  private void haltOrAwaitSnapshot() {
+    if (isSoleVoter(loop.status())) {
       String reason =
-          "no snapshot is intact, and the group has no other member to restore "
-              + "from: see docs/operations/damaged-log.md";
+          "no snapshot is intact that reaches the start of the log (the state is at index "
+              + lastApplied()
+              + ", and the log found at startup begins after index "
+              + compactedAtStart
+              + "), and the group has no other voter to restore from: "
+              + "see docs/operations/damaged-log.md";
       halt(reason, new StorageException(reason));
-    } else if (lost) {
+    } else {
       observer.onStateLost();
     }
+  }
+
+  /** Whether it is certain that no other node can become the leader. */
+  private boolean isSoleVoter(CoreStatus status) {
+    // The lost entries may have added voters, unless a later membership is known or this node has
+    // never met a peer.
+    long knownAt =
+        Math.max(
+            status.committed().id().index(),
+            committedAtStart == null ? 0 : committedAtStart.last().index());
+    return (knownAt >= compactedAtStart || storage.remembered().isEmpty())
+        && Stream.of(status.effective(), status.committed().membership())
+            .flatMap(membership -> membership.members().stream())
+            .filter(member -> member.role().votes())
+            .allMatch(member -> ownReplica.incarnation().equals(member.incarnation()));
   }
 
   /** Discards the log prefix that neither a retained snapshot nor a snapshot transfer needs. */
@@ -722,13 +752,25 @@ public final class NodeRuntime {
       loop.stop(Objects.requireNonNull(lifecycle.refusal()), reason.unknownOutcome());
     } finally {
       apply.stop();
-      apply.retire(lifecycle::onApplyStopped);
+      // A handshake in progress on another thread may still call the transport.
+      handshake.retire(() -> mailbox.execute(() -> releaseGroup(reason)));
+    }
+  }
+
+  /**
+   * Ends every use of the group's ID, and only then closes the log. The group can be opened again
+   * as soon as the log is closed, and a later call to the transport would disconnect the new node.
+   */
+  private void releaseGroup(NodeLifecycle.StopReason reason) {
+    String haltReason = reason.haltReason();
+    try {
+      environment.guard().call("the transport", () -> setup.transport().closeGroup(setup.group()));
+      observer.onStopped(haltReason, reason.cause(), lastApplied());
+      health.stop();
+    } finally {
+      apply.retire(() -> state.afterSnapshotWrite(lifecycle::onApplyStopped));
       writer.close(lifecycle::onLogClosed);
     }
-    environment.guard().call("the transport", () -> setup.transport().closeGroup(setup.group()));
-    String haltReason = reason.haltReason();
-    observer.onStopped(haltReason, reason.cause(), lastApplied());
-    health.stop();
     if (haltReason != null) {
       setup.events().halted(haltReason, reason.cause());
     }

@@ -41,6 +41,7 @@ public record NodeSetup(
     @Nullable Membership hints,
     boolean listensFirst,
     int applicationLevel,
+    ReceiveBudget receiveBudget,
     @Nullable HostResources hostResources) {
 
   /**

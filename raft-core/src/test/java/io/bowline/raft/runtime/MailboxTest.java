@@ -33,7 +33,13 @@ class MailboxTest {
   private final AdmissionControl admission =
       new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0);
   private final Mailbox mailbox =
-      new Mailbox(AdmissionControlTest.CONFIG, admission, tail::undurableBytes, () -> {}, () -> {});
+      new Mailbox(
+          AdmissionControlTest.CONFIG,
+          admission,
+          new ReceiveBudget(Long.MAX_VALUE),
+          tail::undurableBytes,
+          () -> {},
+          () -> {});
 
   private static Mailbox.Received entries(EntryBatch batch) {
     return new Mailbox.Received(
@@ -72,6 +78,7 @@ class MailboxTest {
         new Mailbox(
             config,
             new AdmissionControl(config, () -> 0),
+            new ReceiveBudget(Long.MAX_VALUE),
             tail::undurableBytes,
             () -> {},
             () -> {});
@@ -109,6 +116,7 @@ class MailboxTest {
         new Mailbox(
             config,
             new AdmissionControl(config, () -> 0),
+            new ReceiveBudget(Long.MAX_VALUE),
             tail::undurableBytes,
             () -> {},
             () -> {});

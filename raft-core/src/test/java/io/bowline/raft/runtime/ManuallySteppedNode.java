@@ -75,6 +75,7 @@ public final class ManuallySteppedNode {
   /** The outcomes of proposals and reads, in completion order. */
   public final List<Object> outcomes = new ArrayList<>();
 
+  final ReceiveBudget receiveBudget = new ReceiveBudget(1 << 20);
   public final NodeSetup setup;
   public final NodeRuntime runtime;
 
@@ -129,6 +130,7 @@ public final class ManuallySteppedNode {
             null,
             false,
             1,
+            receiveBudget,
             null);
     this.runtime = new NodeRuntime(setup);
   }

@@ -318,6 +318,7 @@ public final class ReplicatedState {
     if (isLost && restorer != null && restorer.hasSnapshotAfter(applied)) {
       prerequisite = Prerequisite.RESTORE; // a leader's snapshot arrived during the attempt
     }
+    refuseSnapshotsIfLost();
     return changed;
   }
 
@@ -339,6 +340,17 @@ public final class ReplicatedState {
     snapshotCreator.request(receiver);
     if (stopped) {
       snapshotCreator.stop();
+    }
+    refuseSnapshotsIfLost();
+  }
+
+  private void refuseSnapshotsIfLost() {
+    if (isLost() && snapshotCreator != null) {
+      snapshotCreator.completeRequests(
+          new NotTaken(
+              Reason.STATE_LOST,
+              "this node has no intact state and is waiting for a snapshot from the leader: "
+                  + "use another member"));
     }
   }
 
@@ -370,5 +382,14 @@ public final class ReplicatedState {
   /** Whether no snapshot is being written. Thread-safe. */
   boolean isIdle() {
     return snapshotCreator == null || snapshotCreator.isIdle();
+  }
+
+  /** Runs the action once no snapshot write is executing user code. Thread-safe. */
+  public void afterSnapshotWrite(Runnable action) {
+    if (snapshotCreator == null) {
+      action.run();
+    } else {
+      snapshotCreator.afterWrite(action);
+    }
   }
 }

@@ -30,11 +30,13 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,9 @@ final class SnapshotCreator {
   /** A failed snapshot is retried after the configured snapshot interval divided by this number. */
   private static final int RETRY_INTERVAL_DIVISOR = 8;
 
+  /** Limits the requests that accumulate while the state machine is stuck. */
+  static final int MAX_REQUESTS = 256;
+
   private final SnapshotFiles files;
   private final Applier.Snapshots source;
   private final RaftStorage storage;
@@ -65,9 +70,12 @@ final class SnapshotCreator {
   private final Runnable compact;
   private final NodeMetrics metrics;
   private final long initialSnapshotBytes;
-  private final ConcurrentLinkedQueue<Consumer<SnapshotOutcome>> requests =
-      new ConcurrentLinkedQueue<>();
+  private final Queue<Consumer<SnapshotOutcome>> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
   private volatile boolean writing;
+
+  /** Completes when the last write that has started no longer uses the captured state. */
+  private volatile CompletableFuture<@Nullable Void> writeEnded =
+      CompletableFuture.completedFuture(null);
 
   /** Bytes of entries applied since the start, written by the apply stage. */
   private volatile long appliedBytes;
@@ -128,7 +136,12 @@ final class SnapshotCreator {
 
   /** Requests a snapshot. The caller must then wake the apply stage. Thread-safe. */
   void request(Consumer<SnapshotOutcome> receiver) {
-    requests.add(receiver);
+    if (!requests.offer(receiver)) {
+      receiver.accept(
+          new NotTaken(
+              Reason.IN_PROGRESS,
+              MAX_REQUESTS + " snapshot requests are already waiting for the state machine"));
+    }
   }
 
   boolean isRequested() {
@@ -213,8 +226,11 @@ final class SnapshotCreator {
     TimedEvent event = metrics.begin(TimedEvent.Kind.SNAPSHOT);
     SnapshotCompression compression = config.compression();
     SnapshotProgress.Operation work = progress.begin(Kind.TAKING, null, meta.last().index(), 0);
+    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    writeEnded = ended;
     SnapshotOutcome outcome;
     try (SnapshotWriter writer = files.create(meta, work.tracking(throttle))) {
+      throttle.requireRunning(); // a close that began earlier does not wait for this write
       sessions.writeTo(writer.sessions());
       try (OutputStream out = compression.compress(writer.state(compression.code()))) {
         state.writeTo(out);
@@ -232,6 +248,7 @@ final class SnapshotCreator {
       UserCodeGuard.clearInterrupt("the state machine's snapshot");
       work.end();
       writing = false;
+      ended.complete(null);
     }
     // Notify the requesters last, because one of them may immediately request another snapshot.
     notifyReceivers(receivers, outcome);
@@ -304,7 +321,7 @@ final class SnapshotCreator {
     return all;
   }
 
-  private void completeRequests(SnapshotOutcome outcome) {
+  void completeRequests(SnapshotOutcome outcome) {
     if (isRequested()) {
       notifyReceivers(drainRequests(), outcome);
     }
@@ -322,5 +339,10 @@ final class SnapshotCreator {
 
   boolean isIdle() {
     return !writing;
+  }
+
+  /** Runs the action once no snapshot write is executing user code. Thread-safe. */
+  void afterWrite(Runnable action) {
+    var unused = writeEnded.thenRun(action);
   }
 }

@@ -47,7 +47,8 @@ public final class SnapshotThrottle implements SnapshotPace {
     return bytes -> requireRunning();
   }
 
-  private void requireRunning() throws IOException {
+  /** Throws if the node is stopping. */
+  public void requireRunning() throws IOException {
     if (stopped) {
       throw new IOException("the node is stopping");
     }

@@ -141,7 +141,8 @@ public final class TailCache {
 
   private void evict() {
     long share = budget == null ? Long.MAX_VALUE : budget.bytesPerGroup();
-    while (size > 1
+    // Keep the newest batch too, unless it alone exceeds this group's share and has been consumed.
+    while ((size > 1 || (size == 1 && bytes > share && !isNeeded(get(0))))
         && bytes > Math.min(maxConsumedBytes, share / 8)
         && get(0).lastIndex() <= durableIndex) {
       if (bytes <= Math.min(maxDurableBytes, share) && isNeeded(get(0))) {

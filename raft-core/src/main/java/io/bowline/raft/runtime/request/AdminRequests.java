@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,13 +27,16 @@ import org.jspecify.annotations.Nullable;
  * outcome.
  *
  * <p>Each receiver is called exactly once: on the callback executor, or on the calling thread if
- * the node has already stopped.
+ * the node has already stopped or has too many requests.
  *
  * <p>Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
  */
 public final class AdminRequests {
   /** The request ID to give the Raft core when no caller is waiting for the outcome. */
   public static final long NO_TICKET = 0;
+
+  /** The limit on changes and transfers whose receivers have not been called yet. */
+  static final int MAX_OUTSTANDING = 1024;
 
   /**
    * The parameters of a membership change.
@@ -49,8 +53,8 @@ public final class AdminRequests {
       Consumer<CatchUp> progress) {}
 
   /**
-   * A membership change or leadership transfer that is queued for the node's event loop, together
-   * with the callback for its outcome.
+   * A membership change, cancellation or leadership transfer that is queued for the node's event
+   * loop, together with the callback for its outcome.
    */
   public sealed interface Request {
     /** Notifies the receiver, on the calling thread, that this node cannot serve the request. */
@@ -62,6 +66,13 @@ public final class AdminRequests {
     @Override
     public void refuse(String reason) {
       receiver.accept(new MembershipOutcome.Refused(MembershipOutcome.Reason.NOT_SERVED, reason));
+    }
+  }
+
+  private record Cancel() implements Request {
+    @Override
+    public void refuse(String reason) {
+      // Nobody waits for the outcome of a cancellation.
     }
   }
 
@@ -80,12 +91,17 @@ public final class AdminRequests {
   private record ActiveChange(Change change, long readIndex, AtomicInteger queuedReports) {}
 
   private final Consumer<Request> raftStage;
-  private final Consumer<Input> coreInputs;
+
   private final Executor callbacks;
   private final UserCodeGuard guard;
   private final Map<Long, ActiveChange> changes = new LinkedHashMap<>();
   private final Map<Long, Transfer> transfers = new LinkedHashMap<>();
   private long lastTicket = NO_TICKET;
+  private final AtomicInteger outstanding = new AtomicInteger();
+
+  /** Whether the last queued request is a cancellation, which makes another one redundant. */
+  private final AtomicBoolean cancelQueued = new AtomicBoolean();
+
   private volatile boolean changingMembers;
   private volatile @Nullable String stopReason;
 
@@ -93,27 +109,28 @@ public final class AdminRequests {
    * Creates the tracker. {@code raftStage} must queue each request for the node's event loop, which
    * then passes it to {@link #start}.
    */
-  public AdminRequests(
-      GuardedEnvironment environment, Consumer<Request> raftStage, Consumer<Input> coreInputs) {
+  public AdminRequests(GuardedEnvironment environment, Consumer<Request> raftStage) {
     this.raftStage = raftStage;
-    this.coreInputs = coreInputs;
+
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.guard = environment.guard();
   }
 
   /** Submits a membership change. */
   public void changeMembers(MembershipRequest request, Consumer<MembershipOutcome> receiver) {
-    submit(new Change(request, receiver));
+    submit(new Change(request, releasing(receiver)));
   }
 
   /** Submits a leadership transfer. With a null target the core picks the best voter. */
   public void transferLeadership(@Nullable NodeId target, Consumer<TransferOutcome> receiver) {
-    submit(new Transfer(target, receiver));
+    submit(new Transfer(target, releasing(receiver)));
   }
 
   /** Cancels the membership change in progress, unless it has gone too far to be cancelled. */
   public void cancelChange() {
-    coreInputs.accept(new Input.CancelChange());
+    if (cancelQueued.compareAndSet(false, true)) {
+      raftStage.accept(new Cancel());
+    }
   }
 
   /** Whether a membership change submitted on this node is in progress. */
@@ -121,12 +138,25 @@ public final class AdminRequests {
     return changingMembers;
   }
 
+  private <T> Consumer<T> releasing(Consumer<T> receiver) {
+    return outcome -> {
+      outstanding.decrementAndGet();
+      receiver.accept(outcome);
+    };
+  }
+
   private void submit(Request request) {
+    boolean overloaded = outstanding.incrementAndGet() > MAX_OUTSTANDING;
     String reason = stopReason;
     if (reason != null) {
       request.refuse(reason);
+    } else if (overloaded) {
+      request.refuse(
+          MAX_OUTSTANDING
+              + " admin requests are outstanding on this node: wait for their outcomes");
     } else {
       raftStage.accept(request);
+      cancelQueued.set(false);
     }
   }
 
@@ -137,6 +167,10 @@ public final class AdminRequests {
    * null if the request was refused instead.
    */
   public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
+    if (request instanceof Cancel) {
+      cancelQueued.set(false);
+      return new Input.CancelChange();
+    }
     if (stopReason != null || !bootstrapped) {
       String reason =
           stopReason != null ? stopReason : "group bootstrap has not completed on this node";

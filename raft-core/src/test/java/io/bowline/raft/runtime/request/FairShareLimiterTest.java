@@ -11,6 +11,7 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.runtime.Mailbox;
+import io.bowline.raft.runtime.ReceiveBudget;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,13 @@ class FairShareLimiterTest {
   private final ReplyBuffer lightCaller = connection();
   private AdmissionControl admission = new AdmissionControl(AdmissionControlTest.CONFIG, now::get);
   private Mailbox mailbox =
-      new Mailbox(AdmissionControlTest.CONFIG, admission, () -> 0, () -> {}, () -> {});
+      new Mailbox(
+          AdmissionControlTest.CONFIG,
+          admission,
+          new ReceiveBudget(Long.MAX_VALUE),
+          () -> 0,
+          () -> {},
+          () -> {});
 
   private void configureLimits(int mailboxItems, int proposals, long bytes, int reads) {
     RuntimeConfig config =
@@ -54,7 +61,9 @@ class FairShareLimiterTest {
             SnapshotCompression.NONE,
             0);
     admission = new AdmissionControl(config, now::get);
-    mailbox = new Mailbox(config, admission, () -> 0, () -> {}, () -> {});
+    mailbox =
+        new Mailbox(
+            config, admission, new ReceiveBudget(Long.MAX_VALUE), () -> 0, () -> {}, () -> {});
   }
 
   private static ReplyBuffer connection() {
