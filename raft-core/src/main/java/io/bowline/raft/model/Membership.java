@@ -103,6 +103,43 @@ public record Membership(
   }
 
   /**
+   * Parses the initial voters of a new group from text such as {@code n1=host1:7101,
+   * n2=host2:7101}. The group gets the default settings.
+   *
+   * @throws IllegalArgumentException if a member is malformed or listed twice, or there is none
+   */
+  public static Membership parse(String voters) {
+    List<Member> members = new ArrayList<>();
+    for (String voter : voters.split(",", -1)) {
+      String[] parts = voter.split("=", -1);
+      if (parts.length == 2 && !parts[1].isBlank()) {
+        members.add(Member.voter(NodeId.of(parts[0].strip()), parts[1].strip()));
+      } else if (!voter.isBlank()) {
+        throw new IllegalArgumentException(
+            "member '" + voter.strip() + "' is invalid: write ID=HOST:PORT, separated by commas");
+      }
+    }
+    return new Membership(members, GroupSettings.defaults());
+  }
+
+  /**
+   * Returns the address of a member.
+   *
+   * @throws IllegalArgumentException if the node is not a member
+   */
+  public String address(NodeId id) {
+    Member member = member(id);
+    if (member == null) {
+      throw new IllegalArgumentException(
+          "node '"
+              + id
+              + "' is not a member: use one of "
+              + members.stream().map(Member::id).toList());
+    }
+    return member.address();
+  }
+
+  /**
    * Returns the member with the node ID, or null. While a voter is being replaced by a new replica
    * with the same ID, both are members, and this returns the old one.
    */

@@ -7,10 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.client.RaftClientBuilder;
-import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -40,12 +37,8 @@ final class StoreService {
     List<String> addresses = List.of(args).subList(3, args.length);
     RaftHost host = host(number, addresses.get(number - 1)).open();
     GroupBuilder<String, String> group = group(host, Path.of("data"));
-    if (args[0].equals("first")) {
-      group.bootstrap(members(addresses));
-    } else {
-      group.resume();
-    }
-    RaftClient<String, String> client = client(GrpcClientTransport.plaintext(), addresses).open();
+    var node = args[0].equals("first") ? group.bootstrap(members(addresses)) : group.resume();
+    RaftClient<String, String> client = node.openClient();
     HttpServer http =
         HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[2])), 0);
     http.createContext("/", exchange -> serve(client, exchange));
@@ -82,16 +75,6 @@ final class StoreService {
             .toArray(Member[]::new));
   }
 
-  static RaftClientBuilder<String, String> client(
-      ClientTransport transport, List<String> addresses) {
-    return RaftClient.builder()
-        .group(GROUP)
-        .commands(Codec.utf8())
-        .replies(Codec.utf8())
-        .addresses(addresses)
-        .transport(transport);
-  }
-
   private static void serve(RaftClient<String, String> client, HttpExchange exchange)
       throws IOException {
     try (exchange) {
@@ -106,11 +89,8 @@ final class StoreService {
                   ? client.submit(key + "=" + value)
                   : client.query(key))
               .join();
-      if (outcome instanceof Outcome.Committed<String> done) {
-        respond(exchange, 200, done.reply());
-      } else { // 503: the request had no effect. 504: its outcome is unknown.
-        respond(exchange, outcome instanceof Outcome.NotCommitted ? 503 : 504, outcome.toString());
-      }
+      int status = outcome.fold(reply -> 200, refusal -> 503, unknownReason -> 504);
+      respond(exchange, status, outcome.orElse(outcome.toString()));
     }
   }
 

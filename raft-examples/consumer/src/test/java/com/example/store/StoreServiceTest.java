@@ -1,15 +1,13 @@
 package com.example.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.micrometer.MicrometerMetrics;
-import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.opentelemetry.OpenTelemetryTracer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -37,10 +35,6 @@ class StoreServiceTest {
     hosts.forEach(RaftHost::close);
   }
 
-  private static Object reply(Outcome<String> outcome) {
-    return assertInstanceOf(Outcome.Committed.class, outcome, outcome::toString).reply();
-  }
-
   @Test
   void exportsTelemetryAndSurvivesLossOfOneNode() throws Exception {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -50,21 +44,18 @@ class StoreServiceTest {
       hosts.add(StoreService.host(number, "127.0.0.1:0").metrics(metrics).tracer(tracer).open());
     }
     List<String> addresses = hosts.stream().map(RaftHost::address).toList();
+    List<RaftNode<String, String>> nodes = new ArrayList<>();
     for (RaftHost host : hosts) {
-      StoreService.group(host, data).bootstrap(StoreService.members(addresses));
+      nodes.add(StoreService.group(host, data).bootstrap(StoreService.members(addresses)));
     }
 
-    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
-        RaftClient<String, String> client =
-            StoreService.client(transport, addresses)
-                .tracer(tracer)
-                .timeout(Duration.ofMinutes(1))
-                .open()) {
-      assertEquals("", reply(client.submitAndWait("city=Oslo")));
+    try (RaftClient<String, String> client =
+        nodes.get(2).clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      assertEquals("", client.submitAndWait("city=Oslo").orElseThrow());
       String page = registry.scrape();
       hosts.get(0).close();
-      assertEquals("Oslo", reply(client.submitAndWait("city=Bergen")));
-      assertEquals("Bergen", reply(client.queryAndWait("city")));
+      assertEquals("Oslo", client.submitAndWait("city=Bergen").orElseThrow());
+      assertEquals("Bergen", client.queryAndWait("city").orElseThrow());
 
       for (String name :
           List.of(

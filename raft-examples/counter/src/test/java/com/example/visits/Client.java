@@ -4,7 +4,6 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Outcome;
 import java.util.List;
 
 final class Client {
@@ -19,12 +18,7 @@ final class Client {
                 .transport(transport)
                 .open()) {
       for (String guest : guests) {
-        Outcome<Long> outcome = client.submitAndWait(guest);
-        if (outcome instanceof Outcome.Committed<Long> committed) {
-          System.out.println(guest + ": " + committed.reply());
-        } else {
-          System.out.println(outcome); // NotCommitted had no effect; Unknown may have one.
-        }
+        System.out.println(guest + ": " + client.submitAndWait(guest).orElseThrow());
       }
     }
   }

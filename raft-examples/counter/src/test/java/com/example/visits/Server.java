@@ -6,7 +6,6 @@ import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
@@ -14,10 +13,7 @@ import java.nio.file.Path;
 final class Server {
   private static final String USAGE = "usage: Server ID HOST:PORT bootstrap|resume|join";
   private static final Membership INITIAL_MEMBERS =
-      Membership.of(
-          Member.voter(NodeId.of("n1"), "127.0.0.1:7101"),
-          Member.voter(NodeId.of("n2"), "127.0.0.1:7102"),
-          Member.voter(NodeId.of("n3"), "127.0.0.1:7103"));
+      Membership.parse("n1=127.0.0.1:7101, n2=127.0.0.1:7102, n3=127.0.0.1:7103");
 
   public static void main(String[] args) throws Exception {
     if (args.length != 3) {

@@ -5,19 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.StateMachine;
-import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 
@@ -38,28 +33,23 @@ final class GuestBook implements StateMachine<String, Long> {
   }
 
   public static void main(String[] args) throws Exception {
-    List<String> addresses = List.of("127.0.0.1:7200", "127.0.0.1:7201", "127.0.0.1:7202");
-    Member[] members = new Member[3];
-    Arrays.setAll(members, i -> Member.voter(NodeId.of("n" + i), addresses.get(i)));
-    Member self = members[Integer.parseInt(args[0])];
-    GroupId book = GroupId.of("book");
-    var transport = GrpcTransport.builder().plaintext().listen(self.address()).build();
-    var hosts = RaftHost.builder().cluster(ClusterId.of("guests")).transport(transport);
-    var clients = RaftClient.builder().group(book).commands(Codec.utf8()).replies(Codec.int64());
+    var members = Membership.parse("n0=127.0.0.1:7200, n1=127.0.0.1:7201, n2=127.0.0.1:7202");
+    var self = NodeId.of("n" + args[0]);
+    var transport = GrpcTransport.builder().plaintext().listen(members.address(self)).build();
 
-    try (var host = hosts.node(self.id()).open();
-        var clientTransport = GrpcClientTransport.plaintext();
-        var client = clients.addresses(addresses).transport(clientTransport).open()) {
-      var group = host.group(book, new GuestBook()).commands(Codec.utf8()).replies(Codec.int64());
-      group.directory(Path.of("target", "guests", self.id().value()));
-      if (args.length > 1) {
-        group.bootstrap(Membership.of(members)); // First start only.
-      } else {
-        group.resume();
-      }
-      Scanner guests = new Scanner(System.in, UTF_8);
-      while (guests.hasNextLine()) {
-        System.out.println(client.submitAndWait(guests.nextLine()));
+    try (var host =
+        RaftHost.builder().cluster(ClusterId.of("guests")).node(self).transport(transport).open()) {
+      var group =
+          host.group(GroupId.of("book"), new GuestBook())
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .directory(Path.of("target", "guests", self.value()));
+      var node = args.length > 1 ? group.bootstrap(members) : group.resume();
+      try (var client = node.openClient()) {
+        Scanner guests = new Scanner(System.in, UTF_8);
+        while (guests.hasNextLine()) {
+          System.out.println(client.submitAndWait(guests.nextLine()));
+        }
       }
     }
   }
