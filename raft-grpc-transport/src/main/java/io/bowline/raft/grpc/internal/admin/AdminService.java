@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC admin service. Each stream carries one request to the {@link RaftAdmin} of a group.
- * Requests start on a dedicated thread, because querying free disk space can block.
+ * Requests start on a dedicated thread, because a status request can cover thousands of groups.
  */
 public final class AdminService {
   private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
@@ -46,6 +46,7 @@ public final class AdminService {
   private static final String VERSION = version();
 
   private final SystemScheduler thread = new SystemScheduler("bowline-grpc-admin");
+  private final FreeSpaceProbe freeSpace = new FreeSpaceProbe();
   public final RestoreRunner restores = new RestoreRunner();
   private volatile @Nullable RaftHost host;
 
@@ -55,6 +56,7 @@ public final class AdminService {
 
   public void close() {
     thread.close();
+    freeSpace.close();
   }
 
   public ServerServiceDefinition define(TransportContext context, StreamAdmission admission) {
@@ -154,7 +156,7 @@ public final class AdminService {
         }
       } catch (IllegalArgumentException e) {
         stream.finish(AdminCodec.refused("INVALID", NetworkInputChecks.sanitize(e)));
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | Error e) {
         stream.abort(Status.INTERNAL, NetworkInputChecks.sanitize(e));
       }
     }
@@ -253,9 +255,11 @@ public final class AdminService {
       List<CompletableFuture<GroupView>> views = new ArrayList<>();
       groups.forEach(
           (group, node) -> {
-            long usable = node.admin().usableBytes();
+            CompletableFuture<Long> space = freeSpace.query(group, node.admin()::usableBytes);
             views.add(
-                node.status().thenApply(status -> StatusCodec.toProto(group, status, usable)));
+                node.status()
+                    .thenCombine(
+                        space, (status, usable) -> StatusCodec.toProto(group, status, usable)));
           });
       CompletableFuture<?> unused =
           CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))

@@ -7,7 +7,6 @@ import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.GroupSettings;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -49,23 +48,16 @@ public final class RestoreRunner {
     } else {
       Thread thread =
           new Thread(
-              () ->
-                  stream.finish(
-                      run(
-                          callback,
-                          group,
-                          AdminCodec.fromProto(request.getRestore().getSettings()),
-                          stream.upload)),
-              "bowline-restore");
+              () -> stream.finish(run(callback, group, request, stream.upload)), "bowline-restore");
       thread.setDaemon(true);
       thread.start();
     }
   }
 
   private AdminOutcome.Builder run(
-      Restorer callback, GroupId group, GroupSettings settings, InputStream backup) {
+      Restorer callback, GroupId group, AdminRequest request, InputStream backup) {
     try {
-      callback.restore(group, settings, backup);
+      callback.restore(group, AdminCodec.fromProto(request.getRestore().getSettings()), backup);
       return AdminCodec.done(
           "group '"
               + group
