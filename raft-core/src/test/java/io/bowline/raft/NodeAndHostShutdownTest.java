@@ -10,6 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.transport.Transport;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -284,5 +287,52 @@ class NodeAndHostShutdownTest {
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("closed");
     assertThat(directory.resolve("g")).doesNotExist();
+  }
+
+  @Test
+  void closeWaitsUntilTheTransportHasClosedTheGroup() throws Exception {
+    try (LoopbackNetwork network = new LoopbackNetwork()) {
+      Transport real = network.transport("local:1");
+      Transport held =
+          (Transport)
+              Proxy.newProxyInstance(
+                  Transport.class.getClassLoader(),
+                  new Class<?>[] {Transport.class},
+                  (proxy, method, arguments) -> {
+                    if (method.getName().equals("closeGroup")) {
+                      blockUntilReleased();
+                    }
+                    return method.invoke(real, arguments);
+                  });
+      RaftHost host = groups.host(builder -> builder.transport(held));
+      RaftNode<String, Long> node =
+          awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
+      CompletableFuture<?> closed = node.closeAsync();
+      await(inside);
+
+      assertThat(node.close(SHORT)).isFalse();
+      assertThat(host.groups()).as("the group cannot be reopened yet").hasSize(1);
+
+      stuck.countDown();
+      closed.get(20, SECONDS);
+      awaitServing(groups.group(host, "g", new CountingMachine()).resume());
+    }
+  }
+
+  @Test
+  void closeWaitsForASnapshotThatIsStillReadingTheState() throws Exception {
+    RaftNode<String, Long> node =
+        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
+    machine.onSnapshot = this::blockUntilReleased;
+    var snapshot = node.admin().within(SHORT).snapshot();
+    await(inside);
+
+    assertThat(node.close(SHORT)).isFalse();
+    assertThat(snapshot.get(20, SECONDS))
+        .extracting("reason")
+        .isEqualTo(SnapshotOutcome.Reason.TIMED_OUT);
+
+    stuck.countDown();
+    assertThat(node.close(Duration.ofSeconds(20))).isTrue();
   }
 }

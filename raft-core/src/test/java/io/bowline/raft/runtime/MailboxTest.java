@@ -165,4 +165,41 @@ class MailboxTest {
     tail.setDurableIndex(1);
     assertThat(tail.undurableBytes()).isZero();
   }
+
+  private Mailbox sharing(ReceiveBudget budget, TailCache cache) {
+    return new Mailbox(
+        AdmissionControlTest.CONFIG, admission, budget, cache::undurableBytes, () -> {}, () -> {});
+  }
+
+  @Test
+  void groupsShareOneBudgetAndABacklogGetsOnlyHalfOfIt() {
+    EntryBatch batch = TailCacheTest.batch(1, 10, 1);
+    ReceiveBudget budget = new ReceiveBudget(4L * batch.byteLength());
+    Mailbox stalled = sharing(budget, tail);
+    assertThat(stalled.offer(entries(batch))).isTrue();
+    assertThat(sharing(budget, tail).offer(entries(batch))).isTrue();
+
+    assertThat(stalled.offer(entries(batch))).isFalse();
+    assertThat(sharing(budget, tail).offer(entries(batch))).isTrue();
+    assertThat(sharing(budget, tail).offer(entries(batch))).isTrue();
+    assertThat(sharing(budget, tail).offer(entries(batch))).isFalse();
+  }
+
+  @Test
+  void hostBudgetIsHeldUntilEntriesAreDurableOrTheNodeStops() {
+    ReceiveBudget budget = new ReceiveBudget(1);
+    Mailbox alone = sharing(budget, tail);
+    EntryBatch second = TailCacheTest.batch(11, 10, 1);
+    for (EntryBatch batch : List.of(TailCacheTest.batch(1, 10, 1), second)) {
+      assertThat(alone.offer(entries(batch))).isTrue();
+      alone.poll();
+      tail.append(batch);
+    }
+
+    tail.setDurableIndex(10);
+    alone.releaseHandledBytes(false);
+    assertThat(budget.usedBytes()).isEqualTo(second.byteLength());
+    alone.releaseHandledBytes(true);
+    assertThat(budget.usedBytes()).isZero();
+  }
 }

@@ -75,7 +75,6 @@ public final class ManuallySteppedNode {
   /** The outcomes of proposals and reads, in completion order. */
   public final List<Object> outcomes = new ArrayList<>();
 
-  final ReceiveBudget receiveBudget = new ReceiveBudget(1 << 20);
   public final NodeSetup setup;
   public final NodeRuntime runtime;
 
@@ -130,7 +129,7 @@ public final class ManuallySteppedNode {
             null,
             false,
             1,
-            receiveBudget,
+            new ReceiveBudget(1 << 20),
             null);
     this.runtime = new NodeRuntime(setup);
   }

@@ -1,8 +1,14 @@
 package io.bowline.raft.runtime.exec;
 
 import static io.bowline.raft.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -22,5 +28,44 @@ class RealEnvironmentTest {
 
       await().until(() -> !paused.isAlive());
     }
+  }
+
+  @Test
+  void hungTasksDoNotStarveAnyStage() throws InterruptedException {
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    CountDownLatch served = new CountDownLatch(Stage.values().length);
+    try (RealEnvironment real = new RealEnvironment("hung", null)) {
+      for (Stage stage : Stage.values()) {
+        for (int i = 0; i < (stage == Stage.STATE ? 4 : 20); i++) {
+          real.executor(stage).execute(released::join);
+        }
+        real.executor(stage).execute(served::countDown);
+      }
+      assertThat(served.await(15, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      released.complete(true);
+    }
+    await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().startsWith("hung-")));
+  }
+
+  @Test
+  void threadsUseTheClassLoaderOfTheCreatorNotOfTheSubmitter() {
+    ClassLoader own = Thread.currentThread().getContextClassLoader();
+    List<ClassLoader> seen = new CopyOnWriteArrayList<>();
+    Runnable task = () -> seen.add(Thread.currentThread().getContextClassLoader());
+    try (RealEnvironment real = new RealEnvironment("n1", null)) {
+      Thread.currentThread().setContextClassLoader(new ClassLoader(own) {});
+      real.executor(Stage.APPLY).execute(task);
+      real.spareCallbackExecutor().execute(task);
+      real.schedule(real.nanoTime(), task);
+      await().until(() -> seen.size() == 3);
+    } finally {
+      Thread.currentThread().setContextClassLoader(own);
+    }
+    assertThat(seen).containsOnly(own);
   }
 }

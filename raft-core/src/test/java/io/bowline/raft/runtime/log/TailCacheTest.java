@@ -152,4 +152,16 @@ public class TailCacheTest {
     assertThat(cut).isNotNull();
     assertThat(cut.count()).isEqualTo(1000);
   }
+
+  @Test
+  void newestBatchAboveTheHostShareIsEvictedOnceApplied() {
+    TailCache shared = new TailCache(1 << 20);
+    shared.setBudget(new CacheBudget(100));
+    shared.append(batch(1, 30, 1));
+    shared.setDurableIndex(30);
+    assertThat(shared.bytes()).isPositive();
+
+    shared.setAppliedIndex(30);
+    assertThat(shared.bytes()).isZero();
+  }
 }

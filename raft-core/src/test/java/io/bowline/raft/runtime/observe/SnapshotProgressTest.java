@@ -79,4 +79,15 @@ class SnapshotProgressTest {
 
     assertThat(taken).containsExactly(7L);
   }
+
+  @Test
+  void timerOfAnEarlierOperationDoesNotMarkANewOneAsStalled() {
+    progress.begin(Kind.TAKING, null, 7, 0).end();
+    progress.begin(Kind.SENDING, PEER, 7, 100);
+    timers.remove(0).run();
+    assertThat(progress.inProgress()).hasSize(1);
+
+    tenSecondsPass();
+    assertThat(progress.inProgress()).isEmpty();
+  }
 }

@@ -94,4 +94,20 @@ class DeferredSendsTest {
     both.onDurable(1);
     return sent;
   }
+
+  @Test
+  void holdsOnlyTheNewestRepliesWhileAWriteHangs() {
+    Effect.Send vote = new Effect.Send(LEADER, new Message.VoteReply(SELF, 2, true), 3);
+    deferred.send(vote);
+    List<Effect.Send> replies = new ArrayList<>();
+    for (int round = 0; round < 1_000; round++) {
+      replies.add(
+          new Effect.Send(LEADER, new Message.HeartbeatReply(SELF, 2, 1, round, 0, false, 0), 3));
+    }
+    replies.forEach(deferred::send);
+    deferred.onDurable(3);
+
+    assertThat(out.size()).isEqualTo(1 + DeferredSends.MAX_SIMILAR_MESSAGES);
+    assertThat(out).startsWith(vote).endsWith(replies.get(999));
+  }
 }

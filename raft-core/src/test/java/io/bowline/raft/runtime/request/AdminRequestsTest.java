@@ -146,4 +146,30 @@ class AdminRequestsTest {
     assertThat(node.runtime.removedAt()).hasValue(7);
     assertThat(node.dialled).isEmpty();
   }
+
+  @Test
+  void requestsOverTheLimitAreRefusedUntilEarlierOnesComplete() {
+    MemberChange move = new MemberChange.Move(NEW.id(), "n2:2");
+    for (int i = 0; i <= AdminRequests.MAX_OUTSTANDING; i++) {
+      submitChange(requests, move);
+    }
+    assertRefused(Reason.NOT_SERVED);
+
+    environment.run();
+    submitChange(requests, move);
+    assertThat(outcomes).as("the last request is queued").hasSize(AdminRequests.MAX_OUTSTANDING);
+  }
+
+  @Test
+  void consecutiveCancellationsAreQueuedOnce() {
+    List<AdminRequests.Request> queue = new ArrayList<>();
+    AdminRequests queueing = new AdminRequests(node.setup.environment(), queue::add);
+    queueing.cancelChange();
+    queueing.cancelChange();
+    assertThat(queue).hasSize(1);
+
+    submitChange(queueing, ADD);
+    queueing.cancelChange();
+    assertThat(queue).hasSize(3);
+  }
 }
