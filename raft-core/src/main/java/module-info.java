@@ -43,6 +43,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.request to
       io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.scrub to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;
 
@@ -80,6 +82,8 @@ module io.bowline.raft {
   opens io.bowline.raft.runtime.peer to
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.request to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.scrub to
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;

@@ -381,6 +381,7 @@ public final class GroupBuilder<C, R> {
         node = null;
         throw new RaftException(refusal);
       }
+      node.runtime().repairer().attachTo(host.scrubber);
       node.runtime().start();
       if (list != null) {
         list.logDifferences(

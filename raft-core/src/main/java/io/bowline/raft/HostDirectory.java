@@ -12,6 +12,7 @@ import io.bowline.raft.multigroup.PacedGroupOpener;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.scrub.ScrubTarget;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
@@ -43,6 +44,7 @@ public final class HostDirectory {
     void run() throws RaftException, StorageException;
   }
 
+  final ScrubTarget scrubTarget;
   private final RaftHost host;
   private final SharedLog log;
   private final DestroyJournal journal;
@@ -58,6 +60,8 @@ public final class HostDirectory {
     this.log = log;
     this.journal = journal;
     this.factory = factory;
+    this.scrubTarget = new SharedLogScrubTarget(log, host.nodes);
+    log.onFailedRead(file -> host.scrubber.verifySoon(scrubTarget, file));
   }
 
   static HostDirectory open(RaftHost host, Path path, StorageOptions options, GroupFactory factory)

@@ -9,12 +9,15 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.scrub.ScrubTarget;
+import io.bowline.raft.runtime.scrub.Scrubber;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.LocalNode;
@@ -22,6 +25,7 @@ import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,6 +53,7 @@ public final class RaftHost implements AutoCloseable {
   final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
   final MultiGroupServices services;
+  final Scrubber scrubber;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
@@ -67,6 +72,12 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = builder.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
+    this.scrubber =
+        new Scrubber(
+            environment,
+            this::scrubTargets,
+            builder.scrubBytesPerSecond,
+            builder.scrubPause.toNanos());
     this.services =
         new MultiGroupServices(
             node,
@@ -175,6 +186,22 @@ public final class RaftHost implements AutoCloseable {
     return new TreeMap<>(groups);
   }
 
+  /**
+   * Returns the progress and findings of the background verification of this host's files.
+   *
+   * @return the current status; the call does not block
+   */
+  public ScrubStatus scrubStatus() {
+    return scrubber.status();
+  }
+
+  private List<ScrubTarget> scrubTargets() {
+    List<ScrubTarget> targets = new ArrayList<>();
+    groups().values().forEach(group -> targets.add(group.runtime().repairer()));
+    directories.forEach(directory -> targets.add(directory.scrubTarget));
+    return targets;
+  }
+
   ClusterId cluster() {
     return cluster;
   }
@@ -216,6 +243,7 @@ public final class RaftHost implements AutoCloseable {
    * @return true if every group closed in time, as defined by {@link RaftNode#close(Duration)}
    */
   public boolean close(Duration timeout) {
+    scrubber.stop();
     services.stop();
     boolean all = nodes.close(timeout, () -> directories.forEach(HostDirectory::close));
     try {
@@ -247,6 +275,8 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
     private boolean balancingEnabled;
+    private long scrubBytesPerSecond = 4 << 20;
+    private Duration scrubPause = Duration.ofSeconds(10);
 
     private Builder() {}
 
@@ -391,6 +421,30 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Limits the scrubber, which reads all of this host's files in the background and repairs
+     * corrupt ones from memory.
+     *
+     * @param bytes 64 KiB to 16 GiB; by default 4 MiB. With 0, files are verified and repaired only
+     *     after an ordinary read has failed
+     * @return this builder
+     */
+    public Builder scrubBytesPerSecond(long bytes) {
+      scrubBytesPerSecond = bytes;
+      return this;
+    }
+
+    /**
+     * Sets how long the scrubber waits before each pass over this host's files.
+     *
+     * @param pause 1 ms to 30 days; by default 10 s
+     * @return this builder
+     */
+    public Builder scrubPause(Duration pause) {
+      scrubPause = pause;
+      return this;
+    }
+
+    /**
      * Enables leader balancing. The hosts that enable it transfer leaderships to each other, to
      * even out the number and load of the groups that they lead. Requires a transport that supports
      * host messages, which hosts exchange outside of any group.
@@ -426,6 +480,10 @@ public final class RaftHost implements AutoCloseable {
       problems.given("node", node, "set a node ID that is unique in the cluster");
       problems.given("transport", transport, "set a transport, such as GrpcTransport");
       problems.within("maxMessageBytes", maxMessageBytes, 64 << 10, 64 << 20);
+      if (scrubBytesPerSecond != 0) {
+        problems.within("scrubBytesPerSecond", scrubBytesPerSecond, 64 << 10, 16L << 30);
+      }
+      problems.within("scrubPause", scrubPause, Duration.ofMillis(1), Duration.ofDays(30));
       MultiGroupServices.check(
           problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
       problems.unless(
@@ -457,6 +515,7 @@ public final class RaftHost implements AutoCloseable {
         if (balancingEnabled) {
           host.services.startBalancing(host.nodes);
         }
+        host.scrubber.start();
         opened = true;
         return host;
       } catch (IOException e) {

@@ -134,7 +134,16 @@ class ArchitectureTest {
   @ArchTest
   static void runtimePackagesDependInOneDirection(JavaClasses classes) {
     String[] order = {
-      ".exec", ".observe", ".request", ".session", ".log", ".apply", ".peer", ".handshake", ""
+      ".exec",
+      ".observe",
+      ".request",
+      ".session",
+      ".log",
+      ".apply",
+      ".scrub",
+      ".peer",
+      ".handshake",
+      ""
     };
     for (int lower = 0; lower < order.length; lower++) {
       for (int higher = lower + 1; higher < order.length; higher++) {

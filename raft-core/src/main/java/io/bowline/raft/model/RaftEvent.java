@@ -12,7 +12,7 @@ public record RaftEvent(Kind kind, String text) {
     SNAPSHOT,
     /** Calls were refused. Reported with a count, at most once per second for each reason. */
     REFUSAL,
-    /** The disk is full or stalled. */
+    /** The disk is full or stalled, or a file is unreadable, corrupt or repaired. */
     DISK,
     /**
      * The node started or stopped serving, its reason for not serving changed, or it terminated.

@@ -16,6 +16,7 @@ import io.bowline.raft.runtime.peer.SnapshotTransfer;
 import io.bowline.raft.runtime.request.CommitLatencyTracker;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.ReadTracker;
+import io.bowline.raft.runtime.scrub.ReplicaRepairer;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class EffectRunner {
   private final ReadTracker reads;
   private final DeadlineTimer wakeTimer;
   private final StateChangeHandler stateChanges;
+  private final ReplicaRepairer repairer;
   private final HaltHandler node;
   private final ArrayDeque<Input> immediateResults = new ArrayDeque<>();
 
@@ -59,6 +61,7 @@ final class EffectRunner {
       DeadlineTimer wakeTimer,
       QuiescenceHandler quiescence,
       StateChangeHandler stateChanges,
+      ReplicaRepairer repairer,
       HaltHandler node) {
     this.quiescence = quiescence;
     this.outbox = outbox;
@@ -71,6 +74,7 @@ final class EffectRunner {
     this.reads = reads;
     this.wakeTimer = wakeTimer;
     this.stateChanges = stateChanges;
+    this.repairer = repairer;
     this.node = node;
   }
 
@@ -204,6 +208,9 @@ final class EffectRunner {
     }
     if (result instanceof ReplicationIoResult.ReadFailed failed
         && outbox.isCurrent(failed.request())) {
+      if (repairer.tryRepairAfterFailedRead(failed.request().firstIndex())) {
+        return outbox.send(failed.request(), null);
+      }
       // Halt so that another node takes over: the follower could never catch up from this leader's
       // unreadable log.
       node.halt(

@@ -52,6 +52,7 @@ import io.bowline.raft.runtime.request.ProposalTracer;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReadTracker;
+import io.bowline.raft.runtime.scrub.ReplicaRepairer;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -100,6 +101,7 @@ public final class NodeRuntime {
   private final ReplicatedState state;
   private final ApplyPipeline apply;
   private final SnapshotTransfer transfer;
+  private final ReplicaRepairer repairer;
   private final ReadTracker reads;
   private final AdminRequests adminRequests;
   private final HealthMonitor health;
@@ -214,6 +216,16 @@ public final class NodeRuntime {
             this::halt);
     this.compactedAtStart = storage.log().before().index();
     this.committedAtStart = state.committedAtStartup(storage);
+    this.repairer =
+        new ReplicaRepairer(
+            group,
+            storage,
+            apply,
+            writer,
+            state.canRestore(),
+            environment,
+            metrics,
+            observer.events());
 
     // Create the request trackers. The core refuses proposals and reads with the same effect, so
     // both draw their tickets (request IDs) from one sequence.
@@ -306,6 +318,7 @@ public final class NodeRuntime {
             new DeadlineTimer(environment, mailbox::execute, () -> loop().onCoreTimer()),
             new QuiescenceHandler(setup, tail, observer, mailbox::post),
             stateChanges,
+            repairer,
             this::halt);
     this.loop =
         new NodeLoop(
@@ -656,6 +669,11 @@ public final class NodeRuntime {
     return tracer;
   }
 
+  /** This replica's connection to the host's scrubber. */
+  public ReplicaRepairer repairer() {
+    return repairer;
+  }
+
   /** Counts refusals by reason. */
   public RefusalCounters refusals() {
     return refusals;
@@ -744,6 +762,7 @@ public final class NodeRuntime {
    */
   private void stopStages(NodeLifecycle.StopReason reason) {
     try {
+      repairer.stop();
       handshake.stop();
       snapshotThrottle.stop();
       snapshots.stop();

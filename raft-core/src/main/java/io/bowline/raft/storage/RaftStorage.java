@@ -188,6 +188,16 @@ public interface RaftStorage extends AutoCloseable {
    */
   default void compact(long upTo) {}
 
+  /**
+   * Lists the files, other than snapshots, that the host's scrubber should verify and repair.
+   * Called from any thread; must not block. A storage that wraps another should forward this call.
+   *
+   * @return no files by default
+   */
+  default List<StoredFile> storedFiles() {
+    return List.of();
+  }
+
   /** Returns the log's size on disk in bytes. Callable from any thread. */
   default long logBytes() {
     return 0;

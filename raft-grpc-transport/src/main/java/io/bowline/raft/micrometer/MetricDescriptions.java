@@ -23,6 +23,15 @@ final class MetricDescriptions {
               "Time from append to commit on the leader, sampled once per round trip"),
           Map.entry("bowline.log.fsync.seconds", "Time to write and fsync one group commit"),
           Map.entry("bowline.log.written.bytes", "Bytes submitted to the log"),
+          Map.entry(
+              "bowline.scrub.passes.total",
+              "Completed passes of the scrubber over the host's files"),
+          Map.entry("bowline.scrub.verified.bytes", "Bytes that the scrubber found intact"),
+          Map.entry("bowline.scrub.corrupt.files", "Corrupt files that are not yet repaired"),
+          Map.entry(
+              "bowline.scrub.repairs.total", "Corrupt files that were rewritten or discarded"),
+          Map.entry(
+              "bowline.scrub.read.errors.total", "Times that the scrubber could not read a file"),
           Map.entry("bowline.log.bytes", "Size of the log on disk"),
           Map.entry("bowline.log.cache.bytes", "Size of the recent entries cached in memory"),
           Map.entry("bowline.proposals.appended.total", "Proposals appended to the log"),

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.apply;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
@@ -26,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotRestorer {
 
   /**
-   * The maximum number of attempts to open a snapshot, one second apart, while the process is out
-   * of file descriptors.
+   * The maximum number of attempts to open a snapshot, one second apart, after a read error or
+   * while the process is out of file descriptors.
    */
   private static final int MAX_ATTEMPTS = 60;
 
@@ -101,7 +102,7 @@ final class SnapshotRestorer {
         if (NewerFormatException.caused(e)) {
           throw e;
         }
-        boolean inconclusive = throttle.isStopped() || StorageException.isRetryable(e);
+        boolean inconclusive = throttle.isStopped() || !CorruptFileException.caused(e);
         if (!inconclusive) {
           markCorrupt(last, e);
           return false;
@@ -126,7 +127,7 @@ final class SnapshotRestorer {
       reader = files.open(last, work.tracking(throttle));
     } catch (StorageException e) {
       work.end();
-      if (e.retryable()) {
+      if (!CorruptFileException.caused(e)) {
         throw e;
       }
       markCorrupt(last, e);

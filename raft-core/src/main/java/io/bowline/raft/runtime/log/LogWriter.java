@@ -81,6 +81,7 @@ public final class LogWriter extends Actor {
   private final ConcurrentLinkedQueue<Write> waiting = new ConcurrentLinkedQueue<>();
   private volatile long commitIndex;
   private volatile boolean diskFull;
+  private volatile boolean idleCallRequested;
 
   /** The index up to which to compact the log, or 0 if no compaction is pending. */
   private final AtomicLong compactTo = new AtomicLong();
@@ -205,6 +206,15 @@ public final class LogWriter extends Actor {
     wake();
   }
 
+  /**
+   * Calls {@link RaftStorage#idle} before the next write, so that even a busy storage can repair
+   * its files. Thread-safe.
+   */
+  public void requestIdleCall() {
+    idleCallRequested = true;
+    wake();
+  }
+
   /** Whether a write is in progress. Thread-safe. */
   public boolean isWriting() {
     return state == State.WRITING;
@@ -231,6 +241,7 @@ public final class LogWriter extends Actor {
           !waiting.isEmpty()
               || diskSpaceTimer.isDue()
               || idleTimer.isDue()
+              || idleCallRequested
               || compactTo.get() > 0
               || closeState != CloseState.OPEN;
     };
@@ -255,6 +266,13 @@ public final class LogWriter extends Actor {
   private void startNextOperation() {
     if (state == State.FAILED) {
       waiting.clear();
+    }
+    if (idleCallRequested) {
+      idleCallRequested = false;
+      if (state == State.IDLE && closeState == CloseState.OPEN) {
+        issue(storage::idle, () -> {});
+        return;
+      }
     }
     Write first = waiting.poll();
     if (first != null) {

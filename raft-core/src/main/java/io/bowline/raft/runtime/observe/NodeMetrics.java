@@ -39,6 +39,8 @@ public final class NodeMetrics {
   private static final String SOURCE = "the metrics sink";
   private static final String LEADING = "bowline.leading";
   private static final String LEADER_KNOWN = "bowline.leader.known";
+  private static final String REPAIRS = "bowline.scrub.repairs.total";
+  private static final String READ_ERRORS = "bowline.scrub.read.errors.total";
   private static final String READS = "bowline.reads.total";
   private static final String VERDICTS = "bowline.sessions.verdicts.total";
 
@@ -61,6 +63,9 @@ public final class NodeMetrics {
     setServing(false);
     setSnapshotBytes(0);
     countElections(0);
+    setCorruptFiles(0);
+    add(REPAIRS, 0);
+    add(READ_ERRORS, 0);
     for (String verdict : List.of("duplicate", "expired", "over_bounds")) {
       add(VERDICTS, "verdict", verdict, 0);
     }
@@ -205,6 +210,28 @@ public final class NodeMetrics {
     set("bowline.snapshot.index", index);
     setSnapshotBytes(bytes);
     time("bowline.snapshot.seconds", nanos);
+  }
+
+  // ---- scrubber
+
+  public void countScrubPass() {
+    add("bowline.scrub.passes.total", 1);
+  }
+
+  public void countScrubbedBytes(long bytes) {
+    add("bowline.scrub.verified.bytes", bytes);
+  }
+
+  public void countScrubReadError() {
+    add(READ_ERRORS, 1);
+  }
+
+  public void setCorruptFiles(int files) {
+    set("bowline.scrub.corrupt.files", files);
+  }
+
+  public void countRepairedFile() {
+    add(REPAIRS, 1);
   }
 
   // ---- guarded calls of the sink

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.peer;
 
 import io.bowline.raft.core.Effect;
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
@@ -167,7 +168,7 @@ final class SnapshotSender {
     try {
       return files.open(last, SnapshotPace.FREE);
     } catch (StorageException e) {
-      if (!e.retryable()) {
+      if (CorruptFileException.caused(e)) {
         files.damaged(last);
       }
       return null;
@@ -175,14 +176,15 @@ final class SnapshotSender {
   }
 
   /**
-   * Reads a chunk. On failure, marks the snapshot as corrupt so that the next request uses another
-   * one.
+   * Reads a chunk. If it is corrupt, marks the snapshot so that the next request uses another one.
    */
   private Payload chunk(SnapshotReader reader, long offset) throws IOException {
     try {
       return reader.chunk(offset);
     } catch (IOException e) {
-      files.damaged(reader.meta().last());
+      if (CorruptFileException.caused(e)) {
+        files.damaged(reader.meta().last());
+      }
       close(reader);
       throw e;
     }

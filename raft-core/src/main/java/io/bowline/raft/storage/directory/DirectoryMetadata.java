@@ -8,9 +8,12 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.shared.MetadataFileCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +99,21 @@ final class DirectoryMetadata {
     } catch (IOException e) {
       throw StorageException.of(directory.resolve(name) + " cannot be replaced", e);
     }
+  }
+
+  /** Lists both files for the scrubber. */
+  List<StoredFile> storedFiles() {
+    return List.of(
+        new MetadataFileCheck(disk, directory.resolve(IdentityFile.NAME), this::rewriteIdentity),
+        new MetadataFileCheck(disk, directory.resolve(PeersFile.NAME), this::rewritePeers));
+  }
+
+  private synchronized void rewriteIdentity() throws StorageException {
+    replace(identity);
+  }
+
+  private synchronized void rewritePeers() throws StorageException {
+    write(PeersFile.TEMP_NAME, PeersFile.NAME, PeersFile.encode(identity.incarnation(), peers));
   }
 
   /** Rejects all later writes. */

@@ -14,6 +14,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
 import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,7 +131,23 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public void idle(Completion done) {
+    if (poison.refuses(done)) {
+      return;
+    }
+    try {
+      termVoteFile.repairCorruptSlots();
+    } catch (IOException e) {
+      done.completed(poison.by(e));
+      return;
+    }
     log.idle(done);
+  }
+
+  @Override
+  public List<StoredFile> storedFiles() {
+    return Stream.of(metadata.storedFiles(), termVoteFile.storedFiles(), log.storedFiles())
+        .flatMap(List::stream)
+        .toList();
   }
 
   @Override

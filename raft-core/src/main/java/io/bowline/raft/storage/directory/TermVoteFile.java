@@ -1,17 +1,21 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +30,14 @@ final class TermVoteFile implements AutoCloseable {
 
   private final DiskFile file;
   private final DiskFile copy;
+  private final List<FileCheck> checks;
   private TermVoteSlot newest;
 
-  private TermVoteFile(DiskFile file, DiskFile copy, TermVoteSlot newest) {
+  private TermVoteFile(Path directory, DiskFile file, DiskFile copy, TermVoteSlot newest) {
+    this.checks =
+        List.of(
+            new FileCheck(directory.resolve(NAME), file),
+            new FileCheck(directory.resolve(COPY), copy));
     this.file = file;
     this.copy = copy;
     this.newest = newest;
@@ -99,7 +108,7 @@ final class TermVoteFile implements AutoCloseable {
       open[hasName ? 1 : 0] =
           openLocked(disk, recreateIfMissing(disk, hasName ? copyName : name, found));
       opened = true;
-      return new TermVoteFile(open[0], open[1], found.newest());
+      return new TermVoteFile(directory, open[0], open[1], found.newest());
     } finally {
       for (int i = 0; !opened && i < open.length; i++) {
         if (open[i] != null) {
@@ -234,14 +243,20 @@ final class TermVoteFile implements AutoCloseable {
         });
   }
 
-  private static void write(DiskFile to, ByteBuffer bytes, int slotIndex, Completion done) {
+  private void write(DiskFile to, ByteBuffer bytes, int slotIndex, Completion done) {
     try {
-      to.write(bytes, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
+      writeSlot(to, bytes, slotIndex);
     } catch (IOException e) {
       done.completed(e);
       return;
     }
     to.force(done);
+  }
+
+  /** Synchronized so that the scrubber never reads a half-written slot. */
+  private synchronized void writeSlot(DiskFile to, ByteBuffer bytes, int slotIndex)
+      throws IOException {
+    to.write(bytes, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
   }
 
   /** Blocking version of {@link #save}. */
@@ -264,6 +279,83 @@ final class TermVoteFile implements AutoCloseable {
   public void close() throws IOException {
     try (file) {
       copy.close();
+    }
+  }
+
+  /** Lists both files for the scrubber. Callable from any thread. */
+  List<StoredFile> storedFiles() {
+    return List.copyOf(checks);
+  }
+
+  /**
+   * Rewrites the slots that the scrubber found corrupt, and no others. An ordinary save would also
+   * overwrite the intact copy of such a slot, and a crash could then leave neither readable.
+   */
+  void repairCorruptSlots() throws IOException {
+    for (FileCheck check : checks) {
+      int slotIndex = check.slotToRepair;
+      if (slotIndex != FileCheck.NONE) {
+        check.slotToRepair = FileCheck.NONE;
+        long sequence = newest.sequence() - (slotIndex == newest.slotIndex() ? 0 : 1);
+        TermVoteSlot slot =
+            new TermVoteSlot(sequence, newest.cluster(), newest.incarnation(), ballot(), hints());
+        writeSlot(check.open, slot.encode(), slotIndex);
+        check.open.force();
+      }
+    }
+  }
+
+  /**
+   * Verifies one of the two files through its open descriptor, because closing a second descriptor
+   * would release the process's POSIX lock on the file.
+   */
+  private final class FileCheck implements StoredFile {
+    static final int NONE = -1;
+
+    private final Path path;
+    private final DiskFile open;
+    private volatile int slotToRepair = NONE;
+
+    FileCheck(Path path, DiskFile open) {
+      this.path = path;
+      this.open = open;
+    }
+
+    @Override
+    public Path path() {
+      return path;
+    }
+
+    @Override
+    public Verified verify(long offset) throws IOException {
+      int slotIndex = findCorruptSlot();
+      if (slotIndex != NONE) {
+        throw new CorruptFileException("slot " + slotIndex + " fails its checksum");
+      }
+      return new Verified(2L * TermVoteSlot.BLOCK_BYTES, true);
+    }
+
+    @Override
+    public Map<GroupId, Long> repair() throws IOException {
+      slotToRepair = findCorruptSlot();
+      return Map.of();
+    }
+
+    private int findCorruptSlot() throws IOException {
+      ByteBuffer bytes = Fields.buffer(MIN_READ_BYTES);
+      synchronized (TermVoteFile.this) {
+        open.read(bytes, 0);
+      }
+      for (int slotIndex = 0; slotIndex < 2; slotIndex++) {
+        ByteBuffer slot =
+            bytes
+                .slice(slotIndex * TermVoteSlot.BLOCK_BYTES, TermVoteSlot.BLOCK_BYTES)
+                .order(bytes.order());
+        if (TermVoteSlot.decode(path, slot, slotIndex) == null) {
+          return slotIndex;
+        }
+      }
+      return NONE;
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.log;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
@@ -62,7 +63,14 @@ final class AppendValidator {
     if (before != null) {
       return before.timeAt(first - 1);
     }
-    return timeAt(termIndex, reader, first - 1);
+    try {
+      return timeAt(termIndex, reader, first - 1);
+    } catch (StorageException e) {
+      if (!CorruptFileException.caused(e)) {
+        throw e;
+      }
+      return 0; // The write does not depend on the corrupt entry, which the scrubber will remove.
+    }
   }
 
   /**
@@ -75,9 +83,11 @@ final class AppendValidator {
     if (index == termIndex.last().index()) {
       return termIndex.lastTime();
     }
-    return index == termIndex.before().index()
-        ? termIndex.timeBefore()
-        : reader.read(index, 1).lastTime();
+    if (index == termIndex.before().index()) {
+      return termIndex.timeBefore();
+    }
+    EntryBatch read = reader.read(index, 1);
+    return read.isEmpty() ? 0 : read.lastTime(); // compaction may have just removed the entry
   }
 
   /**

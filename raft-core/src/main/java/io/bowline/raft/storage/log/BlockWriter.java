@@ -34,7 +34,7 @@ final class BlockWriter {
   private long stagedAt;
   private int unit;
 
-  private Segment segment;
+  private volatile Segment segment; // also read by the scrubber
   private DiskFile file;
   private SegmentPreallocator preallocator;
   private boolean headerIsWritten;

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.log;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
@@ -162,6 +163,8 @@ final class EntryReader {
   }
 
   private static StorageException damaged(SparseLogIndex.FileRange part, String what) {
-    return new StorageException(part.segment().path() + ": at byte " + part.offset() + ": " + what);
+    return new StorageException(
+        part.segment().path() + ": at byte " + part.offset() + ": " + what,
+        new CorruptFileException(what));
   }
 }

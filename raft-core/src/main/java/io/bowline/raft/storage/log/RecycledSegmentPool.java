@@ -52,7 +52,7 @@ final class RecycledSegmentPool {
     Path spare =
         directory.resolve(
             NextSegmentPreparer.name(segment.header().number(), NextSegmentPreparer.READY));
-    boolean isWanted = hasCapacity();
+    boolean isWanted = hasCapacity() && !segment.isCorrupt(); // do not reuse bad disk blocks
     if (disk.exists(segment.path())) {
       if (isWanted) {
         disk.rename(segment.path(), spare);

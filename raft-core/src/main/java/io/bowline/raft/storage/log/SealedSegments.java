@@ -2,9 +2,10 @@ package io.bowline.raft.storage.log;
 
 import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -25,10 +26,10 @@ final class SealedSegments {
   private final SegmentFileCache files;
 
   /**
-   * The completed segment files that are still part of the log, oldest first. Accessed only by the
+   * The completed segment files that are still part of the log, oldest first. Changed only by the
    * task that writes the log.
    */
-  private final ArrayDeque<Segment> kept;
+  private final Deque<Segment> kept;
 
   private final Queue<Segment> pendingRemoval = new ConcurrentLinkedQueue<>();
   private volatile long addedBytes; // updated only by the task that writes the log
@@ -41,7 +42,7 @@ final class SealedSegments {
       Executor background,
       SparseLogIndex index,
       SegmentFileCache files) {
-    this.kept = new ArrayDeque<>(found);
+    this.kept = new ConcurrentLinkedDeque<>(found);
     this.spares = spares;
     this.background = background;
     this.index = index;
@@ -58,6 +59,22 @@ final class SealedSegments {
     kept.add(full);
     long sum = addedBytes + full.bytes();
     addedBytes = sum;
+  }
+
+  /** Returns the retained segments, oldest first. Callable from any thread. */
+  List<Segment> all() {
+    return List.copyOf(kept);
+  }
+
+  /**
+   * Returns the lowest index for which {@link #compact} drops the segment. An older segment can end
+   * at a higher index if entries were overwritten. Callable from any thread.
+   */
+  long indexToDrop(Segment segment) {
+    return kept.stream()
+        .filter(older -> older.header().number() < segment.header().number())
+        .mapToLong(Segment::lastIndex)
+        .reduce(segment.lastIndex(), Math::max);
   }
 
   /** Returns the oldest retained segment, or null. */
@@ -87,6 +104,7 @@ final class SealedSegments {
 
   private void dropOldest() {
     Segment segment = kept.removeFirst();
+    segment.markDropped();
     index.removeSegment(segment);
     pendingRemoval.add(segment);
   }

@@ -8,6 +8,12 @@ final class Segment {
   private final SegmentHeader header;
   private long bytes;
 
+  // The scrubber reads the following fields concurrently with the log stage.
+  private volatile long durableBytes;
+  private volatile long lastIndex = -1;
+  private volatile boolean dropped;
+  private volatile boolean corrupt;
+
   Segment(Path path, SegmentHeader header) {
     this.path = path;
     this.header = header;
@@ -47,5 +53,45 @@ final class Segment {
 
   String name() {
     return "log/" + path.getFileName();
+  }
+
+  /** Returns how many bytes of the active segment have been fsynced. */
+  long durableBytes() {
+    return durableBytes;
+  }
+
+  void setDurableBytes(long end) {
+    durableBytes = end;
+  }
+
+  /** Records that the footer is durable, and that {@code next} continues the log. */
+  void setSuccessor(SegmentHeader next) {
+    lastIndex = next.previous().index();
+  }
+
+  boolean hasFooter() {
+    return lastIndex >= 0;
+  }
+
+  /** Returns the log's last index when this segment was sealed, or -1 if it has no footer. */
+  long lastIndex() {
+    return lastIndex;
+  }
+
+  /** Returns whether the segment has left the log, so that its file may be deleted or reused. */
+  boolean isDropped() {
+    return dropped;
+  }
+
+  void markDropped() {
+    dropped = true;
+  }
+
+  boolean isCorrupt() {
+    return corrupt;
+  }
+
+  void markCorrupt() {
+    corrupt = true;
   }
 }

@@ -11,6 +11,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.StoredFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +89,37 @@ public final class SegmentedLog {
     this.nextSegment =
         new NextSegmentPreparer(disk, directory, spares, writer.segment().header().number());
     openBytes = writer.position();
+    writer.segment().setDurableBytes(writer.position());
+    List<Segment> all = segments();
+    for (int i = 1; i < all.size(); i++) {
+      all.get(i - 1).setSuccessor(all.get(i).header());
+    }
+  }
+
+  private List<Segment> segments() {
+    return Stream.concat(sealed.all().stream(), Stream.of(writer.segment())).toList();
+  }
+
+  /** Lists the segment files for the scrubber. Callable from any thread. */
+  public List<StoredFile> storedFiles() {
+    return segments().stream()
+        .<StoredFile>map(segment -> new SegmentCheck(disk, segment, sealed))
+        .toList();
+  }
+
+  /**
+   * Returns whether the active segment is corrupt, and must be sealed so that compaction can drop
+   * it. A log without entries has to wait, because recovery accepts a missing segment only if a
+   * snapshot covers it.
+   */
+  private boolean mustSealEarly() {
+    return writer.segment().isCorrupt() && termIndex.last().index() > 0;
+  }
+
+  /** Compaction drops a corrupt segment only after a later segment has received a block. */
+  private boolean repairNeedsWrite() {
+    return mustSealEarly()
+        || (writer.isEmpty() && sealed.all().stream().anyMatch(Segment::isCorrupt));
   }
 
   /** Returns the size on disk, excluding preallocated space. Callable from any thread. */
@@ -132,7 +165,7 @@ public final class SegmentedLog {
     if (poison.refuses(done)) {
       return;
     }
-    if (writer.tailIsProven()) {
+    if (writer.tailIsProven() && !repairNeedsWrite()) {
       done.completed(null);
       return;
     }
@@ -145,7 +178,7 @@ public final class SegmentedLog {
     }
     try {
       long end = writer.position() + bytes + SegmentFooter.BYTES;
-      if (end > segmentBytes && !writer.isEmpty()) {
+      if ((end > segmentBytes || mustSealEarly()) && !writer.isEmpty()) {
         writer.preallocator().allocateTo(writer.position() + SegmentFooter.BYTES);
         nextSegment.prepare(nextNumber(), initialPreallocation());
         seal(
@@ -191,6 +224,7 @@ public final class SegmentedLog {
             failure -> {
               if (failure == null) {
                 writer.markDurable();
+                writer.segment().setDurableBytes(writer.position());
                 prepareAhead();
                 done.completed(null);
               } else {
@@ -240,6 +274,7 @@ public final class SegmentedLog {
     EntryId last = termIndex.last();
     SegmentHeader header =
         full.successor(random.nextLong(), writer.lastBlock() + 1, last.index() + 1, last);
+    writer.segment().setSuccessor(header);
     writer.startSegment(new Segment(path, header), ready.file(), ready.preallocator());
     before.close();
   }
@@ -288,6 +323,7 @@ public final class SegmentedLog {
     ready.file().force();
     WholeFile.publish(disk, ready.path(), begun);
     nextSegment.markUsed(number);
+    writer.segment().setDurableBytes(writer.position());
     sealed.removeAll();
   }
 

@@ -36,6 +36,7 @@ final class ActiveSegment implements Closeable {
   private volatile long allocatedEnd;
   private volatile long end;
   private long lastBlock;
+  private long corruptSegment;
 
   ActiveSegment(
       SegmentFiles segments,
@@ -71,8 +72,14 @@ final class ActiveSegment implements Closeable {
     return segments.sealedBytes() + allocatedEnd;
   }
 
+  /** Makes the next block start a new segment, if the given segment is still the active one. */
+  void sealEarly(long segment) {
+    corruptSegment = Math.max(corruptSegment, segment);
+  }
+
   boolean isFull(int length) {
     return next != null
+        || open.header().number() == corruptSegment
         || (position + BlockHeader.paddedSize(length) > segmentBytes
             && position > BlockHeader.PAGE);
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.shared;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CorruptFrameException;
@@ -22,7 +23,26 @@ final class ExtentReader implements Closeable {
     this.segments = segments;
   }
 
-  EntryBatch read(EntryExtent extent) throws IOException {
+  /**
+   * Reads entries of {@code log}. If two reads find them corrupt, records that in the log's index.
+   */
+  EntryBatch read(GroupLogIndex log, EntryExtent extent) throws IOException {
+    try {
+      return read(extent);
+    } catch (IOException first) {
+      try {
+        return read(extent);
+      } catch (IOException second) {
+        if (CorruptFileException.caused(first) && CorruptFileException.caused(second)) {
+          log.markCorrupt(extent);
+        }
+        segments.failedReadListener.accept(SegmentFiles.segment(extent.logPosition()));
+        throw second;
+      }
+    }
+  }
+
+  private EntryBatch read(EntryExtent extent) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(extent.length());
     int got =
         open(SegmentFiles.segment(extent.logPosition()))
@@ -41,7 +61,8 @@ final class ExtentReader implements Closeable {
               + " are corrupt ("
               + e.getMessage()
               + "). "
-              + StorageException.WAYS_OUT);
+              + StorageException.WAYS_OUT,
+          new CorruptFileException(String.valueOf(e.getMessage())));
     }
   }
 

@@ -31,6 +31,11 @@ final class GroupLogIndex {
   private long lastTime;
   private long accountedBytes;
 
+  /**
+   * The extent with the highest indexes that a read found corrupt. It may have been dropped since.
+   */
+  private @Nullable EntryExtent corrupt;
+
   GroupLogIndex(Incarnation owner, LogShape shape, EntryExtentList extents, AtomicLong liveBytes) {
     this.owner = owner;
     this.liveBytes = liveBytes;
@@ -88,10 +93,10 @@ final class GroupLogIndex {
 
   /**
    * Returns the last entry that compaction may drop, or null if there is none. The log's last entry
-   * is always kept.
+   * is kept unless it is corrupt.
    */
   synchronized @Nullable EntryId compactable(long upTo) {
-    long index = Math.min(upTo, terms.lastIndex() - 1);
+    long index = Math.min(upTo, Math.max(terms.lastIndex() - 1, corruptUpTo()));
     return index <= terms.before().index() ? null : new EntryId(index, terms.termAt(index));
   }
 
@@ -108,6 +113,30 @@ final class GroupLogIndex {
       bytes += extents.get(i).length();
     }
     return found;
+  }
+
+  /** Returns the log's start after compaction. An empty log takes its last timestamp from there. */
+  synchronized MetadataCodec.LogStart startAfter(EntryId before) {
+    return new MetadataCodec.LogStart(before, before.index() == terms.lastIndex() ? lastTime : 0);
+  }
+
+  synchronized void markCorrupt(EntryExtent extent) {
+    if (lastLiveIndex(extent) > corruptUpTo()) {
+      corrupt = extent;
+    }
+  }
+
+  /** Returns the index up to which compaction would drop all entries known to be corrupt, or 0. */
+  synchronized long corruptUpTo() {
+    return corrupt == null ? 0 : lastLiveIndex(corrupt);
+  }
+
+  /** Returns the last entry that the log still reads from this record, or 0 if there is none. */
+  private long lastLiveIndex(EntryExtent extent) {
+    int i = extents.find(extent.first());
+    return i >= 0 && extents.get(i).logPosition() == extent.logPosition()
+        ? extents.get(i).last()
+        : 0;
   }
 
   synchronized List<EntryExtent> extentsInSegment(long segment) {

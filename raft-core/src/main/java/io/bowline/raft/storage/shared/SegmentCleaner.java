@@ -4,11 +4,14 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -34,6 +37,16 @@ final class SegmentCleaner {
   private final Executor background;
   private final long segmentBytes;
   private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicBoolean sealing = new AtomicBoolean();
+
+  /** The newest corrupt segment. It and all older ones are removed regardless of the log's size. */
+  private volatile long corruptSegment;
+
+  /**
+   * The segment that was active when live entries could not be read, or 0. Cleaning waits for the
+   * next segment or for {@link #resume}, instead of failing again after every write.
+   */
+  private volatile long pausedAtSegment;
 
   SegmentCleaner(
       SegmentFiles segments,
@@ -50,9 +63,37 @@ final class SegmentCleaner {
     this.segmentBytes = segmentBytes;
   }
 
+  /**
+   * Takes the next step toward removing a corrupt segment. Called only by the scrubber.
+   *
+   * @return the groups whose corrupt entries cannot be copied, with the last index of those entries
+   */
+  Map<GroupId, Long> removeCorrupt(long segment) {
+    corruptSegment = Math.max(corruptSegment, segment);
+    if (segment == segments.manifest().newestSegment() && sealing.compareAndSet(false, true)) {
+      // This write needs a later block as proof, and that block starts the next segment.
+      writer.writeAsync(
+          new PendingWrite(
+              null, 0, block -> active.sealEarly(segment), true, any -> sealing.set(false)));
+    }
+    Map<GroupId, Long> owners = new TreeMap<>();
+    contents.groups().forEach((group, log) -> owners.put(group, log.corruptUpTo()));
+    owners.values().removeIf(index -> index == 0);
+    resume();
+    return owners;
+  }
+
+  /** Starts cleaning if needed, even if the last attempt could not read some entries. */
+  void resume() {
+    pausedAtSegment = 0;
+    cleanIfNeeded();
+  }
+
   /** Starts cleaning if needed and not already running. Callable from any thread. */
   void cleanIfNeeded() {
-    if (active.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
+    if ((active.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
+            || segments.manifest().firstSegment() <= corruptSegment)
+        && pausedAtSegment != segments.manifest().newestSegment()
         && segments.manifest().firstSegment() < segments.manifest().newestSegment()
         && writer.failure() == null
         && running.compareAndSet(false, true)) {
@@ -62,7 +103,10 @@ final class SegmentCleaner {
 
   private void cleanOldest() throws IOException {
     long oldest = segments.manifest().firstSegment();
-    writer.writeAsync(contents.metadata.copyOf(oldest));
+    PendingWrite metadata = contents.metadata.copyOf(oldest);
+    if (metadata.maxBytes > 0) {
+      writer.writeAsync(metadata);
+    }
     Deque<LiveExtent> live = new ArrayDeque<>();
     contents
         .groups()
@@ -71,30 +115,50 @@ final class SegmentCleaner {
             log ->
                 log.extentsInSegment(oldest)
                     .forEach(extent -> live.add(new LiveExtent(log, extent))));
-    copy(live);
+    copy(live, true);
   }
 
-  private void copy(Deque<LiveExtent> live) throws IOException {
+  /** Copies the next batch. Continues after an unreadable extent, to find all affected groups. */
+  private void copy(Deque<LiveExtent> live, boolean readableSoFar) throws IOException {
+    boolean readable = readableSoFar;
     List<Consumer<BlockBuilder>> moves = new ArrayList<>();
     int bytes = 0;
     try (ExtentReader reading = new ExtentReader(segments)) {
       while (bytes < BATCH_BYTES && !live.isEmpty()) {
         LiveExtent next = live.remove();
-        EntryBatch entries = reading.read(next.extent());
-        moves.add(block -> next.log().move(block, next.extent(), entries));
+        try {
+          EntryBatch entries = reading.read(next.log(), next.extent());
+          moves.add(block -> next.log().move(block, next.extent(), entries));
+        } catch (IOException e) {
+          if (StorageException.isRetryable(e)) {
+            throw e;
+          }
+          readable = false; // the reader has notified the scrubber, which reports the file
+        }
         bytes += RecordKind.HEADER_BYTES + next.extent().length();
       }
     }
     boolean isLast = live.isEmpty();
+    boolean allRead = readable;
+    if (isLast && !allRead && moves.isEmpty()) {
+      pause();
+      return;
+    }
+    Completion.Action finish = allRead ? this::drop : this::pause;
     Completion done =
         failure -> {
           if (failure == null) {
-            runInBackground(isLast ? this::drop : () -> copy(live));
+            runInBackground(isLast ? finish : () -> copy(live, allRead));
           }
         };
     writer.writeAsync(
         new PendingWrite(
             null, bytes, block -> moves.forEach(move -> move.accept(block)), isLast, done));
+  }
+
+  private void pause() {
+    pausedAtSegment = segments.manifest().newestSegment();
+    running.set(false);
   }
 
   private void drop() throws IOException {

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /**
  * Tracks the shared log's segment files and manifest. A <i>log position</i> packs a segment number
@@ -21,6 +22,9 @@ final class SegmentFiles {
 
   final Disk disk;
   final Path directory;
+
+  /** Receives the number of a segment whose entries could not be read. */
+  volatile LongConsumer failedReadListener = segment -> {};
 
   /** The sizes of sealed segments, by segment number. */
   private final TreeMap<Long, Long> sizes = new TreeMap<>();
@@ -103,6 +107,11 @@ final class SegmentFiles {
     publish(manifest.withNewest(segment, durableBlock));
   }
 
+  /** Replaces a corrupt manifest file. */
+  synchronized void rewriteManifest() throws IOException {
+    publish(manifest);
+  }
+
   private void publish(SharedLogManifest next) throws IOException {
     if (closed) {
       throw new StorageException(directory + " is closed");
@@ -121,7 +130,7 @@ final class SegmentFiles {
     publish(manifest.withFirst(oldest + 1));
     Long bytes = sizes.remove(oldest);
     sealedBytes -= bytes == null ? 0 : bytes;
-    disk.delete(path(oldest));
+    WholeFile.deleteIfThere(disk, path(oldest));
   }
 
   /** Rejects further changes, because the directory lock is about to be released. */

@@ -298,7 +298,7 @@ final class SharedGroupStorage implements RaftStorage {
     EntryId before = log.compactable(upTo);
     if (before != null && before.index() > baseIndex && !poison.isSet()) {
       baseIndex = before.index();
-      byte[] begin = MetadataCodec.encode(new MetadataCodec.LogStart(before, 0));
+      byte[] begin = MetadataCodec.encode(log.startAfter(before));
       Consumer<BlockBuilder> record =
           block -> {
             metadata.put(block, owner, RecordKind.BEGIN, begin);
@@ -338,7 +338,7 @@ final class SharedGroupStorage implements RaftStorage {
     try (ExtentReader reading = new ExtentReader(directory.segments)) {
       for (EntryExtent extent : extents) {
         writer.awaitWritten(extent.logPosition());
-        parts.add(reading.read(extent));
+        parts.add(reading.read(log, extent));
       }
     }
     EntryBatch all = EntryBatch.join(parts);

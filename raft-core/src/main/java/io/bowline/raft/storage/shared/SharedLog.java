@@ -12,6 +12,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -235,6 +236,40 @@ public final class SharedLog implements AutoCloseable {
     return place instanceof SharedStorageProvider;
   }
 
+  /** Lists the manifest and the segments for the scrubber. Does not block. */
+  public List<StoredFile> storedFiles() {
+    List<StoredFile> files = new ArrayList<>();
+    files.add(
+        new MetadataFileCheck(
+            segments.disk,
+            segments.directory.resolve(SharedLogManifest.NAME),
+            segments::rewriteManifest));
+    SharedLogManifest manifest = segments.manifest();
+    for (long number = manifest.firstSegment(); number <= manifest.newestSegment(); number++) {
+      files.add(segmentCheck(number));
+    }
+    return files;
+  }
+
+  private StoredFile segmentCheck(long number) {
+    return new SharedSegmentCheck(segments, active, cleaner, number);
+  }
+
+  /** Sets the listener for segments whose entries could not be read. It must not block. */
+  public void onFailedRead(Consumer<StoredFile> listener) {
+    segments.failedReadListener = number -> listener.accept(segmentCheck(number));
+  }
+
+  /** Returns the groups whose storage is open. */
+  public List<GroupId> openGroups() {
+    return opened().stream().map(storage -> storage.identity().group()).toList();
+  }
+
+  /** Returns false once the log has been closed or a write has failed. */
+  public boolean isWritable() {
+    return commitWriter.failure() == null;
+  }
+
   /** Returns the total size of all segments. */
   public long bytes() {
     return active.bytes();
@@ -263,7 +298,7 @@ public final class SharedLog implements AutoCloseable {
         commitWriter.writeBlocking(
             new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
         removeSnapshots(log.owner.toString());
-        cleaner.cleanIfNeeded();
+        cleaner.resume();
       }
     } finally {
       release(group);

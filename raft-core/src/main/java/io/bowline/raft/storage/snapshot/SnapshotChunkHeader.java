@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.snapshot;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.NewerFormatException;
@@ -92,10 +93,11 @@ record SnapshotChunkHeader(
   static SnapshotChunkHeader decode(ByteBuffer in, int found, long position, CRC32C crc)
       throws IOException {
     if (found < HEADER_BYTES) {
-      throw new IOException("the file ends at byte " + (position + found) + " without a footer");
+      throw new CorruptFileException(
+          "the file ends at byte " + (position + found) + " without a footer");
     }
     if (in.getLong(0) != MAGIC || in.getInt(CRC_AT) != Fields.checksum(in, 0, CRC_AT, crc)) {
-      throw new IOException("no valid chunk header at byte " + position);
+      throw new CorruptFileException("no valid chunk header at byte " + position);
     }
     Kind kind = Kind.of(in.getInt(12));
     int compression = in.getInt(48);
@@ -119,7 +121,7 @@ record SnapshotChunkHeader(
     }
     int length = in.getInt(40);
     if (in.getLong(32) != position || length < 0 || length > MAX_PAYLOAD_BYTES) {
-      throw new IOException(
+      throw new CorruptFileException(
           "misplaced snapshot data: the chunk at byte "
               + position
               + " was written for byte "
@@ -127,7 +129,7 @@ record SnapshotChunkHeader(
     }
     if (found < HEADER_BYTES + length
         || in.getInt(44) != Fields.checksum(in, HEADER_BYTES, length, crc)) {
-      throw new IOException(
+      throw new CorruptFileException(
           "the " + length + " bytes of the chunk at byte " + position + " fail their checksum");
     }
     SnapshotId id = new SnapshotId(in.getLong(16), in.getLong(24));

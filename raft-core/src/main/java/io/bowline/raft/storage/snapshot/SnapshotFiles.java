@@ -3,17 +3,19 @@ package io.bowline.raft.storage.snapshot;
 import static io.bowline.raft.storage.snapshot.SnapshotNames.idOf;
 import static io.bowline.raft.storage.snapshot.SnapshotNames.name;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,7 +23,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,10 +61,14 @@ public final class SnapshotFiles {
 
   private final Set<String> damaged = new LinkedHashSet<>();
 
+  /** Unusable snapshots that have a replacement. They stay on disk while a reader is open. */
+  private List<String> replaced = List.of();
+
   /** Snapshots that this process has read and verified completely. */
   private final Set<String> verified = new LinkedHashSet<>();
 
   private final Map<String, Integer> readers = new LinkedHashMap<>();
+  private long generation;
   private boolean writing;
   private boolean closed;
 
@@ -135,9 +144,7 @@ public final class SnapshotFiles {
       try (SnapshotReader reader = open(last, SnapshotPace.FREE)) {
         return reader.meta();
       } catch (IOException e) {
-        if (StorageException.isRetryable(e)
-            || StorageException.isForbidden(e)
-            || NewerFormatException.caused(e)) {
+        if (!CorruptFileException.caused(e)) {
           throw StorageException.of("cannot read the snapshots", e);
         }
         warn("ignoring an unreadable snapshot", e);
@@ -268,8 +275,11 @@ public final class SnapshotFiles {
       if (!names.contains(name)) {
         names.add(name);
         Collections.sort(names);
+      } else {
+        generation++;
       }
       prune();
+      replaced = damaged.stream().filter(older -> older.compareTo(name) < 0).toList();
     }
     return meta;
   }
@@ -349,6 +359,49 @@ public final class SnapshotFiles {
     }
   }
 
+  /** Returns the last entry of each snapshot that is intact or has not been replaced yet. */
+  public synchronized List<EntryId> stored() {
+    return names.stream()
+        .filter(name -> !replaced.contains(name))
+        .map(name -> Objects.requireNonNull(idOf(name)))
+        .toList();
+  }
+
+  /** Returns the path of the snapshot that ends at {@code last}. */
+  public Path path(EntryId last) {
+    return directory.resolve(name(last));
+  }
+
+  /** Returns a number that changes whenever a snapshot replaces one with the same last entry. */
+  public synchronized long generation() {
+    return generation;
+  }
+
+  /**
+   * Verifies the chunk at {@code offset}. Unlike a reader, this call does not delay compaction or
+   * the deletion of the snapshot.
+   *
+   * @return the offset of the next chunk, or {@code offset} if this chunk is the footer
+   * @throws IOException if the chunk is unreadable or corrupt, or the snapshot is marked as corrupt
+   */
+  public long verifyChunk(EntryId last, long offset) throws IOException {
+    if (!kept().contains(last)) {
+      throw new CorruptFileException("an earlier read found invalid data");
+    }
+    try (DiskFile file = disk.open(path(last))) {
+      ByteBuffer bytes = Fields.buffer(SnapshotChunkHeader.MAX_CHUNK_BYTES);
+      SnapshotChunkHeader chunk =
+          SnapshotChunkHeader.decode(bytes, file.read(bytes, offset), offset, new CRC32C());
+      if (chunk.kind() != SnapshotChunkHeader.Kind.END) {
+        return chunk.end();
+      }
+      if (chunk.end() != file.size()) {
+        throw new CorruptFileException("the file does not end after its footer");
+      }
+      return offset;
+    }
+  }
+
   private SnapshotReader reader(String name, SnapshotPace pace) throws IOException {
     DiskFile file = disk.open(directory.resolve(name));
     boolean opened = false;
@@ -377,6 +430,17 @@ public final class SnapshotFiles {
     verified.remove(name(last));
   }
 
+  /**
+   * Deletes the snapshots before {@code index}, which are useless once the log is compacted up to
+   * that index. The caller must have published a snapshot that includes it.
+   */
+  public synchronized void discardBefore(long index) {
+    List<EntryId> older = kept().stream().filter(last -> last.index() < index).toList();
+    older.forEach(this::damaged);
+    replaced = Stream.concat(replaced.stream(), older.stream().map(SnapshotNames::name)).toList();
+    prune();
+  }
+
   /** Deletes old snapshots. A corrupt snapshot is deleted only once a newer usable one exists. */
   private synchronized void prune() {
     if (closed) {
@@ -389,7 +453,7 @@ public final class SnapshotFiles {
           damaged.contains(name) ? intactCount > 0 : ++intactCount > RETAINED_SNAPSHOTS;
       if (obsolete && !readers.containsKey(name)) {
         try {
-          disk.delete(directory.resolve(name));
+          WholeFile.deleteIfThere(disk, directory.resolve(name));
           names.remove(i);
           damaged.remove(name);
           verified.remove(name);

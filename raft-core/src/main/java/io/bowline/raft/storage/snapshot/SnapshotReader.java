@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.snapshot;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
@@ -115,7 +116,7 @@ public final class SnapshotReader implements Closeable {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     SnapshotChunkHeader read = SnapshotChunkHeader.decode(in, file.read(in, offset), offset, crc);
     if (!read.id().equals(meta.id())) {
-      throw new IOException(
+      throw new CorruptFileException(
           name + ": the chunk at byte " + offset + " belongs to another snapshot");
     }
     return Payload.of(bytes, 0, (int) (read.end() - offset));
@@ -162,9 +163,9 @@ public final class SnapshotReader implements Closeable {
 
   private SnapshotChunkHeader chunkAt(long position) throws IOException {
     SnapshotChunkHeader read;
+    // A read error is not evidence of corruption, so it is passed on unchanged.
+    int found = file.read(chunk.clear(), position);
     try {
-      chunk.clear();
-      int found = file.read(chunk, position);
       read = SnapshotChunkHeader.decode(chunk, found, position, crc);
     } catch (IOException e) {
       throw damaged(e);
@@ -179,7 +180,10 @@ public final class SnapshotReader implements Closeable {
     if (NewerFormatException.caused(cause)) {
       return new StorageException(name + ": " + cause.getMessage(), cause);
     }
-    damage = new StorageException(name + " is corrupt: " + cause.getMessage(), cause);
+    damage =
+        new StorageException(
+            name + " is corrupt: " + cause.getMessage(),
+            new CorruptFileException(String.valueOf(cause.getMessage())).initCause(cause));
     return damage;
   }
 

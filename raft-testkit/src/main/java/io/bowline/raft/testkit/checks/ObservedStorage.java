@@ -18,6 +18,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +188,11 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public boolean onlyHandsOver() {
     return storage.onlyHandsOver();
+  }
+
+  @Override
+  public List<StoredFile> storedFiles() {
+    return storage.storedFiles();
   }
 
   @Override

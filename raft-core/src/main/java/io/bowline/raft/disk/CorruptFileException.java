@@ -1,0 +1,27 @@
+package io.bowline.raft.disk;
+
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+
+/**
+ * Reports that a read succeeded, but returned bytes that fail their checksum or are incomplete. Any
+ * other {@link IOException} from a read may be temporary, and says nothing about the stored bytes.
+ */
+public final class CorruptFileException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  /** Creates an exception whose message says which bytes are corrupt. */
+  public CorruptFileException(String message) {
+    super(message);
+  }
+
+  /** Returns whether the error, or one of its causes, reports a corrupt or missing file. */
+  public static boolean caused(Throwable error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof CorruptFileException || at instanceof NoSuchFileException) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,184 @@
+package io.bowline.raft.runtime.scrub;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.apply.ApplyPipeline;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.observe.EventFeed;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects one replica to the host's {@link Scrubber}. It lists the replica's files, reports
+ * findings, and makes corrupt entries unnecessary by taking a snapshot and compacting the log.
+ *
+ * <p>Thread-safe, except where noted. Listing and reporting do not wake a quiescent group.
+ */
+public final class ReplicaRepairer implements ScrubTarget {
+  /** How long a leader's log reads may keep failing, not counting the time to write a snapshot. */
+  private static final long READ_FAILURE_LIMIT_NANOS = 30_000_000_000L;
+
+  private final GroupId group;
+  private final RaftStorage storage;
+  private final ApplyPipeline apply;
+  private final LogWriter writer;
+  private final boolean supportsSnapshots;
+  private final NodeEnvironment environment;
+  private final NodeMetrics metrics;
+  private final EventFeed events;
+
+  private volatile Runnable verifySoon = () -> {};
+  private volatile boolean stopped;
+  private volatile boolean snapshotPending;
+  private volatile @Nullable String snapshotFailure;
+
+  /** The highest index up to which a repair has requested compaction. */
+  private volatile long discardedIndex;
+
+  // The current series of failed log reads. Owned by the Raft stage.
+  private long firstFailureNanos;
+  private long lastFailureNanos;
+
+  public ReplicaRepairer(
+      GroupId group,
+      RaftStorage storage,
+      ApplyPipeline apply,
+      LogWriter writer,
+      boolean supportsSnapshots,
+      NodeEnvironment environment,
+      NodeMetrics metrics,
+      EventFeed events) {
+    this.group = group;
+    this.storage = storage;
+    this.apply = apply;
+    this.writer = writer;
+    this.supportsSnapshots = supportsSnapshots;
+    this.environment = environment;
+    this.metrics = metrics;
+    this.events = events;
+    this.lastFailureNanos = environment.nanoTime() - READ_FAILURE_LIMIT_NANOS;
+  }
+
+  /** Sets the scrubber that investigates this replica's failed reads. */
+  public void attachTo(Scrubber scrubber) {
+    verifySoon = () -> storage.storedFiles().forEach(file -> scrubber.verifySoon(this, file));
+  }
+
+  GroupId group() {
+    return group;
+  }
+
+  @Override
+  public List<StoredFile> files() {
+    List<StoredFile> files = new ArrayList<>(storage.storedFiles());
+    SnapshotFiles snapshots = storage.snapshots();
+    if (snapshots != null) {
+      long generation = snapshots.generation();
+      snapshots
+          .stored()
+          .forEach(last -> files.add(new SnapshotCheck(group, snapshots, last, generation)));
+    }
+    return files;
+  }
+
+  @Override
+  public List<ReplicaRepairer> replicas() {
+    return List.of(this);
+  }
+
+  @Override
+  public boolean isOpen() {
+    return !stopped;
+  }
+
+  @Override
+  public void startRepairWrites() {
+    writer.requestIdleCall();
+  }
+
+  /**
+   * Starts taking a snapshot, after which the log is compacted up to {@code index}. An existing
+   * snapshot is not trusted for this, because it is on the same disk and may be corrupt too. Called
+   * only by the scrubber.
+   *
+   * @param index 0 if only the snapshot is needed
+   * @return the obstacle to the repair, or null if there is none
+   */
+  @Nullable String snapshotAndCompact(long index) {
+    if (!supportsSnapshots) {
+      return "its state machine does not support snapshots";
+    } else if (apply.lastApplied() < index) {
+      return "it has not applied the entries up to index " + index;
+    } else if (index > 0 && index <= discardedIndex) {
+      writer.compact(index);
+      return null;
+    }
+    if (!snapshotPending) {
+      snapshotPending = true;
+      apply.requestSnapshot(outcome -> onSnapshot(outcome, index));
+    }
+    return snapshotFailure;
+  }
+
+  private void onSnapshot(SnapshotOutcome outcome, long index) {
+    if (outcome instanceof SnapshotOutcome.Taken taken && taken.index() >= index) {
+      snapshotFailure = null;
+      Objects.requireNonNull(storage.snapshots()).discardBefore(index);
+      discardedIndex = Math.max(discardedIndex, index);
+      writer.compact(index);
+    } else if (outcome instanceof SnapshotOutcome.NotTaken failed
+        && failed.reason() != SnapshotOutcome.Reason.IN_PROGRESS) {
+      snapshotFailure = "its snapshot failed (" + failed.reason() + ")";
+    }
+    snapshotPending = false;
+  }
+
+  /**
+   * Starts a repair after the leader failed to read entries for a follower, which will then receive
+   * a snapshot instead. Called by the Raft stage.
+   *
+   * @return false if no snapshot can replace the entries, or if reads have failed for too long
+   */
+  public boolean tryRepairAfterFailedRead(long firstIndex) {
+    long now = environment.nanoTime();
+    if (now - lastFailureNanos >= READ_FAILURE_LIMIT_NANOS
+        || (snapshotPending && snapshotFailure == null)) {
+      firstFailureNanos = now;
+    }
+    lastFailureNanos = now;
+    if (!supportsSnapshots
+        || firstIndex > apply.lastApplied()
+        || now - firstFailureNanos >= READ_FAILURE_LIMIT_NANOS) {
+      return false;
+    }
+    verifySoon.run();
+    return true;
+  }
+
+  /** Updates metrics, unless the node has stopped and may have closed its metrics sink. */
+  synchronized void report(Consumer<NodeMetrics> update) {
+    if (!stopped) {
+      update.accept(metrics);
+    }
+  }
+
+  synchronized void publishEvent(String text) {
+    if (!stopped) {
+      events.publish(RaftEvent.Kind.DISK, text);
+    }
+  }
+
+  /** Ends verification and reporting. Called before the storage closes. */
+  public synchronized void stop() {
+    stopped = true;
+  }
+}
