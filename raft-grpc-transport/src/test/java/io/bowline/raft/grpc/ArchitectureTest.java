@@ -41,6 +41,8 @@ class ArchitectureTest {
           .resideInAPackage("io.bowline..")
           .and()
           .resideOutsideOfPackage(RAFT + ".grpc..")
+          .and()
+          .doNotHaveSimpleName("ProtobufCodec") // Encodes the application's own messages.
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(RAFT + ".grpc..", "io.grpc..", "com.google..");

@@ -1,7 +1,6 @@
 package io.bowline.raft.compatibility;
 
 import static java.util.stream.Collectors.joining;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
@@ -12,9 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.condition.OS;
 
 /**
  * Compiles the last release from git history into {@code target}. The result is never installed,
@@ -25,7 +22,7 @@ final class ReleasedBuild {
 
   private static final String COMMIT = "988f9c4d";
   static final Path DIRECTORY = Path.of("target", "release-" + COMMIT).toAbsolutePath();
-  private static final Path LOG = DIRECTORY.resolve("build.log");
+  private static final BuildCommands COMMANDS = new BuildCommands(DIRECTORY.resolve("build.log"));
 
   private ReleasedBuild() {}
 
@@ -36,7 +33,8 @@ final class ReleasedBuild {
   static String classPath() throws IOException, InterruptedException {
     Path completed = Files.createDirectories(DIRECTORY).resolve("completed");
     if (!Files.exists(completed)) {
-      assumeTrue(hasCommit(), "needs git and a clone that contains commit " + COMMIT);
+      assumeTrue(
+          COMMANDS.hasCommit(COMMIT), "needs git and a clone that contains commit " + COMMIT);
       extract();
       compile();
       Files.createFile(completed);
@@ -53,17 +51,9 @@ final class ReleasedBuild {
     return Stream.concat(own, thirdParty).map(Path::toString).collect(joining(File.pathSeparator));
   }
 
-  private static boolean hasCommit() throws InterruptedException {
-    try {
-      return run(PROJECT_ROOT, List.of("git", "cat-file", "-e", COMMIT)) == 0;
-    } catch (IOException gitIsMissing) {
-      return false;
-    }
-  }
-
   private static void extract() throws IOException, InterruptedException {
     Path archive = DIRECTORY.resolve("sources.zip");
-    runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), COMMIT));
+    COMMANDS.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), COMMIT));
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> entries = Files.walk(zip.getPath("/"))) {
       for (Path entry : entries.filter(Files::isRegularFile).toList()) {
@@ -80,35 +70,14 @@ final class ReleasedBuild {
     Files.writeString(
         pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));
 
-    String maven = OS.WINDOWS.isCurrentOs() ? "mvn.cmd" : "mvn";
-    String home = System.getProperty("maven.home");
     List<String> command = new ArrayList<>();
-    command.add(home == null ? maven : Path.of(home, "bin", maven).toString());
+    command.add(BuildCommands.maven());
     command.addAll(List.of("-B", "-q", "-pl", "raft-core,raft-grpc-transport", "-am", "compile"));
     command.addAll(List.of("-Dspotless.check.skip", "-Denforcer.skip"));
     String repository = System.getProperty("maven.repo.local");
     if (repository != null) {
       command.add("-Dmaven.repo.local=" + repository);
     }
-    runOrFail(DIRECTORY, command);
-  }
-
-  private static void runOrFail(Path directory, List<String> command)
-      throws IOException, InterruptedException {
-    int status = run(directory, command);
-    assertThat(status).as("exit status of %s:%n%s", command, Files.readString(LOG)).isZero();
-  }
-
-  private static int run(Path directory, List<String> command)
-      throws IOException, InterruptedException {
-    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-    builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
-    Process process = builder.redirectErrorStream(true).redirectOutput(LOG.toFile()).start();
-    try {
-      assertThat(process.waitFor(10, TimeUnit.MINUTES)).as("%s ends in time", command).isTrue();
-      return process.exitValue();
-    } finally {
-      process.destroyForcibly();
-    }
+    COMMANDS.runOrFail(DIRECTORY, command);
   }
 }
