@@ -244,6 +244,24 @@ class ClientRequestBatchTest {
             Outcome.Committed.class, sum -> assertThat(sum.reply()).isEqualTo(5L));
   }
 
+  @Test
+  void lateAttemptOfAnAbandonedCommandDoesNotReportTheSessionAsExpired() throws Exception {
+    RaftSession<String, Long> session =
+        ((Outcome.Committed<RaftSession<String, Long>>) node.openSession().get()).reply();
+    SessionHeader abandoned =
+        new SessionHeader(session.id(), session.key(), session.nextSequence(), 1);
+    session.forget(abandoned.sequence());
+    assertThat(session.propose("5").get()).isInstanceOf(Outcome.Committed.class);
+    Client late = new Client();
+
+    late.send(
+        new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
+        new ClientRequest.Command(2, GROUP, TIMEOUT, abandoned, bytes("100")));
+
+    assertThat(((ClientReply.Refused) late.awaitReply(2)).refusal())
+        .isInstanceOf(Refusal.Invalid.class);
+  }
+
   private FoundingId bootstrapId() {
     return Objects.requireNonNull(node.runtime().bootstrapId());
   }

@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
  *     evicted
  * @param maxRepliesPerSession the number of cached replies per session, 1 to 1,048,576
  * @param maxReplyBytes the total size of cached replies, 1 KiB to 1 TiB. One session may hold at
- *     most a sixteenth before its next command
+ *     most a sixteenth before its next command; from feature level 2, up to a quarter if its
+ *     commands arrive out of order
  * @param leaseBoundNanos the longest lease that a leader may request, up to 1 minute; 0 disables
  *     leases
  * @param featureLevel the library format level that entries may use

@@ -169,7 +169,16 @@ final class ApplyCursor implements Applier.Commands {
       Refusal refusal =
           new Refusal.Overloaded("maxRepliesPerSession", sessions.maxReplies(), ahead);
       deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
-    } else { // session expired or reply discarded; an earlier attempt may have been applied
+    } else if (verdict == SessionTable.Verdict.Plain.FORGOTTEN) {
+      // The session still exists, and SessionExpired would make the client abandon it.
+      Refusal refusal =
+          new Refusal.Invalid(
+              "the client has already acknowledged or abandoned command "
+                  + sessionHeader.sequence()
+                  + " of session "
+                  + sessionHeader.session());
+      deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
+    } else { // session expired; an earlier attempt may have been applied
       deferredCompletions.add(
           () -> outcomes.refused(proposal, new Refusal.SessionExpired(sessionHeader.session())));
     }

@@ -102,6 +102,16 @@ final class SessionState {
     return sequence > highest ? null : ring[slot(sequence)];
   }
 
+  /** Returns the size of the cached replies to commands with lower sequence numbers. */
+  long bytesBelow(long sequence) {
+    long below = bytes;
+    for (long later = highest; later >= sequence; later--) {
+      Verdict.Duplicate cached = ring[slot(later)];
+      below -= cached == null ? 0 : cached.reply().length();
+    }
+    return below;
+  }
+
   /** Caches a reply and returns its hash. */
   long put(long sequence, Verdict.Duplicate cached) {
     while (sequence - lowestWanted >= ring.length) {

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each sequence number is applied at most once while its session exists. A reply is cached until
  * the client acknowledges it by raising {@code lowestWanted}; lower sequence numbers are never
  * applied afterwards. A command is refused if it is {@code maxRepliesPerSession} or more above
- * {@code lowestWanted}, or if its session already holds a sixteenth of {@code maxReplyBytes}. This
- * bounds the cache without discarding replies early. If the total still exceeds {@code
- * maxReplyBytes}, the largest session is evicted.
+ * {@code lowestWanted}, or if its session already holds a sixteenth of {@code maxReplyBytes} (see
+ * {@link #mayExceedShare} for the exception). This bounds the cache without discarding replies
+ * early. If the total still exceeds {@code maxReplyBytes}, the largest session is evicted.
  *
  * <p>A session is identified by the index of the entry that opened it and a random key chosen by
  * the client. A request with the wrong key does not affect the session.
@@ -79,6 +79,12 @@ public final class SessionTable {
    * by this number.
    */
   private static final int SESSION_SHARE_DIVISOR = 16;
+
+  /** The feature level from which a command that arrives late may exceed its session's share. */
+  private static final int EXCEED_SHARE_FEATURE_LEVEL = 2;
+
+  /** A session that holds this many shares accepts only its lowest command. */
+  private static final int MAX_SHARES_PER_SESSION = 4;
 
   /** A session unused for this long counts as idle and may be evicted for a new one. */
   private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -221,9 +227,26 @@ public final class SessionTable {
       return Verdict.Plain.BEYOND_WINDOW;
     }
     long share = settings.maxReplyBytes() / SESSION_SHARE_DIVISOR;
-    return session.bytes < share
+    return session.bytes < share || mayExceedShare(session, header.sequence(), share)
         ? Verdict.Plain.FRESH
         : new Verdict.OverBytes(share, session.bytes);
+  }
+
+  /**
+   * Whether to apply a command although its session has used up its share of the reply cache.
+   * Replies to later commands cannot be acknowledged until this command completes, so counting them
+   * against it would block the session.
+   *
+   * <p>The lowest command is always applied. This adds at most one reply, because that reply is
+   * discarded before another command becomes the lowest. A session therefore holds less than {@link
+   * #MAX_SHARES_PER_SESSION} shares plus two replies, in whichever order its commands arrive.
+   */
+  private boolean mayExceedShare(SessionState session, long sequence, long share) {
+    if (settings.featureLevel() < EXCEED_SHARE_FEATURE_LEVEL) {
+      return false;
+    }
+    return sequence == session.lowestWanted
+        || (session.bytes < MAX_SHARES_PER_SESSION * share && session.bytesBelow(sequence) < share);
   }
 
   /**

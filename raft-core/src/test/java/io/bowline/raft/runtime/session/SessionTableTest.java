@@ -174,6 +174,32 @@ public class SessionTableTest {
   }
 
   @Test
+  void repliesToLaterCommandsBlockACommandOnlyAtFeatureLevelOne() {
+    table.settings(bytes(160));
+    open(5, 0);
+    apply(header(5, 3, 1), 6, new byte[10]);
+    assertThat(table.lookup(header(5, 1, 1), 0)).isInstanceOf(Verdict.OverBytes.class);
+
+    table.settings(bytes(160).withLevels(2, 1));
+
+    assertThat(table.lookup(header(5, 1, 1), 0)).isEqualTo(Verdict.Plain.FRESH);
+    assertThat(table.lookup(header(5, 2, 1), 0)).isEqualTo(Verdict.Plain.FRESH);
+    assertThat(table.lookup(header(5, 4, 1), 0)).isInstanceOf(Verdict.OverBytes.class);
+  }
+
+  @Test
+  void commandsInDescendingOrderCannotFillTheReplyCache() {
+    table.settings(bytes(160).withLevels(2, 1));
+    open(5, 0);
+    for (int sequence = 6; sequence > 2; sequence--) {
+      apply(header(5, sequence, 1), 20 - sequence, new byte[10]);
+    }
+
+    assertThat(table.lookup(header(5, 2, 1), 0)).isEqualTo(new Verdict.OverBytes(10, 40));
+    assertThat(table.lookup(header(5, 1, 1), 0)).isEqualTo(Verdict.Plain.FRESH);
+  }
+
+  @Test
   void byteLimitEvictsLargestThenLeastRecentlyUsedSession() {
     table.settings(bytes(64));
     open(1, 0);

@@ -30,6 +30,7 @@ public final class SessionModel {
   }
 
   private static final int SESSION_QUOTA_DIVISOR = 16;
+  private static final int MAX_QUOTAS_PER_SESSION = 4;
   private static final long MIN_IDLE_BEFORE_EVICTION_NANOS = 60_000_000_000L;
 
   /**
@@ -139,11 +140,25 @@ public final class SessionModel {
         session.cachedReplies.stream().anyMatch(each -> each.sequence == header.sequence());
     long ahead = header.sequence() - session.lowestWanted;
     boolean isFresh = !isKnown && ahead >= 0 && ahead < settings.maxRepliesPerSession();
-    if (isFresh && session.bytes() < settings.maxReplyBytes() / SESSION_QUOTA_DIVISOR) {
+    if (isFresh && hasSpace(session, header.sequence())) {
       int length = replies.length(index);
       session.cachedReplies.add(new Reply(header.sequence(), index, replies.hash(index), length));
       evictLargestExcept(session);
     }
+  }
+
+  private boolean hasSpace(Session session, long sequence) {
+    long quota = settings.maxReplyBytes() / SESSION_QUOTA_DIVISOR;
+    if (settings.featureLevel() == 1) {
+      return session.bytes() < quota;
+    }
+    long earlier =
+        session.cachedReplies.stream()
+            .filter(reply -> reply.sequence < sequence)
+            .mapToLong(Reply::length)
+            .sum();
+    return sequence == session.lowestWanted
+        || (earlier < quota && session.bytes() < MAX_QUOTAS_PER_SESSION * quota);
   }
 
   private void evictOldest() {
