@@ -16,4 +16,5 @@ record ClientLimits(
     long maxBackOffNanos,
     int maxInFlight,
     long maxInFlightBytes,
+    boolean waitForCapacity,
     int maxCommandBytes) {}

@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.StackSpaceProbe;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,6 +50,9 @@ final class ClientLoop {
   /** Runs once, after the client and all its connections have closed. */
   private final Runnable onTermination;
 
+  /** Null unless calls wait for capacity. */
+  private final @Nullable CapacityWaitQueue waiting;
+
   private boolean terminated;
 
   ClientLoop(
@@ -61,6 +65,8 @@ final class ClientLoop {
       Runnable onTermination) {
     this.environment = environment;
     this.onTermination = onTermination;
+    this.waiting =
+        limits.waitForCapacity() ? new CapacityWaitQueue(limits, budget, mailbox::add) : null;
     this.completions = new CompletionDispatcher(callbacks, this::signal);
     this.dispatchers =
         new RequestDispatcherSelector(limits, transport, this, environment, budget, counters);
@@ -90,8 +96,24 @@ final class ClientLoop {
     }
   }
 
+  /** Starts a call. Unless calls wait for capacity, the caller must have reserved it. */
+  void submit(PendingCall call) {
+    if (waiting == null) {
+      mailbox.add(call);
+    } else if (completions.isDelivering()) {
+      waiting.enqueue(call);
+    } else {
+      waiting.await(call);
+    }
+    signalUnlessDeferred();
+  }
+
   void post(Event event) {
     mailbox.add(event);
+    signalUnlessDeferred();
+  }
+
+  private void signalUnlessDeferred() {
     // If this thread is running the application's callbacks, only enqueue the event. The thread
     // runs the event loop after its last callback, so that all their requests are sent as one
     // batch.
@@ -143,12 +165,21 @@ final class ClientLoop {
       finishIteration(now);
     } catch (RuntimeException | Error failure) {
       abort(failure);
-      completions.deliver(dispatchers.takeCompleted());
+      deliverCompleted();
     }
   }
 
+  private void deliverCompleted() {
+    List<PendingCall> completed = dispatchers.takeCompleted();
+    // Admit first, so that the callbacks find space in the wait queue.
+    if (waiting != null && waiting.admitWaiting()) {
+      signal();
+    }
+    completions.deliver(completed);
+  }
+
   private void finishIteration(long now) {
-    completions.deliver(dispatchers.takeCompleted());
+    deliverCompleted();
     if (dispatchers.isTerminated() && !terminated) {
       terminated = true;
       onTermination.run();

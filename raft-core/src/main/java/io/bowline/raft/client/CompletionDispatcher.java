@@ -122,7 +122,9 @@ final class CompletionDispatcher {
    * @return nanoseconds until the next check, or {@code Long.MAX_VALUE} if no delivery is pending
    */
   long checkProgress(long nowNanos) {
-    if (deliverer == null && queue.isEmpty()) {
+    // Read the queue first. A task sets deliverer before it takes an outcome, so the opposite order
+    // could miss a callback that starts between the two reads.
+    if (queue.isEmpty() && deliverer == null) {
       watching = false;
       return Long.MAX_VALUE;
     }

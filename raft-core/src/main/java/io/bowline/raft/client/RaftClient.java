@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A remote client of one Raft group. It finds the leader, follows leader changes, and retries each
- * call until its deadline. Thread-safe; only the {@code AndWait} methods block.
+ * call until its deadline. Thread-safe; only the {@code AndWait} methods block, unless {@link
+ * RaftClientBuilder#waitForCapacity} is set.
  *
  * <p>The client opens a session with its first command (thesis §6.3). A command keeps its sequence
  * number across retries, so it is applied at most once even if messages are lost. Its {@link
@@ -100,7 +101,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    *
    * <p>If {@code maxInFlight} or {@code maxInFlightBytes} is exceeded, the returned future is
    * already complete. A callback must delay before resubmitting, or it recurses until the stack
-   * overflows.
+   * overflows. Set {@link RaftClientBuilder#waitForCapacity} to wait instead.
    *
    * <p>Callbacks may use and close this client but must not block. Waiting for this client's
    * outcomes in a callback throws {@code IllegalStateException}. If a callback blocks on anything
@@ -303,7 +304,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
       throw new CommandTooLargeException(bytes.length, limits.maxCommandBytes());
     }
     loop.requireStack();
-    Refusal full = budget.tryAcquire(bytes.length);
+    Refusal full = limits.waitForCapacity() ? null : budget.tryAcquire(bytes.length);
     if (full != null) {
       return refused(full);
     }
@@ -313,7 +314,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
     if (traces != null && kind == PendingCall.Kind.COMMAND) {
       call.trace = traces.submitted(call.future);
     }
-    loop.post(call);
+    loop.submit(call);
     return call.future;
   }
 

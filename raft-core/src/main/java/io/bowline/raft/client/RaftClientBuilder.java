@@ -48,6 +48,7 @@ public final class RaftClientBuilder<C, R> {
   private Duration maxBackOff = Duration.ofMillis(200);
   private int maxInFlight = 2_048;
   private long maxInFlightBytes = 64L << 20;
+  private boolean waitForCapacity;
   private int maxCommandBytes = 4 << 20;
 
   RaftClientBuilder() {}
@@ -221,7 +222,8 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Limits the number of pending calls. Further calls complete immediately as {@code
-   * NotCommitted(Overloaded)}. Keep it below the group's {@code maxRepliesPerSession}.
+   * NotCommitted(Overloaded)}, unless {@link #waitForCapacity} is set. Keep it below the group's
+   * {@code maxRepliesPerSession}.
    *
    * @param value 1 to 1,048,576; 2,048 by default
    * @return this builder
@@ -233,13 +235,33 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Limits the total encoded size of pending calls. Further calls complete immediately as {@code
-   * NotCommitted(Overloaded)}.
+   * NotCommitted(Overloaded)}, unless {@link #waitForCapacity} is set.
    *
    * @param value bytes, at least 1; 64 MiB by default
    * @return this builder
    */
   public RaftClientBuilder<C, R> maxInFlightBytes(long value) {
     maxInFlightBytes = value;
+    return this;
+  }
+
+  /**
+   * Sets whether a call beyond {@link #maxInFlight} or {@link #maxInFlightBytes} waits instead of
+   * being refused. Calls are admitted in order, and the wait counts toward the {@link #timeout}.
+   *
+   * <p>{@code submit} and {@code query} then block until the call is admitted, which slows a
+   * producer to the speed of the group. Do not call them from an event loop, or from the callbacks
+   * of a node or of another client. An interrupt ends a waiting call as {@code
+   * NotCommitted(TimedOut)} and stays set.
+   *
+   * <p>This client's own callbacks never block. Their calls are queued, up to another {@code
+   * maxInFlight} calls and {@code maxInFlightBytes}, and are refused beyond that.
+   *
+   * @param value true to wait; false by default
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> waitForCapacity(boolean value) {
+    waitForCapacity = value;
     return this;
   }
 
@@ -333,6 +355,7 @@ public final class RaftClientBuilder<C, R> {
         maxBackOff.toNanos(),
         maxInFlight,
         maxInFlightBytes,
+        waitForCapacity,
         maxCommandBytes);
   }
 }

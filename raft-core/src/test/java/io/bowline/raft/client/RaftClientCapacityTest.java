@@ -1,0 +1,103 @@
+package io.bowline.raft.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@link RaftClientBuilder#waitForCapacity}. */
+class RaftClientCapacityTest extends RaftClientTestBase {
+  private final RaftClient<String, String> waiting =
+      builder().maxInFlight(2).waitForCapacity(true).open();
+
+  @Test
+  void callsFromACallbackWaitInOrderUpToABound() {
+    ScriptedConnection connection = queryFiveTimesFromACallback();
+    assertThat(waiting.stats().inFlight()).isEqualTo(2);
+    assertThat(refusal(outcomes.get(4))).isInstanceOf(Refusal.Overloaded.class);
+
+    for (int i = 0; i < 4; i++) {
+      assertThat(outcomes.get(i)).isNotDone();
+      connection.done(connection.received().get(i + 1), 9, "");
+      time.settle();
+      assertThat(outcomes.get(i)).isCompletedWithValueMatching(Outcome.Committed.class::isInstance);
+    }
+  }
+
+  @Test
+  void waitingCountsTowardTheTimeout() {
+    queryFiveTimesFromACallback();
+
+    time.advance(TIMEOUT);
+
+    assertThat(refusal(outcomes.get(3))).isInstanceOf(Refusal.TimedOut.class);
+    assertThat(waiting.stats().inFlight()).isZero();
+  }
+
+  @Test
+  void closeRefusesWaitingCalls() {
+    queryFiveTimesFromACallback();
+
+    waiting.close();
+    time.settle();
+
+    assertThat(refusal(outcomes.get(3))).isInstanceOf(Refusal.Closed.class);
+  }
+
+  @Test
+  void applicationThreadBlocksUntilACallCompletes() throws Exception {
+    outcomes.add(waiting.query("a"));
+    outcomes.add(waiting.query("b"));
+    ScriptedConnection connection = nodes.last().open();
+    FutureTask<CompletableFuture<Outcome<String>>> third =
+        new FutureTask<>(() -> waiting.query("c"));
+    Thread caller = new Thread(third);
+    caller.start();
+    await().until(() -> caller.getState() == Thread.State.WAITING);
+
+    connection.done(connection.lastRequest(), 9, "");
+
+    assertThat(third.get(30, TimeUnit.SECONDS)).isNotDone();
+    assertThat(((ClientRequest.Query) connection.lastRequest()).query())
+        .isEqualTo(ScriptedNodes.payload("c"));
+  }
+
+  @Test
+  void interruptWithdrawsAWaitingCall() {
+    outcomes.add(waiting.query("a"));
+    outcomes.add(waiting.query("b"));
+    ScriptedConnection connection = nodes.last().open();
+
+    Thread.currentThread().interrupt();
+    CompletableFuture<Outcome<String>> third = waiting.query("c");
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(refusal(third).toString()).contains("interrupted");
+    connection.done(connection.lastRequest(), 9, "");
+    assertThat(waiting.stats().inFlight()).isEqualTo(1);
+  }
+
+  private ScriptedConnection queryFiveTimesFromACallback() {
+    CompletableFuture<Void> callback =
+        waiting
+            .query("first")
+            .thenRun(
+                () -> {
+                  for (int i = 0; i < 5; i++) {
+                    outcomes.add(waiting.query("q" + i));
+                  }
+                });
+    ScriptedConnection connection = nodes.last().open();
+    connection.done(connection.lastRequest(), 8, "");
+    time.settle();
+    assertThat(callback).isCompleted();
+    return connection;
+  }
+}
