@@ -41,7 +41,9 @@ final class ClientSession {
     unanswered.remove(call.sequence);
   }
 
-  SessionHeader header(PendingCall call) {
+  /** Returns the header for a new attempt of the command. */
+  SessionHeader beginAttempt(PendingCall call) {
+    call.sentAsLowest = call.sequence == unanswered.lowest();
     return new SessionHeader(id, key, call.sequence, unanswered.lowest());
   }
 

@@ -201,7 +201,7 @@ final class ConnectionRouter {
   }
 
   void updateMembers(ClientReply.Members update) {
-    leaders.members(update.index(), update.addresses());
+    leaders.members(update.founding(), update.index(), update.addresses());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.bowline.raft.client;
 
+import io.bowline.raft.model.FoundingId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -36,6 +37,10 @@ final class LeaderCache {
   private List<String> addresses;
   private List<String> members = List.of();
   private long membersIndex = -1;
+
+  /** The bootstrap ID of the group that reported the members. */
+  private @Nullable FoundingId membersGroup;
+
   private String target;
 
   /**
@@ -74,12 +79,16 @@ final class LeaderCache {
     return members;
   }
 
-  /** Records the membership at a log index. Ignores older reports from lagging nodes. */
-  void members(long index, List<String> now) {
-    if (index <= membersIndex || now.isEmpty()) {
+  /**
+   * Records the membership at a log index. Ignores older reports from lagging nodes of the same
+   * group.
+   */
+  void members(FoundingId group, long index, List<String> now) {
+    if ((group.equals(membersGroup) && index <= membersIndex) || now.isEmpty()) {
       return;
     }
     members.stream().filter(before -> !now.contains(before)).forEach(failed::add);
+    membersGroup = group;
     membersIndex = index;
     members = now;
     hinted.clear();

@@ -2,7 +2,9 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,9 @@ final class NodeConnection implements ClientTransport.Listener {
    */
   boolean handshakeComplete;
 
+  /** The bootstrap ID that the node reported in its handshake reply; null before that. */
+  @Nullable FoundingId reportedId;
+
   boolean open;
   boolean closed;
 
@@ -74,6 +79,11 @@ final class NodeConnection implements ClientTransport.Listener {
     this.isForReads = isForReads;
     this.loop = loop;
     this.silentSinceNanos = nowNanos;
+  }
+
+  /** Returns the bootstrap ID of the node's group. The node must have answered a handshake. */
+  FoundingId bootstrapId() {
+    return Objects.requireNonNull(reportedId);
   }
 
   void connect(ClientTransport transport) {

@@ -35,10 +35,16 @@ abstract class PendingCall implements ClientLoop.Event {
    */
   final boolean blocking;
 
-  /** A command's session, assigned on its first attempt and reused by every retry (thesis §6.3). */
+  /**
+   * A command's session, assigned on its first attempt and kept while any attempt is uncertain
+   * (thesis §6.3).
+   */
   @Nullable ClientSession session;
 
   long sequence;
+
+  /** Whether the latest attempt acknowledged all earlier commands of the session. */
+  boolean sentAsLowest;
 
   /**
    * If this call opens a session, the random key for that session. Every retry sends the same key,
@@ -113,6 +119,11 @@ abstract class PendingCall implements ClientLoop.Event {
 
   boolean isCompleted() {
     return outcome != null;
+  }
+
+  /** Whether the call has no outcome yet and the given request is its latest attempt. */
+  boolean isAwaiting(NodeConnection connection, long id) {
+    return !isCompleted() && link == connection && requestId == id;
   }
 
   boolean mayHaveBeenApplied() {

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a client from using a different group that has the same name. The client permanently
- * remembers ("pins") the bootstrap ID, the group's unique identity, from the first node that
- * answers (identity.md rule 20).
+ * remembers ("pins") the bootstrap ID, the group's unique identity, from the first node that serves
+ * a call (identity.md rule 20). A handshake is not enough, because a leftover replica of a
+ * destroyed group still answers it.
  *
  * <p>Also tracks the nodes that reported a different or missing group since the last successful
  * request. Owned by the client loop.
@@ -20,6 +21,7 @@ final class PinnedGroupIdentity {
   private final Set<String> rejectedBy = new HashSet<>();
   private final AtomicReference<@Nullable FoundingId> bootstrapId;
   private @Nullable Refusal refusal;
+  private boolean handshakeAccepted;
 
   PinnedGroupIdentity() {
     this(new AtomicReference<>());
@@ -42,17 +44,25 @@ final class PinnedGroupIdentity {
     return bootstrapId.get();
   }
 
-  /**
-   * Checks the group identity (bootstrap ID) that a node reported. The first ID seen is remembered
-   * permanently. Returns a refusal if this ID differs from that one, otherwise null.
-   */
-  @Nullable Refusal pinOrVerify(FoundingId reported) {
+  /** Returns a refusal if a bootstrap ID other than the reported one is pinned, otherwise null. */
+  @Nullable Refusal verify(FoundingId reported) {
     FoundingId pinned = bootstrapId.get();
-    if (pinned == null) {
-      bootstrapId.set(reported);
-      return null;
+    return pinned == null || pinned.equals(reported)
+        ? null
+        : new Refusal.OtherFounding(pinned, reported);
+  }
+
+  /** Pins the ID of a group that has served a call. Returns false if another ID is pinned. */
+  boolean tryPin(FoundingId served) {
+    if (bootstrapId.get() == null) {
+      bootstrapId.set(served);
     }
-    return pinned.equals(reported) ? null : new Refusal.OtherFounding(pinned, reported);
+    return served.equals(bootstrapId.get());
+  }
+
+  /** Whether any node has confirmed that a group with the client's group name exists. */
+  boolean hasSeenGroup() {
+    return handshakeAccepted || bootstrapId.get() != null;
   }
 
   void recordRejection(String address, Refusal because) {
@@ -61,6 +71,7 @@ final class PinnedGroupIdentity {
   }
 
   void recordAcceptance(String address) {
+    handshakeAccepted = true;
     rejectedBy.remove(address);
   }
 

@@ -113,6 +113,10 @@ final class RequestDispatcher {
       sendHandshake(probe);
     }
     NodeConnection link = router.writable();
+    if (link != null && link.handshakeComplete && pinned.verify(link.bootstrapId()) != null) {
+      // The client pinned another group after this handshake. The node will refuse a new one.
+      link.handshakeComplete = false;
+    }
     if (link != null && link.handshakeComplete) {
       queue.sendOver(link, session);
     } else if (link != null && link.handshake == null) {
@@ -175,10 +179,14 @@ final class RequestDispatcher {
         Refusal refusal = onHandshakeReply(link, reply);
         if (refusal != null
             && reply instanceof ClientReply.Refused refused
-            && shouldTryAnotherNode(refusal)) {
+            && shouldTryAnotherNode(link, refusal)) {
           redirect = refused;
         }
         backOff |= !link.handshakeComplete;
+      } else if (reply instanceof ClientReply.Done && !pinned.tryPin(link.bootstrapId())) {
+        // Another group served this client first. The call is not a command, because a command
+        // needs a session, and opening the session pins the group.
+        queue.markForRetry(call, link, reply.id());
       } else if (reply instanceof ClientReply.Done answer) {
         done = true;
         leads |= call.needsLeader();
@@ -190,7 +198,7 @@ final class RequestDispatcher {
           call.notYet = notYet;
           redirect = isFromLeader(link, refused) ? redirect : refused;
           queue.markForRetry(call, link, reply.id());
-        } else if (shouldTryAnotherNode(refusal)) {
+        } else if (shouldTryAnotherNode(link, refusal)) {
           redirect = refused;
           queue.markForRetry(call, link, reply.id());
         } else {
@@ -226,14 +234,14 @@ final class RequestDispatcher {
    * help only if this node is in the wrong group. Otherwise the query asked for a log index of the
    * wrong group, and every node would refuse it.
    */
-  private boolean shouldTryAnotherNode(Refusal refusal) {
+  private boolean shouldTryAnotherNode(NodeConnection link, Refusal refusal) {
+    FoundingId expected = pinned.bootstrapId() == null ? link.reportedId : pinned.bootstrapId();
     return refusal instanceof Refusal.NotLeader
         || refusal instanceof Refusal.Closed
         || refusal instanceof Refusal.NotServed
         || refusal instanceof Refusal.NotFounded
         || refusal instanceof Refusal.Unconfirmed
-        || (refusal instanceof Refusal.OtherFounding other
-            && !other.here().equals(pinned.bootstrapId()));
+        || (refusal instanceof Refusal.OtherFounding other && !other.here().equals(expected));
   }
 
   /**
@@ -243,12 +251,13 @@ final class RequestDispatcher {
   private @Nullable Refusal onHandshakeReply(NodeConnection link, ClientReply reply) {
     Refusal refusal = null;
     if (reply instanceof ClientReply.Founded founded) {
-      refusal = pinned.pinOrVerify(founded.founding());
+      link.reportedId = founded.founding();
+      refusal = pinned.verify(founded.founding());
       link.handshakeComplete = refusal == null;
     } else if (reply instanceof ClientReply.Refused refused) {
       refusal = refused.refusal();
     }
-    boolean unknownGroup = refusal instanceof Refusal.NotServed && pinned.bootstrapId() == null;
+    boolean unknownGroup = refusal instanceof Refusal.NotServed && !pinned.hasSeenGroup();
     if (link.handshakeComplete) {
       pinned.recordAcceptance(link.address);
       NodeConnection left = router.onHandshake(link);
@@ -285,8 +294,7 @@ final class RequestDispatcher {
    * session has expired, the session is discarded.
    */
   private void onUnmatchedReply(ClientReply reply) {
-    if (reply instanceof ClientReply.Members update
-        && pinned.pinOrVerify(update.founding()) == null) {
+    if (reply instanceof ClientReply.Members update && pinned.verify(update.founding()) == null) {
       router.updateMembers(update);
     } else if (session != null
         && reply instanceof ClientReply.Refused refused
@@ -351,6 +359,10 @@ final class RequestDispatcher {
   private boolean onRefused(PendingCall call, NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
     lastFailure = refusal;
+    if (isReplyCacheFull(refusal) && call.session != null && call.isAwaiting(link, refused.id())) {
+      onReplyCacheFull(call, link, refused);
+      return true;
+    }
     if (refusal.retryable() || call == opening) {
       queue.markForRetry(call, link, refused.id());
       return true;
@@ -359,7 +371,6 @@ final class RequestDispatcher {
       session = null; // later commands open a new session
     }
     if (!call.isCompleted() && canBeRenumbered(call, refusal)) {
-      Objects.requireNonNull(call.session).remove(call);
       queue.renumber(call);
       return true;
     }
@@ -367,6 +378,34 @@ final class RequestDispatcher {
       pending.refuse(call, refusal, leader);
     }
     return false;
+  }
+
+  private static boolean isReplyCacheFull(Refusal refusal) {
+    return refusal instanceof Refusal.Overloaded over && over.limit().equals("maxReplyBytes");
+  }
+
+  /**
+   * Handles a command that was refused because its session holds too many reply bytes. The replies
+   * may belong to later commands, and the client cannot acknowledge those while this command keeps
+   * its sequence number. The command therefore takes a new number if that is safe.
+   */
+  private void onReplyCacheFull(
+      PendingCall call, NodeConnection link, ClientReply.Refused refused) {
+    if (!call.mayHaveBeenApplied()) {
+      queue.renumber(call);
+    } else if (call.sentAsLowest) {
+      // Only a group at feature level 1 refuses the lowest command. It would refuse every retry and
+      // every other command of the session until this one timed out.
+      pending.complete(
+          call,
+          new Outcome.Unknown<>(
+              "an earlier attempt was not answered, and replies to later commands leave no space "
+                  + "for a retry ("
+                  + refused.refusal()
+                  + "). Raise the group's feature level to 2; see docs/operations/upgrade.md"));
+    } else {
+      queue.markForRetry(call, link, refused.id());
+    }
   }
 
   /**

@@ -8,6 +8,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +41,14 @@ final class SendQueue {
   private final List<PendingCall> sending = new ArrayList<>();
 
   private final List<PendingCall> toRetry = new ArrayList<>();
-  private final List<PendingCall> toRenumber = new ArrayList<>();
+
+  /**
+   * Refused commands that need a new sequence number. They are sent before new commands and oldest
+   * first, so that repeated refusals starve none of them.
+   */
+  private final Queue<PendingCall> toRenumber =
+      new PriorityQueue<>((one, other) -> Long.signum(one.deadlineNanos - other.deadlineNanos));
+
   private long now;
 
   SendQueue(ClientLimits limits, ClientCounters counters) {
@@ -64,7 +73,7 @@ final class SendQueue {
   }
 
   boolean needsSession() {
-    return !unsequenced.isEmpty();
+    return !unsequenced.isEmpty() || !toRenumber.isEmpty();
   }
 
   void clear() {
@@ -79,11 +88,12 @@ final class SendQueue {
   /** Drops completed calls, so that timed-out calls do not accumulate while there is no leader. */
   void trim() {
     trim(unsequenced);
+    trim(toRenumber);
     trim(ready);
     trim(anyMemberQueries);
   }
 
-  private static void trim(ArrayDeque<PendingCall> queue) {
+  private static void trim(Queue<PendingCall> queue) {
     for (PendingCall head = queue.peek(); head != null && head.isCompleted(); head = queue.peek()) {
       queue.poll();
     }
@@ -136,7 +146,7 @@ final class SendQueue {
     while (sending.size() < maxRequests && bytes < MAX_BATCH_BYTES) {
       PendingCall call = ready.poll();
       if (call == null && session != null && session.hasWindowCapacity()) {
-        call = unsequenced.poll();
+        call = toRenumber.isEmpty() ? unsequenced.poll() : toRenumber.poll();
         if (call != null && !call.isCompleted()) {
           session.assignSequence(call);
         }
@@ -213,7 +223,7 @@ final class SendQueue {
     }
     return call.kind == PendingCall.Kind.COMMAND
         ? new ClientRequest.Command(
-            call.requestId, group, left, session.header(call), call.payload, call.trace)
+            call.requestId, group, left, session.beginAttempt(call), call.payload, call.trace)
         : new ClientRequest.CloseSession(call.requestId, group, left, session.closingHeader());
   }
 
@@ -266,18 +276,19 @@ final class SendQueue {
   void markForRetry(PendingCall call, NodeConnection link, long id) {
     if (call.kind == PendingCall.Kind.HANDSHAKE) {
       link.handshake = null;
-    } else if (!call.isCompleted() && call.link == link && call.requestId == id) {
+    } else if (call.isAwaiting(link, id)) {
       call.link = null;
       toRetry.add(call);
     }
   }
 
   /**
-   * Detaches a command from its expired session, so that it is resent in a new session with a new
-   * sequence number. The caller must know that no earlier attempt was or will be applied, or the
-   * command could be applied twice.
+   * Detaches a command from its session, so that it is resent with a new sequence number. The
+   * caller must know that no earlier attempt was or will be applied, or the command could be
+   * applied twice.
    */
   void renumber(PendingCall call) {
+    Objects.requireNonNull(call.session).remove(call);
     call.session = null;
     call.sequence = 0;
     call.link = null;
@@ -300,9 +311,5 @@ final class SendQueue {
       }
     }
     toRetry.clear();
-    for (int i = toRenumber.size() - 1; i >= 0; i--) {
-      unsequenced.addFirst(toRenumber.get(i));
-    }
-    toRenumber.clear();
   }
 }

@@ -313,6 +313,8 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     connection.reply(new ClientReply.Founded(greet.id(), BOOTSTRAP_ID));
 
     assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.Query.class);
+    connection.done(connection.lastRequest(), 9, "");
+    outcomes.add(client.query("y"));
     connection.disconnect("reset");
     time.advance(Duration.ofMillis(10));
     ScriptedConnection next = nodes.last().open();
@@ -387,5 +389,39 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     back.done(back.lastRequest(), 9, "y");
     time.settle();
     assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(new FoundingId(1, 2), 9, "y"));
+  }
+
+  @Test
+  void doesNotPinAGroupThatOnlyAnswersTheHandshake() {
+    nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
+    CompletableFuture<Outcome<String>> outcome = client.query("x");
+    ScriptedConnection leftover = nodes.last().open();
+    leftover.notLeader(leftover.lastRequest(), null);
+    nodes.bootstrapId = BOOTSTRAP_ID;
+    time.advance(Duration.ofMillis(10));
+
+    ScriptedConnection leader = nodes.last().open();
+    assertThat(leader.received()).hasSize(1);
+    leader.done(leader.lastRequest(), 9, "y");
+    time.settle();
+
+    assertThat(outcome).isCompletedWithValue(new Outcome.Committed<>(BOOTSTRAP_ID, 9, "y"));
+  }
+
+  @Test
+  void usesOnlyTheFirstOfTwoGroupsThatAnswerItsFirstCalls() {
+    CompletableFuture<Outcome<String>> outcome = client.submit("x");
+    ScriptedConnection slow = nodes.last().open();
+    nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
+    time.advance(ATTEMPT.plusMillis(10));
+    ScriptedConnection other = nodes.last().open();
+
+    slow.openSession(7);
+    other.openSession(7);
+    time.advance(Duration.ofMillis(100));
+
+    assertThat(other.received()).noneMatch(ClientRequest.Command.class::isInstance);
+    assertThat(other.closedByClient).isTrue();
+    assertThat(outcome).isNotDone();
   }
 }

@@ -104,7 +104,9 @@ class RaftClientReadModesTest extends RaftClientTestBase {
 
   @Test
   void leaderAndReadConnectionsShareGroupIdentityAndInFlightLimit() {
-    readNear(ANY).open();
+    ScriptedConnection nearest = readNear(ANY).open();
+    nearest.done(nearest.lastRequest(), 9, "");
+    readNear(ANY);
     nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
 
     ScriptedConnection wrongGroup = readNear(ReadMode.linearizable()).open();
@@ -235,11 +237,13 @@ class RaftClientReadModesTest extends RaftClientTestBase {
     CompletableFuture<Outcome<String>> beforeThePin = client.query("x", foreign);
     ScriptedConnection connection = nodes.last().open();
     connection.refuse(connection.lastRequest(), other);
+    outcomes.add(client.query("pins the group"));
+    connection.done(connection.lastRequest(), 9, "");
     CompletableFuture<Outcome<String>> afterThePin = client.query("x", foreign);
     time.settle();
 
     assertThat(List.of(refusal(beforeThePin), refusal(afterThePin))).containsOnly(other);
-    assertThat(connection.received()).hasSize(1);
+    assertThat(connection.received()).hasSize(2);
     assertThat(connection.closedByClient).isFalse();
   }
 

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
  * Tests client sessions, which ensure that a retried command is applied at most once (thesis §6.3).
  */
 class RaftClientSessionTest extends RaftClientTestBase {
+  private static final Refusal REPLY_CACHE_FULL = new Refusal.Overloaded("maxReplyBytes", 4, 5);
+
   @Test
   void firstCommandOpensASessionAndIsAnswered() {
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
@@ -201,5 +203,40 @@ class RaftClientSessionTest extends RaftClientTestBase {
 
     assertThat(connection.closedByClient).isTrue();
     assertThat(time.pendingTaskCount()).isZero();
+  }
+
+  @Test
+  void commandRefusedForReplyBytesTakesANewNumberAndAcknowledgesLaterReplies() {
+    ScriptedConnection connection = connected();
+    outcomes.add(client.submit("refused"));
+    ClientRequest refused = connection.lastRequest();
+    outcomes.add(client.submit("later"));
+
+    connection.refuse(refused, REPLY_CACHE_FULL);
+    connection.done(connection.lastRequest(), 10, "large");
+    time.advance(Duration.ofMillis(10));
+
+    assertThat(connection.lastCommand().command()).isEqualTo(payload("refused"));
+    assertThat(connection.lastCommand().session()).isEqualTo(nodes.header(7, 4, 4));
+  }
+
+  @Test
+  void uncertainCommandKeepsItsNumberAndEndsOnceItBlocksTheSession() {
+    ScriptedConnection connection = connected();
+    outcomes.add(client.submit("earlier"));
+    ClientRequest earlier = connection.lastRequest();
+    CompletableFuture<Outcome<String>> outcome = client.submit("x");
+    connection.reply(new ClientReply.Unknown(connection.lastRequest().id(), "stepped down"));
+    time.advance(Duration.ofMillis(100));
+
+    connection.done(earlier, 9, "large");
+    connection.refuse(connection.lastRequest(), REPLY_CACHE_FULL);
+    time.advance(Duration.ofMillis(100));
+    assertThat(connection.lastCommand().session()).isEqualTo(nodes.header(7, 3, 3));
+    connection.refuse(connection.lastRequest(), REPLY_CACHE_FULL);
+    time.settle();
+
+    assertThat(outcome).isCompletedWithValueMatching(Outcome.Unknown.class::isInstance);
+    assertThat(outcome.join().toString()).contains("feature level to 2");
   }
 }
