@@ -208,7 +208,8 @@ final class GoldenDataWriter {
   }
 
   private static Membership alone(String id) {
-    return Membership.of(Member.voter(NodeId.of(id), id + ":1"));
+    return Membership.of(Member.voter(NodeId.of(id), id + ":1"))
+        .withFeatureLevel(Membership.FEATURE_LEVEL);
   }
 
   /**
