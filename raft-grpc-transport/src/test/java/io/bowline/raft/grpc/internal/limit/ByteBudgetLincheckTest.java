@@ -8,6 +8,7 @@ import io.bowline.raft.grpc.internal.net.Scheduler;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +76,13 @@ class ByteBudgetLincheckTest {
     ConnectionResourcePool pool = new ConnectionResourcePool(BUDGET, new StoppedTimer());
     pool.addReceived(BUDGET.bytes());
     return pool;
+  }
+
+  /** Lincheck reads private fields by reflection. */
+  @BeforeAll
+  static void openPackages() {
+    Module own = ByteBudgetLincheckTest.class.getModule();
+    own.getPackages().forEach(name -> own.addOpens(name, Lincheck.class.getModule()));
   }
 
   @Test
