@@ -221,11 +221,16 @@ public final class SimulatedCluster {
     undoActions.add(fault.strike(cluster()));
   }
 
-  /** Undoes all injected faults: removes partitions and restarts crashed nodes. */
+  /**
+   * Undoes all injected faults: removes partitions, ends disk stalls and restarts crashed nodes.
+   */
   public void heal() {
     List<Runnable> actions = List.copyOf(undoActions);
     undoActions.clear();
     actions.forEach(Runnable::run);
+    if (!actions.isEmpty()) {
+      cluster().endDiskStalls();
+    }
   }
 
   /** Advances virtual time by the given duration. */

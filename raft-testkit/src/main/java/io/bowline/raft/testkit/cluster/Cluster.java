@@ -410,6 +410,11 @@ public final class Cluster {
     }
   }
 
+  /** Ends the disk stalls of all machines before they are due to end. */
+  public void endDiskStalls() {
+    nodes.forEach(node -> node.pauses().end());
+  }
+
   /** Ends all faults permanently and starts the nodes that are down. */
   public void heal() {
     simulation.marks().hit(NodeCoverage.HEALED_FULLY);

@@ -100,11 +100,8 @@ final class MachinePauses {
     }
   }
 
-  /**
-   * Called when the machine's faults are cleared. A disk stall that has already begun still lasts
-   * its full duration.
-   */
+  /** Ends any disk stall. A process pause still lasts its full duration. */
   void end() {
-    timing.stallUntil(0);
+    timing.endStall();
   }
 }

@@ -4,12 +4,17 @@ import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.StageExecutor;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** Models one disk's fsync latency: a random delay plus the remainder of any injected stall. */
 public final class DiskTiming {
   private final Prng random;
   private final long meanNanos;
   private long stalledUntil;
+
+  /** The pending fsyncs that a stall delays, each with the action that schedules it again. */
+  private final Map<Event, Runnable> stalledFsyncs = new LinkedHashMap<>();
 
   public DiskTiming(Prng random, long meanNanos) {
     this.random = random;
@@ -18,6 +23,14 @@ public final class DiskTiming {
 
   public void stallUntil(long time) {
     stalledUntil = Math.max(stalledUntil, time);
+  }
+
+  /** Ends any stall now, also for the fsyncs that are already waiting. */
+  public void endStall() {
+    stalledUntil = 0;
+    stalledFsyncs.keySet().forEach(Event::cancel);
+    stalledFsyncs.values().forEach(Runnable::run);
+    stalledFsyncs.clear();
   }
 
   public boolean isStalledAt(long now) {
@@ -36,19 +49,33 @@ public final class DiskTiming {
         return;
       }
       long began = simulation.now();
-      simulation.at(
-          began + nextFsyncNanos(began),
-          new Event(Event.Kind.DISK, slot) {
-            @Override
-            public void happen() {
-              onDisk.run();
-              simulation.observer().forced(began, simulation.now(), slot, false);
-              if (!caller.isCancelled()) {
-                caller.execute(onCaller);
-              }
+      schedule(
+          simulation,
+          slot,
+          () -> {
+            onDisk.run();
+            simulation.observer().forced(began, simulation.now(), slot, false);
+            if (!caller.isCancelled()) {
+              caller.execute(onCaller);
             }
           });
     };
+  }
+
+  private void schedule(Simulation simulation, int slot, Runnable completion) {
+    Event fsync =
+        new Event(Event.Kind.DISK, slot) {
+          @Override
+          public void happen() {
+            stalledFsyncs.remove(this);
+            completion.run();
+          }
+        };
+    long now = simulation.now();
+    if (isStalledAt(now)) {
+      stalledFsyncs.put(fsync, () -> schedule(simulation, slot, completion));
+    }
+    simulation.at(now + nextFsyncNanos(now), fsync);
   }
 
   private long nextFsyncNanos(long now) {
