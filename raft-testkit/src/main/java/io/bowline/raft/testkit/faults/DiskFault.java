@@ -3,6 +3,8 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Faults that make disk operations stall or fail. */
 public sealed interface DiskFault extends Fault {
@@ -76,6 +78,18 @@ public sealed interface DiskFault extends Fault {
         cluster.node(slot).disk().full(false);
         cluster.restart(slot);
       };
+    }
+  }
+
+  /** Fills the disks of all machines at one instant. See {@link DiskFull}. */
+  record AllDisksFull() implements DiskFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      List<Runnable> undo = new ArrayList<>();
+      for (int slot = 0; slot < cluster.size(); slot++) {
+        undo.add(new DiskFull(cluster.id(slot)).strike(cluster));
+      }
+      return () -> undo.forEach(Runnable::run);
     }
   }
 }

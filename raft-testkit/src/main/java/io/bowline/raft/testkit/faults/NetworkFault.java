@@ -276,4 +276,52 @@ public sealed interface NetworkFault extends Fault {
       return () -> cluster.network().rates().corruption = 0;
     }
   }
+
+  /** Limits the rate at which a node sends on each of its connections to other nodes. */
+  record BandwidthLimit(NodeId node, long bytesPerSecond) implements NetworkFault {
+    /** Throws {@link IllegalArgumentException} unless {@code bytesPerSecond} is positive. */
+    public BandwidthLimit {
+      if (bytesPerSecond <= 0) {
+        throw new IllegalArgumentException(
+            "bytesPerSecond=" + bytesPerSecond + " must be positive");
+      }
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      limit(cluster, bytesPerSecond);
+      return () -> limit(cluster, 0);
+    }
+
+    private void limit(Cluster cluster, long limit) {
+      for (int other = 0; other < cluster.size(); other++) {
+        cluster.network().limitBandwidth(cluster.slot(node), other, limit);
+      }
+    }
+  }
+
+  /**
+   * Silently drops the Raft messages from a node that exceed {@code maxBytes}. As with a wrong MTU,
+   * heartbeats and votes can arrive while entries do not.
+   */
+  record LargeMessageLoss(NodeId node, int maxBytes) implements NetworkFault {
+    /** Throws {@link IllegalArgumentException} unless {@code maxBytes} is positive. */
+    public LargeMessageLoss {
+      if (maxBytes <= 0) {
+        throw new IllegalArgumentException("maxBytes=" + maxBytes + " must be positive");
+      }
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      limit(cluster, maxBytes);
+      return () -> limit(cluster, 0);
+    }
+
+    private void limit(Cluster cluster, int limit) {
+      for (int other = 0; other < cluster.size(); other++) {
+        cluster.network().dropLargerThan(cluster.slot(node), other, limit);
+      }
+    }
+  }
 }

@@ -67,7 +67,13 @@ final class OneWayPipe {
   }
 
   void send(Packet packet) {
-    if (network.settings().inOrder()) {
+    if (network.isTooLarge(from, to, packet.bytes.length)) {
+      packet.id = reportSent(packet);
+      lost(packet, "too large");
+      return;
+    }
+    // Messages queue up behind a bandwidth limit, so they stay in order in either mode.
+    if (network.settings().inOrder() || network.isBandwidthLimited(from, to)) {
       sendInOrder(packet);
       return;
     }
@@ -109,6 +115,7 @@ final class OneWayPipe {
   private void scheduleOrderedArrival(Packet packet) {
     Simulation simulation = network.simulation();
     lastArrival = Math.max(lastArrival + 1, simulation.now() + network.delay(from, to));
+    lastArrival += network.transmissionNanos(from, to, packet.bytes.length);
     simulation.at(lastArrival, new Arrival(packet, null, true));
   }
 

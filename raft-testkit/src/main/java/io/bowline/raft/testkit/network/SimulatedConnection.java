@@ -260,6 +260,7 @@ final class SimulatedConnection {
     }
     SimulatedTransport origin = outwards ? dialer : acceptor;
     network.simulation().counts().sent(origin.slot(), !outwards, bytes.length);
+    network.sendListener().sent(group, receiver(outwards).slot(), message);
     Peer sender = new Peer(origin.local().node(), own);
     Prng faultRandom = network.faultRandom();
     NetworkFaultRates rates = network.rates();

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Each direction of a path can be partitioned, slowed, held for later delivery, or made
  *       half-open, which drops messages silently until a reset.
+ *   <li>A path can limit the bandwidth of each connection, or lose only large Raft messages.
  *   <li>A machine can refuse new connections.
  *   <li>A send fails, visibly to the sender, when the queue is full or at random ({@link
  *       NetworkFaultRates}).
@@ -80,10 +81,17 @@ public final class SimulatedNetwork {
     default void overloaded(int client, Refusal.Overloaded over) {}
   }
 
+  /** Observes the Raft messages of every group as the network accepts them. */
+  public interface SendListener {
+    void sent(GroupId group, int to, Message message);
+  }
+
   private final Simulation simulation;
   private final Prng random;
   private final int[][] blocked;
   private final int[][] slowness;
+  private final long[][] bandwidth;
+  private final int[][] maxMessageBytes;
   private final int[][] silent;
   private final int[] refusing;
   private final int[] holding;
@@ -99,6 +107,7 @@ public final class SimulatedNetwork {
   private final NetworkCounts counts = new NetworkCounts();
   private final InvalidNumberInjector invalidNumbers;
   private NetworkSettings settings;
+  private SendListener sendListener = (group, to, message) -> {};
   private long messages;
   private boolean healed;
 
@@ -116,6 +125,8 @@ public final class SimulatedNetwork {
     this.invalidNumbers = new InvalidNumberInjector(machines);
     this.blocked = new int[machines][machines];
     this.slowness = new int[machines][machines];
+    this.bandwidth = new long[machines][machines];
+    this.maxMessageBytes = new int[machines][machines];
     this.silent = new int[machines][machines];
     this.refusing = new int[machines];
     this.holding = new int[machines];
@@ -135,6 +146,15 @@ public final class SimulatedNetwork {
 
   public void unobserve(Observer observer) {
     observers.remove(observer);
+  }
+
+  /** Replaces the listener for the messages of all groups. */
+  public void onSend(SendListener listener) {
+    sendListener = listener;
+  }
+
+  SendListener sendListener() {
+    return sendListener;
   }
 
   /** Creates the transport for one node process. */
@@ -240,6 +260,34 @@ public final class SimulatedNetwork {
   }
 
   /**
+   * Limits each connection on a path to the given rate; 0 removes the limit. Connections do not
+   * share the limit, so heartbeats overtake queued entries, as on a link with fair queueing.
+   */
+  public void limitBandwidth(int from, int to, long bytesPerSecond) {
+    bandwidth[from][to] = healed ? 0 : bytesPerSecond;
+    if (bytesPerSecond == 0) {
+      pathChanged(from, to);
+    }
+  }
+
+  boolean isBandwidthLimited(int from, int to) {
+    return bandwidth[from][to] > 0;
+  }
+
+  long transmissionNanos(int from, int to, int bytes) {
+    return isBandwidthLimited(from, to) ? bytes * 1_000_000_000L / bandwidth[from][to] : 0;
+  }
+
+  /** Silently drops the Raft messages on a path that exceed the given size; 0 ends the fault. */
+  public void dropLargerThan(int from, int to, int bytes) {
+    maxMessageBytes[from][to] = healed ? 0 : bytes;
+  }
+
+  boolean isTooLarge(int from, int to, int bytes) {
+    return maxMessageBytes[from][to] > 0 && bytes > maxMessageBytes[from][to];
+  }
+
+  /**
    * Starts or stops silently dropping messages from one machine to another while their connections
    * appear healthy. Stopping resets those connections.
    */
@@ -342,6 +390,8 @@ public final class SimulatedNetwork {
         blocked[from][to] = Math.min(1, blocked[from][to]);
         block(from, to, false);
         slow(from, to, 0);
+        bandwidth[from][to] = 0;
+        maxMessageBytes[from][to] = 0;
         if (isHalfOpen(from, to)) {
           silent[from][to] = 1;
           halfOpen(from, to, false);
@@ -363,13 +413,12 @@ public final class SimulatedNetwork {
     return blocked[from][to] > 0;
   }
 
-  /**
-   * Returns whether a path is neither blocked, half-open, held, slowed nor refusing connections.
-   */
+  /** Returns whether a path is free of faults. */
   public boolean isHealthy(int from, int to) {
     boolean isHeld = holding[from] > 0 || delaying[from][to];
     boolean isOpen = !isBlocked(from, to) && !isHalfOpen(from, to) && !refuses(to);
-    return isOpen && !isHeld && slowness[from][to] <= 1;
+    boolean isLimited = isBandwidthLimited(from, to) || maxMessageBytes[from][to] > 0;
+    return isOpen && !isHeld && !isLimited && slowness[from][to] <= 1;
   }
 
   /** Decides at random whether a send fails. */

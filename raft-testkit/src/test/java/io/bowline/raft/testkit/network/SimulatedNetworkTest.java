@@ -398,4 +398,46 @@ class SimulatedNetworkTest {
         "CORRUPT_FRAME",
         () -> new SimulatedConnection(network, from, to, true).arrivedCorrupt(true, intact));
   }
+
+  private static Message largeAppend(long term) {
+    EntryBatch batch =
+        EntryBatch.builder(new EntryId(1, term), 1, 7_000, 0)
+            .add(EntryType.COMMAND, new byte[7_000])
+            .build();
+    return new Message.AppendEntries(id(0), term, 1, EntryId.ZERO, batch, 0);
+  }
+
+  @Test
+  void bandwidthLimitQueuesEntriesUntilHealed() throws IOException {
+    Host a = new Host(0, 1);
+    Host b = new Host(1, 1);
+    simulation.run(SECOND);
+    network.limitBandwidth(0, 1, 10_000);
+
+    a.send(largeAppend(1));
+    a.send(largeAppend(2));
+    a.send(heartbeat(0, 3));
+    simulation.run(SECOND);
+    assertThat(receivedMessages(b)).containsExactly("1 says 3", "1 says 1");
+
+    network.heal();
+    simulation.run(Duration.ofMillis(20));
+    assertThat(receivedMessages(b)).endsWith("1 says 2");
+  }
+
+  @Test
+  void largeMessageLossSparesSmallMessages() throws IOException {
+    Host a = new Host(0, 1);
+    Host b = new Host(1, 1);
+    simulation.run(SECOND);
+    network.dropLargerThan(0, 1, 1_000);
+
+    assertThat(a.send(largeAppend(1))).isTrue();
+    a.send(heartbeat(0, 2));
+    network.heal();
+    a.send(largeAppend(3));
+    simulation.run(SECOND);
+
+    assertThat(receivedMessages(b)).containsExactlyInAnyOrder("1 says 2", "1 says 3");
+  }
 }
