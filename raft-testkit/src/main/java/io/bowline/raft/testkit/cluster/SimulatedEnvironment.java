@@ -188,7 +188,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   /** Adapts this environment for a client, which has one executor and no disk. */
-  ClientEnvironment forClient() {
+  public ClientEnvironment forClient() {
     Prng jitter = random.split("client");
     return new ClientEnvironment() {
       @Override
