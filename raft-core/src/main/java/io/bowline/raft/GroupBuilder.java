@@ -6,9 +6,11 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.NodeSetup;
+import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.RaftStorage;
@@ -19,7 +21,9 @@ import io.bowline.raft.storage.shared.SharedLog;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,9 +216,13 @@ public final class GroupBuilder<C, R> {
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
     check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
     host.nodes.requireOpen();
-    StoragePrecheck found = inspectStorage();
-    found.requireResumable();
-    return open("resume", found, resuming(), hints, false);
+    return openOrRebuild(
+        hints,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          found.requireResumable();
+          return open("resume", found, resuming(), hints, false);
+        });
   }
 
   /**
@@ -239,9 +247,13 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
     host.nodes.requireOpen();
-    StoragePrecheck found = inspectStorage();
-    StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
-    return open("bootstrapOrResume", found, opener, initial, true);
+    return openOrRebuild(
+        initial,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
+          return open("bootstrapOrResume", found, opener, initial, true);
+        });
   }
 
   /**
@@ -258,6 +270,10 @@ public final class GroupBuilder<C, R> {
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
     host.nodes.requireOpen();
+    return openOrRebuild(null, this::joinOrResume);
+  }
+
+  private RaftNode<C, R> joinOrResume() throws RaftException {
     StoragePrecheck found = inspectStorage();
     found.requireJoinable();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
@@ -266,6 +282,22 @@ public final class GroupBuilder<C, R> {
             provider.join(
                 host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
     return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
+  }
+
+  private RaftNode<C, R> openOrRebuild(
+      @Nullable Membership hints, DirectoryRebuilder.Opener<RaftNode<C, R>> opener)
+      throws RaftException {
+    if (directory == null
+        || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
+      return opener.open();
+    }
+    Map<NodeId, String> peers = new TreeMap<>();
+    if (hints != null) {
+      hints.members().forEach(member -> peers.put(member.id(), member.address()));
+    }
+    GroupDirectoryLayout layout = new GroupDirectoryLayout(host, group, directory, files);
+    return host.rebuilder.open(
+        new DirectoryRebuilder.Target(directory, group, peers, layout), opener);
   }
 
   private StoragePrecheck inspectStorage() throws RaftException {
@@ -438,6 +470,9 @@ public final class GroupBuilder<C, R> {
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     try {
+      if (!opened.identity().founding().mayHaveLog() && host.rebuilder.isRebuilding(group)) {
+        ReplicatedState.invalidateDurableState(adapter);
+      }
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, storageName());
     } catch (StorageException e) {
       throw RaftException.of(e);

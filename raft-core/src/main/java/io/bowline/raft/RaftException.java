@@ -19,7 +19,13 @@ public final class RaftException extends Exception {
      */
     MADE_BY_JOIN,
     /** Any other cause; see the exception message. */
-    OTHER
+    OTHER,
+    /**
+     * The directory is corrupt, and the leaders did not agree in time to {@linkplain
+     * RaftHost.Builder#rebuildFromPeers(java.time.Duration) rebuild} it. Its files are unchanged,
+     * and a later attempt may succeed.
+     */
+    REBUILD_NOT_AGREED
   }
 
   /** The category of the failure. */

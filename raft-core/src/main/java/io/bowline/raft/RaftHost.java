@@ -6,6 +6,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
@@ -30,8 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -53,6 +56,7 @@ public final class RaftHost implements AutoCloseable {
   final GroupRegistry nodes;
   final Map<GroupId, RaftNode<?, ?>> groups;
   final MultiGroupServices services;
+  final DirectoryRebuilder rebuilder;
   final Scrubber scrubber;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
@@ -86,7 +90,15 @@ public final class RaftHost implements AutoCloseable {
             GuardedLogger.of(RaftHost.class),
             builder.quiesceAfter,
             builder.cacheBytes,
+            nodes,
             (guard, sender) -> new ReplicaRequestHandler(node, nodes, directories, guard, sender));
+    this.rebuilder =
+        new DirectoryRebuilder(
+            node,
+            environment,
+            services.replacements,
+            new StoredReplicas(groups, directories),
+            builder.rebuildWait);
   }
 
   /**
@@ -127,7 +139,10 @@ public final class RaftHost implements AutoCloseable {
    */
   public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
-    return HostDirectory.open(this, path, options, factory);
+    nodes.requireOpen();
+    return rebuilder.open(
+        new HostDirectoryLayout(this, path, options).target(),
+        () -> HostDirectory.open(this, path, options, factory));
   }
 
   /**
@@ -145,6 +160,15 @@ public final class RaftHost implements AutoCloseable {
   public HostDirectory resumeDirectory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
     nodes.requireOpen();
+    return rebuilder.open(
+        new HostDirectoryLayout(this, path, options).target(),
+        () -> {
+          requireHostDirectory(path);
+          return HostDirectory.open(this, path, options, factory);
+        });
+  }
+
+  private void requireHostDirectory(Path path) throws RaftException {
     try {
       if (!SharedLog.exists(environment().disk(), path)) {
         throw new RaftException(
@@ -156,7 +180,33 @@ public final class RaftHost implements AutoCloseable {
     } catch (StorageException e) {
       throw RaftException.of(e);
     }
-    return directory(path, options, factory);
+  }
+
+  /**
+   * Brings this host back into all its groups after it has lost its disk. Call it on the emptied
+   * host, which must have its former node ID and address.
+   *
+   * <p>The host asks its peers which groups list a replica that it no longer has. It creates a
+   * joining replica for each in a {@link HostDirectory}, and has the leaders replace the lost ones,
+   * eight at a time. First open all host directories, and open each group that has its own
+   * directory with {@link GroupBuilder#join}. Each group needs a quorum without this host.
+   *
+   * <p>The call does not block. It is safe to repeat, also after a restart, and changes nothing on
+   * a healthy host.
+   *
+   * @param peers the {@code host:port} of other hosts, by node ID. The remaining members of their
+   *     groups are found automatically, but a group whose other hosts are all unknown or down is
+   *     missed
+   * @param timeout 1 ms to 365 days; replacements that have started may still finish afterwards
+   * @param progress called on the callback executor when the counts change; its exceptions are
+   *     logged
+   * @return a future that completes on the callback executor, never exceptionally
+   * @throws io.bowline.raft.model.ConfigException if an argument is invalid, or the transport does
+   *     not support host messages
+   */
+  public CompletableFuture<HostReplacement> replaceLostReplicas(
+      Map<NodeId, String> peers, Duration timeout, Consumer<HostReplacement> progress) {
+    return HostReplacementCall.start(this, peers, timeout, progress);
   }
 
   /**
@@ -275,6 +325,7 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
     private boolean balancingEnabled;
+    private @Nullable Duration rebuildWait;
     private long scrubBytesPerSecond = 4 << 20;
     private Duration scrubPause = Duration.ofSeconds(10);
 
@@ -457,6 +508,35 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Like {@link #rebuildFromPeers(Duration)}, with a wait of one minute.
+     *
+     * @return this builder
+     */
+    public Builder rebuildFromPeers() {
+      return rebuildFromPeers(Duration.ofMinutes(1));
+    }
+
+    /**
+     * Lets this host rebuild a corrupt directory from its peers instead of refusing to open it. Off
+     * by default. Enable it on every host; it requires a transport that supports host messages.
+     *
+     * <p>If a {@link HostDirectory} or a {@link GroupBuilder#directory} fails a checksum twice, the
+     * call that opens it waits until each of its groups has a leader with a quorum of the other
+     * voters. It then sets the old files aside and opens empty replicas, which the leaders fill and
+     * make members. A {@link DurableState} is restored from the leader's snapshot. Groups of one or
+     * two voters and empty disks are never rebuilt. See docs/operations/damaged-log.md.
+     *
+     * @param maxWait how long the call blocks before it fails with {@link
+     *     RaftException.Reason#REBUILD_NOT_AGREED}; zero to one day. The host keeps asking for
+     *     another 30 s, so a caller that must not block can pass zero and retry
+     * @return this builder
+     */
+    public Builder rebuildFromPeers(Duration maxWait) {
+      rebuildWait = Objects.requireNonNull(maxWait, "maxWait");
+      return this;
+    }
+
+    /**
      * Replaces the threads, clock, disk and random numbers, for tests and simulation. The caller
      * must close the environment.
      */
@@ -484,6 +564,12 @@ public final class RaftHost implements AutoCloseable {
         problems.within("scrubBytesPerSecond", scrubBytesPerSecond, 64 << 10, 16L << 30);
       }
       problems.within("scrubPause", scrubPause, Duration.ofMillis(1), Duration.ofDays(30));
+      if (rebuildWait != null) {
+        problems.within("rebuildFromPeers", rebuildWait, Duration.ZERO, Duration.ofDays(1));
+        problems.unless(
+            transport == null || transport.supportsHostMessages(),
+            "rebuildFromPeers requires a transport that supports host messages, such as GrpcTransport");
+      }
       MultiGroupServices.check(
           problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
       problems.unless(
@@ -516,6 +602,9 @@ public final class RaftHost implements AutoCloseable {
           host.services.startBalancing(host.nodes);
         }
         host.scrubber.start();
+        if (rebuildWait != null) {
+          host.services.replacements.startAnnouncing();
+        }
         opened = true;
         return host;
       } catch (IOException e) {

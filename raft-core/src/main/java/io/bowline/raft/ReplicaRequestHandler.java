@@ -81,7 +81,7 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private synchronized @Nullable CompletableFuture<HostMessage> start(
       HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
-    HostDirectory directory = directoryFor(group);
+    HostDirectory directory = directoryFor(directories, group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
           answer(
@@ -124,7 +124,7 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
    * Returns the storage directory that already holds the group or has unfinished work for it. For a
    * new group, returns the directory with the fewest groups.
    */
-  private @Nullable HostDirectory directoryFor(GroupId group) {
+  static @Nullable HostDirectory directoryFor(List<HostDirectory> directories, GroupId group) {
     return directories.stream()
         .min(
             Comparator.comparing((HostDirectory one) -> !one.holds(group) && !one.isBusyWith(group))

@@ -45,6 +45,19 @@ public final class StorageException extends IOException {
     return new StorageException(message, cause, false);
   }
 
+  /** Creates an exception for stored bytes that were read but fail their checksum. */
+  public static StorageException corrupt(String message) {
+    return new StorageException(message, new CorruptFileException("checksum mismatch"));
+  }
+
+  /**
+   * Returns whether stored bytes failed their checksum. A missing or unreadable file does not
+   * count.
+   */
+  public boolean isCorrupt() {
+    return getCause() instanceof CorruptFileException;
+  }
+
   /** Creates a retryable exception for a lack of disk space. */
   public static StorageException full(String message) {
     return new StorageException(message, null, true);

@@ -98,4 +98,42 @@ public sealed interface HostMessage {
 
   /** The result of a {@link Request}. {@code problem} is empty on success. */
   record Reply(long requestId, String problem) implements HostMessage {}
+
+  /** A message that serves to replace a host's lost replicas (identity.md rules 21 and 22). */
+  sealed interface Replacement extends HostMessage {}
+
+  /** The sender's address, for a receiver that has lost its memberships and so cannot dial it. */
+  record HostAddress(String address) implements Replacement {}
+
+  /**
+   * Asks for a {@link MembershipReport} on each group that the sender belongs or belonged to.
+   *
+   * @param confirmQuorum whether leaders must confirm their quorum before they report
+   * @param group the only group of interest, or null for all groups
+   */
+  record MembershipQuery(Nonce nonce, boolean confirmQuorum, @Nullable GroupId group)
+      implements Replacement {}
+
+  /**
+   * A group's committed membership and its log index, as known to the sender.
+   *
+   * @param nonce repeats the request's nonce
+   * @param groupCount the number of reports that answer the query; 0 after {@link ReplaceReplica}
+   * @param hasQuorum whether a quorum answered this leader after the query arrived, and no
+   *     membership change is in flight
+   * @param problem why a requested replacement was refused; otherwise empty
+   */
+  record MembershipReport(
+      Nonce nonce,
+      GroupId group,
+      int groupCount,
+      boolean isLeader,
+      boolean hasQuorum,
+      String problem,
+      long index,
+      Membership membership)
+      implements Replacement {}
+
+  /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */
+  record ReplaceReplica(Nonce nonce, GroupId group, Incarnation lost) implements Replacement {}
 }

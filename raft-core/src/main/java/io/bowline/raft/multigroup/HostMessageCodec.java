@@ -87,6 +87,30 @@ public final class HostMessageCodec {
           challenge.nonce().bootId(),
           challenge.nonce().issuedNanos());
       writeIncarnation(out, challenge.incarnation());
+    } else if (message instanceof HostMessage.HostAddress announced) {
+      writeHeader(out, 11);
+      out.writeUTF(announced.address());
+    } else if (message instanceof HostMessage.MembershipQuery query) {
+      writeHeader(out, 12, query.nonce().bootId(), query.nonce().issuedNanos());
+      out.writeBoolean(query.confirmQuorum());
+      out.writeBoolean(query.group() != null);
+      if (query.group() != null) {
+        out.writeUTF(query.group().value());
+      }
+    } else if (message instanceof HostMessage.MembershipReport report) {
+      writeHeader(out, 13, report.nonce().bootId(), report.nonce().issuedNanos());
+      out.writeUTF(report.group().value());
+      out.writeInt(report.groupCount());
+      out.writeBoolean(report.isLeader());
+      out.writeBoolean(report.hasQuorum());
+      out.writeUTF(report.problem());
+      out.writeLong(report.index());
+      out.write(report.membership().encode());
+    } else if (message instanceof HostMessage.ReplaceReplica replace) {
+      writeHeader(out, 14, replace.nonce().bootId(), replace.nonce().issuedNanos());
+      out.writeUTF(replace.group().value());
+      out.writeLong(replace.lost().high());
+      out.writeLong(replace.lost().low());
     } else {
       throw new AssertionError("the codec has no encoding for the host message " + message);
     }
@@ -161,6 +185,23 @@ public final class HostMessageCodec {
               incarnation(in),
               request(in.readByte(), in));
       case 10 -> new HostMessage.Challenge(in.readLong(), nonce(in), incarnation(in));
+      case 11 -> new HostMessage.HostAddress(in.readUTF());
+      case 12 ->
+          new HostMessage.MembershipQuery(
+              nonce(in), in.readBoolean(), in.readBoolean() ? GroupId.of(in.readUTF()) : null);
+      case 13 ->
+          new HostMessage.MembershipReport(
+              nonce(in),
+              GroupId.of(in.readUTF()),
+              in.readInt(),
+              in.readBoolean(),
+              in.readBoolean(),
+              in.readUTF(),
+              in.readLong(),
+              Membership.decode(ByteBuffer.wrap(in.readAllBytes())));
+      case 14 ->
+          new HostMessage.ReplaceReplica(
+              nonce(in), GroupId.of(in.readUTF()), new Incarnation(in.readLong(), in.readLong()));
       default -> null;
     };
   }

@@ -36,6 +36,7 @@ public final class MultiGroupServices implements HostMessageSender {
   public final ReceiveBudget receiveBudget;
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
+  public final ReplacementService replacements;
 
   private final NodeId self;
   private final NodeEnvironment environment;
@@ -55,6 +56,7 @@ public final class MultiGroupServices implements HostMessageSender {
       GuardedLogger log,
       @Nullable Duration quiesceAfter,
       long cacheBytes,
+      OpenGroups openGroups,
       BiFunction<ReplicaRequestGuard, HostMessageSender, RequestHandler> handlerFactory) {
     this.self = self;
     this.environment = environment;
@@ -68,6 +70,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.requestGuard =
         new ReplicaRequestGuard(
             environment::nanoTime, environment.random("request nonces").nextLong());
+    this.replacements = new ReplacementService(self, environment, transport, this, openGroups);
     this.requestHandler = handlerFactory.apply(requestGuard, this);
   }
 
@@ -149,6 +152,8 @@ public final class MultiGroupServices implements HostMessageSender {
       groupRequests.onChallenge(from, challenge);
     } else if (message instanceof HostMessage.Reply answer) {
       groupRequests.onReply(from, answer);
+    } else if (message instanceof HostMessage.Replacement replacement) {
+      replacements.onMessage(from, replacement);
     } else if (message != null && balancer != null) {
       balancer.onMessage(from, message);
     }
@@ -170,5 +175,6 @@ public final class MultiGroupServices implements HostMessageSender {
       balancer.stop();
     }
     groupRequests.stop();
+    replacements.stop();
   }
 }

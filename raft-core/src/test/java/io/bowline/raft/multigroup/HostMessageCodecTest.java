@@ -42,6 +42,12 @@ class HostMessageCodecTest {
           new HostMessage.Guarded(
               0, null, null, new HostMessage.DestroyReplica(2, GROUP, new FoundingId(5, 6))),
           CHALLENGE,
+          new HostMessage.HostAddress("h:1"),
+          new HostMessage.MembershipQuery(NONCE, true, null),
+          new HostMessage.MembershipQuery(NONCE, false, GROUP),
+          new HostMessage.MembershipReport(
+              NONCE, GROUP, 2, true, false, "no", 7, Membership.of(Member.voter(N1, "h:1"))),
+          new HostMessage.ReplaceReplica(NONCE, GROUP, new Incarnation(5, 6)),
           new HostMessage.Reply(2, "no"));
 
   private static byte[] bytes(HostMessage message) {
@@ -55,7 +61,7 @@ class HostMessageCodecTest {
   void everyMessageKindRoundTrips() {
     assertThat(ALL.stream().map(Object::getClass).distinct())
         .hasSameSizeAs(
-            Stream.of(HostMessage.class, HostMessage.Request.class)
+            Stream.of(HostMessage.class, HostMessage.Request.class, HostMessage.Replacement.class)
                 .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
                 .filter(Class::isRecord)
                 .toList());

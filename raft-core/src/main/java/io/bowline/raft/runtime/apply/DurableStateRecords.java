@@ -126,7 +126,11 @@ final class DurableStateRecords {
     EntryId last = new EntryId(in.getLong(), in.getLong());
     long time = in.getLong();
     EntryId changed = new EntryId(in.getLong(), in.getLong());
-    requireBootstrapId(new FoundingId(in.getLong(), in.getLong()), last);
+    // A rebuilt replica learns its bootstrap ID only when it has joined, and then overwrites the
+    // state.
+    if (!incomplete || storage.identity().founding().id() != null) {
+      requireBootstrapId(new FoundingId(in.getLong(), in.getLong()), last);
+    }
     Membership first = storage.identity().founding().record();
     if (incomplete || first == null) {
       return null;
@@ -230,6 +234,27 @@ final class DurableStateRecords {
     out.putLong(membership.id().index()).putLong(membership.id().term());
     out.putLong(id.high()).putLong(id.low());
     return StateRecord.put(POSITION, out.array());
+  }
+
+  /**
+   * Like {@link #beginRestore}, but keeps the stored bootstrap ID and leaves an empty state alone.
+   */
+  static void invalidate(Applier.Durable machine) throws Exception {
+    List<StateRecord> stored = machine.stored();
+    ByteBuffer old = find(POSITION, stored);
+    if (old == null || old.remaining() != POSITION_BYTES || old.get(old.position()) > VERSION) {
+      return; // the constructor accepts an empty state and refuses an unreadable one
+    }
+    List<StateRecord> updates = new ArrayList<>();
+    stored.forEach(record -> updates.add(StateRecord.delete(record.key())));
+    int idBytes = 2 * Long.BYTES;
+    byte[] position = new byte[POSITION_BYTES];
+    ByteBuffer.wrap(position)
+        .put(VERSION)
+        .put((byte) 1)
+        .put(POSITION_BYTES - idBytes, old, old.limit() - idBytes, idBytes);
+    updates.add(StateRecord.put(POSITION, position));
+    machine.store(updates);
   }
 
   /** Deletes the records and durably marks the state as invalid until the restore finishes. */

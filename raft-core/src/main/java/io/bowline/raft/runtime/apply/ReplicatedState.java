@@ -124,6 +124,25 @@ public final class ReplicatedState {
             .execute(task);
   }
 
+  /**
+   * Marks a durable state machine's content as invalid, so that the node restores the leader's
+   * snapshot over it. A rebuilt replica needs this because the content is ahead of its empty log.
+   * Call it before the node is constructed. Idempotent.
+   */
+  public static void invalidateDurableState(Applier applier) throws StorageException {
+    Applier.Durable durable = applier.durable();
+    if (durable != null) {
+      try {
+        DurableStateRecords.invalidate(durable);
+      } catch (Exception e) {
+        throw new StorageException(
+            "the state machine failed to update its records for a rebuild: " + e, e);
+      } finally {
+        UserCodeGuard.clearInterrupt("the state machine's store()");
+      }
+    }
+  }
+
   // ---- applying entries
 
   ApplyCursor cursor(

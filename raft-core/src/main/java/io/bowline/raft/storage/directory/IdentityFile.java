@@ -16,6 +16,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.Identity.Past;
 import io.bowline.raft.storage.Identity.Recovered;
 import io.bowline.raft.storage.Identity.Starts;
+import io.bowline.raft.storage.shared.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -99,7 +100,12 @@ final class IdentityFile {
    * (durability.md rule F0).
    */
   static Identity read(Disk disk, Path file) throws IOException {
-    return decode(file, WholeFile.read(disk, file, MAX_BYTES));
+    byte[] bytes = WholeFile.read(disk, file, MAX_BYTES);
+    try {
+      return decode(file, bytes);
+    } catch (StorageException e) {
+      throw TrailingChecksum.classify(e, bytes);
+    }
   }
 
   /** Decodes the file's content, reporting any malformed input as a {@link StorageException}. */

@@ -8,6 +8,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.shared.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -88,7 +89,12 @@ final class PeersFile {
       throw unreadable(file, "it is missing");
     }
     int maxBytes = FIXED_BYTES + ENTRY_BYTES * MAX_PEERS + 4;
-    return decode(file, WholeFile.read(disk, file, maxBytes), identity.incarnation());
+    byte[] bytes = WholeFile.read(disk, file, maxBytes);
+    try {
+      return decode(file, bytes, identity.incarnation());
+    } catch (StorageException e) {
+      throw TrailingChecksum.classify(e, bytes);
+    }
   }
 
   private static Map<Incarnation, StartPair> decode(Path file, byte[] bytes, Incarnation owner)

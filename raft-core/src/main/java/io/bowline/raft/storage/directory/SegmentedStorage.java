@@ -164,6 +164,27 @@ public final class SegmentedStorage implements StorageProvider {
     }
   }
 
+  /**
+   * Reads the replica's incarnation without changing anything. If the identity file is corrupt, the
+   * incarnation comes from the term and vote files.
+   *
+   * @throws IOException if no intact file names it
+   */
+  public Incarnation incarnation() throws IOException {
+    try {
+      return owner().incarnation();
+    } catch (StorageException e) {
+      if (!e.isCorrupt()) {
+        throw e;
+      }
+      Incarnation found = TermVoteFile.findIncarnation(disk, directory);
+      if (found == null) {
+        throw new StorageException("no intact file identifies the replica", e);
+      }
+      return found;
+    }
+  }
+
   private RaftStorage openLocked(Identity owner, Opener opener) throws StorageException {
     String holder = "node " + owner.node() + ", group " + owner.group();
     Closeable lock;

@@ -9,6 +9,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
@@ -85,7 +86,10 @@ final class TermVoteFile implements AutoCloseable {
       TermVoteSlot slot =
           newer(read(disk, name, slotIndex, identity), read(disk, copyName, slotIndex, identity));
       if (slot == null) {
-        throw fenced(name, slotIndex);
+        String problem = describeLostSlot(name, slotIndex);
+        throw disk.exists(name) || disk.exists(copyName)
+            ? StorageException.corrupt(problem)
+            : new StorageException(problem);
       }
       found[slotIndex] = slot;
     }
@@ -190,18 +194,35 @@ final class TermVoteFile implements AutoCloseable {
     return a.sequence() >= b.sequence() ? a : b;
   }
 
-  private static StorageException fenced(Path name, int slotIndex) {
-    return new StorageException(
-        name
-            + ": slot "
-            + slotIndex
-            + " at byte "
-            + slotIndex * TermVoteSlot.BLOCK_BYTES
-            + " is unreadable, and in "
-            + COPY
-            + " too: it may have held this node's newest vote, so the node is fenced and does not"
-            + " start. "
-            + StorageException.WAYS_OUT);
+  /** Returns the incarnation in the first intact slot, or null if no slot is intact. */
+  static @Nullable Incarnation findIncarnation(Disk disk, Path directory) throws IOException {
+    for (String name : List.of(NAME, COPY)) {
+      Path path = directory.resolve(name);
+      for (int slotIndex = 0; slotIndex < 2 && disk.exists(path); slotIndex++) {
+        ByteBuffer block = Fields.buffer(TermVoteSlot.BLOCK_BYTES);
+        try (DiskFile file = disk.open(path)) {
+          file.read(block, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
+        }
+        TermVoteSlot slot = TermVoteSlot.decode(path, block.flip(), slotIndex);
+        if (slot != null) {
+          return slot.incarnation();
+        }
+      }
+    }
+    return null;
+  }
+
+  private static String describeLostSlot(Path name, int slotIndex) {
+    return name
+        + ": slot "
+        + slotIndex
+        + " at byte "
+        + slotIndex * TermVoteSlot.BLOCK_BYTES
+        + " is unreadable, and in "
+        + COPY
+        + " too: it may have held this node's newest vote, so the node is fenced and does not"
+        + " start. "
+        + StorageException.WAYS_OUT;
   }
 
   Ballot ballot() {

@@ -90,17 +90,29 @@ final class RecoveryScan {
     requireNoTermAbove(ballotTerm);
   }
 
-  private void requireIntact() throws StorageException {
+  private void requireIntact() throws IOException {
     if (!corruptions.isEmpty()) {
-      throw new StorageException(
+      String problem =
           LogCorruption.describeAll(corruptions)
               + "; blocks up to "
               + proven
               + " are proven durable, so this is corruption and not an interrupted write."
               + " The node"
               + " cannot start; no files were changed. "
-              + StorageException.WAYS_OUT);
+              + StorageException.WAYS_OUT;
+      throw isSegmentMissing() ? new StorageException(problem) : StorageException.corrupt(problem);
     }
+  }
+
+  /** A missing file suggests a mistake that an operator can undo, so it must start no rebuild. */
+  private boolean isSegmentMissing() throws IOException {
+    for (LogCorruption corruption : corruptions) {
+      if (!disk.exists(corruption.file())) {
+        return true;
+      }
+    }
+    SegmentFooter lastFooter = tailScan == null ? null : tailScan.footer();
+    return lastFooter != null && lastFooter.lastBlock() < proven;
   }
 
   /**

@@ -88,8 +88,17 @@ record SharedLogManifest(
 
   static SharedLogManifest read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(NAME);
-    ByteBuffer in =
-        ByteBuffer.wrap(WholeFile.read(disk, file, MAX_BYTES)).order(ByteOrder.LITTLE_ENDIAN);
+    byte[] bytes = WholeFile.read(disk, file, MAX_BYTES);
+    try {
+      return verifyAndDecode(file, bytes);
+    } catch (StorageException e) {
+      throw TrailingChecksum.classify(e, bytes);
+    }
+  }
+
+  private static SharedLogManifest verifyAndDecode(Path file, byte[] bytes)
+      throws StorageException {
+    ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     int end = in.limit() - 4;
     if (end < NONCES_OFFSET || in.getLong(0) != MAGIC) {
       throw SegmentFiles.corruption(

@@ -108,7 +108,7 @@ final class SharedLogRecovery {
     try (DiskFile file = segments.disk.open(path)) {
       SegmentHeader header = SegmentHeader.read(file);
       if (header == null) {
-        throw SegmentFiles.corruption(path, "its header is not intact");
+        throw checksumFailure(path, "its header is not intact");
       } else if (header.directory() != manifest.id()) {
         throw SegmentFiles.corruption(path, "the segment is part of another directory");
       } else if (header.number() != number) {
@@ -151,8 +151,13 @@ final class SharedLogRecovery {
     }
   }
 
+  private static StorageException checksumFailure(Path file, String what) {
+    return StorageException.corrupt(
+        String.valueOf(SegmentFiles.corruption(file, what).getMessage()));
+  }
+
   private StorageException damaged(SegmentHeader header, long offset, long block, long upTo) {
-    return SegmentFiles.corruption(
+    return checksumFailure(
         segments.path(header.number()),
         "block "
             + block

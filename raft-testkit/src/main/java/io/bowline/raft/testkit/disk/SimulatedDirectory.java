@@ -15,7 +15,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedDirectory {
   /** A creation, rename or deletion since the last directory fsync. */
-  private record Change(@Nullable String removed, @Nullable String added, SimulatedFile file) {}
+  private record Change(
+      @Nullable String removed, @Nullable String added, SimulatedFile file, Fate fate) {}
+
+  /** Whether a change survives a power cut. Both halves of a move between directories share one. */
+  private static final class Fate {
+    @Nullable Boolean survives;
+  }
 
   private final TreeMap<String, SimulatedFile> cached = new TreeMap<>();
   private final TreeMap<String, SimulatedFile> onDisk = new TreeMap<>();
@@ -38,7 +44,17 @@ final class SimulatedDirectory {
   }
 
   void change(@Nullable String removed, @Nullable String added, SimulatedFile file) {
-    Change change = new Change(removed, added, file);
+    add(new Change(removed, added, file, new Fate()));
+  }
+
+  /** Moves a file atomically. The move is durable once either directory has been synced. */
+  void moveTo(SimulatedDirectory target, String from, String to, SimulatedFile file) {
+    Fate fate = new Fate();
+    add(new Change(from, null, file, fate));
+    target.add(new Change(null, to, file, fate));
+  }
+
+  private void add(Change change) {
     apply(change, cached);
     pending.add(change);
   }
@@ -55,12 +71,17 @@ final class SimulatedDirectory {
   void sync() {
     onDisk.clear();
     onDisk.putAll(cached);
+    pending.forEach(change -> change.fate().survives = true);
     pending.clear();
   }
 
   void powerCut(double survival, Prng random, DiskCounts counts) {
     for (Change change : pending) {
-      if (random.chance(survival)) {
+      Fate fate = change.fate();
+      if (fate.survives == null) {
+        fate.survives = random.chance(survival);
+      }
+      if (fate.survives) {
         apply(change, onDisk);
       } else {
         counts.directoryChangesLost++;

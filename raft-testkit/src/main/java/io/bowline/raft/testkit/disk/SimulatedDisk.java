@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *       covers everything written before it was called, once it completes.
  *   <li>File creations, renames and deletions are cached until their directory is synced. Each is
  *       atomic and survives a power cut independently of the others. Directories themselves are
- *       durable once created.
+ *       created and deleted durably at once.
  *   <li>A process crash releases locks and keeps both caches. Unsynced data stays unsynced, so a
  *       later power cut can still lose it.
  *   <li>A power cut keeps each unsynced sector, file length and directory change with a given
@@ -317,12 +317,20 @@ public final class SimulatedDisk {
 
   void rename(Path from, Path to) throws IOException {
     if (!directoryOf(from).equals(directoryOf(to))) {
-      throw new IOException("cannot rename " + from + " to " + to + ": the directories differ");
+      directoryOf(from).moveTo(directoryOf(to), name(from), name(to), file(from));
+      return;
     }
     directoryOf(to).change(name(from), name(to), file(from));
   }
 
   void delete(Path path) throws IOException {
+    if (directories.containsKey(path)) {
+      if (!list(path).isEmpty()) {
+        throw new IOException("cannot delete " + path + ": the directory is not empty");
+      }
+      directories.remove(path).sync();
+      return;
+    }
     directoryOf(path).change(name(path), null, file(path));
   }
 

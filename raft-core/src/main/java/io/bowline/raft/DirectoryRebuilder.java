@@ -1,0 +1,295 @@
+package io.bowline.raft;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.LostReplica;
+import io.bowline.raft.multigroup.MembershipPoll;
+import io.bowline.raft.multigroup.RebuildDecision;
+import io.bowline.raft.multigroup.RebuildJournal;
+import io.bowline.raft.multigroup.RebuildJournal.Phase;
+import io.bowline.raft.multigroup.ReplacementService;
+import io.bowline.raft.multigroup.ReplicaReplacer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.storage.shared.DirectoryLock;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens a host's data directories, and rebuilds a corrupt one from its peers (identity.md rules 21
+ * and 22). To Raft, a rebuild is the death of one member and the arrival of another:
+ *
+ * <ol>
+ *   <li>Opening the directory fails twice with a checksum error.
+ *   <li>The leader of every group in it agrees ({@link RebuildDecision}). Until then, nothing
+ *       changes.
+ *   <li>The old files are set aside, and joining replicas are created ({@link RebuildJournal}).
+ *   <li>The leaders replace the old incarnations ({@link ReplicaReplacer}).
+ *   <li>The old files are deleted.
+ * </ol>
+ *
+ * <p>The first three steps block the opening thread. After a crash, the next start continues from
+ * the journal, even if rebuilding has been turned off. Thread-safe for different directories.
+ */
+final class DirectoryRebuilder {
+  // Logs under the name of the public class that users know.
+  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
+
+  /** A disk that keeps corrupting data needs an operator, not another copy of the data. */
+  private static final int MAX_REBUILDS = 3;
+
+  private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
+  private static final int CHECKS_PER_LOG_LINE = 100;
+
+  /** How long the host keeps asking after an open gave up, so that a retry finds the answers. */
+  private static final long KEEP_ASKING_NANOS = 30_000_000_000L;
+
+  /** The steps that differ between a group's own directory and a host directory. */
+  interface Layout {
+    /** Reads which replicas the corrupt directory holds, without changing it. */
+    RebuildDecision.Contents inspect() throws IOException;
+
+    /** Durably creates a joining replica for each group that has none, and closes the storage. */
+    void createReplicas(Set<GroupId> groups) throws IOException;
+  }
+
+  /** Opens a directory in the ordinary way. It must change nothing if the directory is corrupt. */
+  interface Opener<T> {
+    T open() throws RaftException;
+  }
+
+  /**
+   * A directory to open.
+   *
+   * @param group its only group, or null for a host directory
+   * @param peers the addresses that the application has configured, if any
+   */
+  record Target(Path path, @Nullable GroupId group, Map<NodeId, String> peers, Layout layout) {}
+
+  private record Inquiry(MembershipPoll poll, AtomicLong lastUsedNanos) {}
+
+  private record Rebuild(Set<GroupId> groups, ReplicaReplacer replacer) {}
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final ReplacementService service;
+  private final ReplicaReplacer.LocalReplicas local;
+
+  /** How long an open waits for the leaders, or null if rebuilding is off. */
+  private final @Nullable Duration maxWait;
+
+  private final Map<Path, Inquiry> inquiries = new ConcurrentSkipListMap<>();
+  private final Map<Path, Rebuild> rebuilds = new ConcurrentSkipListMap<>();
+
+  DirectoryRebuilder(
+      NodeId self,
+      NodeEnvironment environment,
+      ReplacementService service,
+      ReplicaReplacer.LocalReplicas local,
+      @Nullable Duration maxWait) {
+    this.self = self;
+    this.environment = environment;
+    this.service = service;
+    this.local = local;
+    this.maxWait = maxWait;
+  }
+
+  /** Whether the group's replica on this host is in a directory that is being rebuilt. */
+  boolean isRebuilding(GroupId group) {
+    return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group));
+  }
+
+  <T> T open(Target target, Opener<T> opener) throws RaftException {
+    continueRebuild(target);
+    try {
+      return opener.open();
+    } catch (RaftException first) {
+      if (maxWait == null || !isCorruption(first)) {
+        throw first;
+      }
+    }
+    // Read everything again, because a faulty cable or memory can garble one read of intact data.
+    try {
+      return opener.open();
+    } catch (RaftException second) {
+      if (!isCorruption(second)) {
+        throw second;
+      }
+      beginRebuild(target, second);
+    }
+    continueRebuild(target);
+    return opener.open();
+  }
+
+  private static boolean isCorruption(RaftException failure) {
+    return failure.getCause() instanceof StorageException cause && cause.isCorrupt();
+  }
+
+  @SuppressWarnings("try") // the lock is held but never referenced
+  private void beginRebuild(Target target, RaftException damage) throws RaftException {
+    try (Closeable lock = lock(target)) {
+      Rebuild interrupted = rebuilds.remove(target.path());
+      if (interrupted != null) {
+        interrupted.replacer().stop();
+      }
+      RebuildJournal journal = journal(target);
+      if (journal.count() >= MAX_REBUILDS) {
+        throw new StorageException(
+            "it has been rebuilt "
+                + journal.count()
+                + " times already. Replace the disk, or move "
+                + journal.root()
+                + " away to allow further rebuilds");
+      }
+      log(target).warn(null, "asking the leaders for a rebuild: " + damage.getMessage());
+      RebuildDecision decision =
+          awaitDecision(target, target.layout().inspect().including(journal.replicas()));
+      if (decision.obstacle() != null) {
+        throw notRebuilt(RaftException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
+      }
+      journal.begin(decision.replicas());
+      log(target)
+          .warn(null, "the leaders agreed; setting the corrupt files aside", "in", journal.root());
+    } catch (IOException e) {
+      throw notRebuilt(RaftException.Reason.OTHER, damage, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static RaftException notRebuilt(
+      RaftException.Reason reason, RaftException damage, String why) {
+    RaftException refusal =
+        new RaftException(
+            reason, "cannot rebuild the directory from peers: " + why + ". " + damage.getMessage());
+    refusal.initCause(damage.getCause());
+    return refusal;
+  }
+
+  private RebuildDecision awaitDecision(Target target, RebuildDecision.Contents contents) {
+    inquiries.values().removeIf(inquiry -> inquiry.poll().isStopped());
+    Inquiry inquiry = inquiries.computeIfAbsent(target.path(), path -> startInquiry(target));
+    // Count the pauses instead of reading the clock. A simulated thread cannot block, so there the
+    // wait ends at once and the caller opens the directory again later.
+    long checks = Objects.requireNonNull(maxWait).toNanos() / CHECK_INTERVAL_NANOS;
+    for (long check = 1; ; check++) {
+      inquiry.lastUsedNanos().set(environment.nanoTime());
+      RebuildDecision decision = RebuildDecision.of(self, contents, inquiry.poll());
+      if (decision.obstacle() == null) {
+        inquiries.remove(target.path());
+        inquiry.poll().stop();
+        return decision;
+      }
+      if (check > checks || inquiry.poll().isStopped() || Thread.currentThread().isInterrupted()) {
+        return decision;
+      }
+      if (check % CHECKS_PER_LOG_LINE == 0) {
+        log(target).info("still waiting to rebuild: " + decision.obstacle());
+      }
+      environment.pause(CHECK_INTERVAL_NANOS);
+    }
+  }
+
+  private Inquiry startInquiry(Target target) {
+    AtomicLong lastUsed = new AtomicLong(environment.nanoTime());
+    MembershipPoll poll =
+        service.askLeaders(
+            target.group(), () -> environment.nanoTime() - lastUsed.get() > KEEP_ASKING_NANOS);
+    target.peers().forEach(poll::addPeer);
+    return new Inquiry(poll, lastUsed);
+  }
+
+  /** Carries out the remaining steps of the rebuild that the journal records, if there is one. */
+  @SuppressWarnings("try") // the lock is held but never referenced
+  private void continueRebuild(Target target) throws RaftException {
+    try {
+      RebuildJournal journal = journal(target);
+      if (journal.phase() == Phase.MOVING) {
+        try (Closeable lock = lock(target)) {
+          journal = journal(target); // another process may have held the lock meanwhile
+          journal.moveFiles();
+        }
+      }
+      if (journal.phase() == Phase.CREATING) {
+        target.layout().createReplicas(groups(journal.replicas()));
+        journal.markCreated();
+      }
+      if (journal.phase() == Phase.DONE) {
+        finishRebuild(target, journal);
+      } else if (!rebuilds.containsKey(target.path())) {
+        startReplacing(target, journal);
+      }
+    } catch (IOException e) {
+      throw RaftException.of(StorageException.of(target.path() + " cannot be opened", e));
+    }
+  }
+
+  private void startReplacing(Target target, RebuildJournal journal) throws IOException {
+    List<LostReplica> lost = journal.replicas();
+    ReplicaReplacer replacer =
+        service.replace(
+            lost,
+            target.peers(),
+            local,
+            Long.MAX_VALUE,
+            now ->
+                log(target)
+                    .info(
+                        "rebuilding from peers",
+                        "replaced",
+                        now.replaced(),
+                        "groups",
+                        now.groups()));
+    Rebuild rebuild = new Rebuild(groups(lost), replacer);
+    rebuilds.put(target.path(), rebuild);
+    var unused =
+        replacer
+            .result()
+            .thenAccept(
+                result -> {
+                  if (rebuilds.remove(target.path(), rebuild) && result.isDone()) {
+                    finishRebuild(target, journal);
+                    log(target).info("rebuilt from peers", "directory", target.path());
+                  }
+                });
+  }
+
+  private void finishRebuild(Target target, RebuildJournal journal) {
+    try {
+      journal.markReplaced();
+      journal.deleteReplacedFiles();
+    } catch (IOException e) {
+      log(target)
+          .warn(
+              e,
+              "cannot delete the replaced files; will retry at the next start",
+              "in",
+              journal.root());
+    }
+  }
+
+  private static Set<GroupId> groups(List<LostReplica> replicas) {
+    return new TreeSet<>(replicas.stream().map(LostReplica::group).toList());
+  }
+
+  private RebuildJournal journal(Target target) throws IOException {
+    return new RebuildJournal(environment.disk(), target.path());
+  }
+
+  private Closeable lock(Target target) throws IOException {
+    return DirectoryLock.acquire(environment.disk(), target.path(), "node " + self);
+  }
+
+  private GuardedLogger log(Target target) {
+    return LOG.withContext(self, target.group());
+  }
+}

@@ -1,0 +1,74 @@
+package io.bowline.raft;
+
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Validates and starts {@link RaftHost#replaceLostReplicas}, and calls back the application. */
+final class HostReplacementCall {
+  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
+
+  private HostReplacementCall() {}
+
+  static CompletableFuture<HostReplacement> start(
+      RaftHost host,
+      Map<NodeId, String> peers,
+      Duration timeout,
+      Consumer<HostReplacement> progress) {
+    Problems problems = new Problems("replaceLostReplicas");
+    problems.unless(
+        peers.keySet().stream().anyMatch(peer -> !peer.equals(host.node())),
+        "peers=%s: give the address of at least one other host",
+        peers);
+    peers.forEach(
+        (peer, address) -> {
+          String problem = AddressParser.problem(address);
+          problems.unless(problem == null, "peers[%s]=%s: %s", peer, address, problem);
+        });
+    problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
+    problems.given("progress", progress, "pass a listener, which may do nothing");
+    problems.unless(
+        host.transport().supportsHostMessages(),
+        "the transport must support host messages, as GrpcTransport does");
+    problems.throwIfAny();
+
+    CompletableFuture<HostReplacement> result = new CompletableFuture<>();
+    var unused =
+        host.services
+            .replacements
+            .replace(
+                null,
+                peers,
+                new StoredReplicas(host.groups, host.directories),
+                timeout.toNanos(),
+                now -> callBack(host, () -> progress.accept(now)))
+            .result()
+            .thenAccept(last -> callBack(host, () -> result.complete(last)));
+    return result;
+  }
+
+  private static void callBack(RaftHost host, Runnable callback) {
+    Runnable guarded =
+        () -> {
+          Throwable failure = UserCodeGuard.attempt(callback);
+          if (failure != null) {
+            LOG.withContext(host.node(), null)
+                .warn(failure, "the progress listener of replaceLostReplicas threw");
+          }
+        };
+    Executor callbacks = host.environment().executor(NodeEnvironment.Stage.CALLBACK);
+    // A closed host has no threads, and the application's executor may reject the task.
+    if (host.services.replacements.isStopped()
+        || UserCodeGuard.attempt(() -> callbacks.execute(guarded)) != null) {
+      guarded.run();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.multigroup.ReplicaReplacer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Finds and creates a host's replicas for a {@link ReplicaReplacer}. Thread-safe. */
+record StoredReplicas(Map<GroupId, RaftNode<?, ?>> open, List<HostDirectory> directories)
+    implements ReplicaReplacer.LocalReplicas {
+  @Override
+  public @Nullable Incarnation incarnation(GroupId group) {
+    RaftNode<?, ?> node = open.get(group);
+    if (node != null) {
+      return node.runtime().observer().incarnation();
+    }
+    return directories.stream()
+        .map(directory -> directory.incarnation(group))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  @Override
+  public CompletableFuture<String> join(GroupId group) {
+    HostDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
+    if (directory == null) {
+      return CompletableFuture.completedFuture(
+          "the group is not open on this host: open it with join(), or open a host directory");
+    }
+    return directory.isBusyWith(group)
+        ? CompletableFuture.completedFuture("another operation on the group is in progress")
+        : directory.createReplica(group, null);
+  }
+}

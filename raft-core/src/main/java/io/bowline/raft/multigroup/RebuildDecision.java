@@ -1,0 +1,86 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a corrupt directory may be set aside (identity.md rule 21). Every group in it must have
+ * at least three voters, and a leader that has just reached a quorum without this replica. Such a
+ * leader has every committed entry, and can commit the replacement.
+ *
+ * @param replicas the members to replace; empty if there is an obstacle
+ * @param obstacle why the directory must stay as it is, or null if it may be set aside
+ */
+public record RebuildDecision(List<LostReplica> replicas, @Nullable String obstacle) {
+  private static final int MIN_VOTERS = 3;
+
+  /**
+   * The contents of a corrupt directory, as far as its files still show.
+   *
+   * @param owns recognizes the directory's incarnations, even those that its files no longer show
+   * @param replicas the replicas that peers must account for, each with a name for messages
+   */
+  public record Contents(Predicate<Incarnation> owns, Map<Incarnation, String> replicas) {
+    /** Adds the replicas that an unfinished earlier rebuild of the directory was replacing. */
+    public Contents including(List<LostReplica> earlier) {
+      Map<Incarnation, String> all = new LinkedHashMap<>(replicas);
+      earlier.forEach(lost -> all.put(lost.incarnation(), "group '" + lost.group() + "'"));
+      return new Contents(owns.or(all::containsKey), all);
+    }
+  }
+
+  /** Decides from the reports that have arrived so far. */
+  public static RebuildDecision of(NodeId self, Contents contents, MembershipPoll poll) {
+    if (!poll.isComplete()) {
+      return blockedBy(
+          "the peers have not answered. A group needs at least three voters, and rebuildFromPeers"
+              + " on all its hosts");
+    }
+    List<LostReplica> lost = new ArrayList<>();
+    Map<Incarnation, String> unreported = new LinkedHashMap<>(contents.replicas());
+    for (Map.Entry<GroupId, GroupReport> entry : poll.reports().entrySet()) {
+      GroupId group = entry.getKey();
+      Membership membership = entry.getValue().membership();
+      membership.removed().forEach(removal -> unreported.remove(removal.incarnation()));
+      for (Member member : membership.members()) {
+        Incarnation incarnation = member.incarnation();
+        if (incarnation == null
+            || !member.id().equals(self)
+            || !contents.owns().test(incarnation)) {
+          continue;
+        }
+        if (membership.members().stream().filter(one -> one.role().votes()).count() < MIN_VOTERS) {
+          return blockedBy("group '" + group + "' has fewer than three voters");
+        }
+        if (!entry.getValue().hasQuorum()) {
+          return blockedBy("group '" + group + "' has no leader with a quorum of the other voters");
+        }
+        unreported.remove(incarnation);
+        lost.add(new LostReplica(group, incarnation));
+      }
+    }
+    if (!unreported.isEmpty()) {
+      return blockedBy(
+          "no peer knows "
+              + unreported.values().iterator().next()
+              + ", so this directory may hold its only copy");
+    }
+    return lost.isEmpty()
+        ? blockedBy("no group lists a replica in this directory as a member")
+        : new RebuildDecision(lost, null);
+  }
+
+  private static RebuildDecision blockedBy(String obstacle) {
+    return new RebuildDecision(List.of(), obstacle);
+  }
+}

@@ -1,0 +1,175 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.transport.Transport;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A host's endpoint for replacing lost replicas. It runs this host's {@link MembershipPoll}s, and
+ * passes the requests of other hosts to the {@link ReplacementResponder}. Thread-safe.
+ */
+public final class ReplacementService {
+  private static final long TICK_NANOS = 100_000_000L;
+  private static final long ANNOUNCE_INTERVAL_NANOS = 1_000_000_000L;
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final HostMessageSender sender;
+  private final OpenGroups openGroups;
+  private final ReplacementResponder responder;
+  private final Map<Long, MembershipPoll> polls = new ConcurrentSkipListMap<>();
+
+  /** Starts at a random value, so that a report to an earlier process matches no poll. */
+  private final AtomicLong lastPollId;
+
+  private volatile boolean stopped;
+
+  ReplacementService(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      HostMessageSender sender,
+      OpenGroups openGroups) {
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.sender = sender;
+    this.openGroups = openGroups;
+    this.responder = new ReplacementResponder(environment, sender, openGroups);
+    this.lastPollId = new AtomicLong(environment.random("membership polls").nextLong());
+  }
+
+  /**
+   * Sends this host's address to its peers, now and then once a second. A peer whose files are
+   * corrupt may have no other way to learn whom to ask.
+   */
+  public void startAnnouncing() {
+    Map<NodeId, String> knownAs = new TreeMap<>();
+    for (OpenGroups.Replica replica : openGroups.replicas()) {
+      Membership membership = replica.runtime().membership();
+      Member own = membership.member(self);
+      if (own != null) {
+        membership.members().forEach(member -> knownAs.putIfAbsent(member.id(), own.address()));
+      }
+    }
+    knownAs.remove(self);
+    knownAs.forEach((peer, address) -> sender.send(peer, new HostMessage.HostAddress(address)));
+    after(ANNOUNCE_INTERVAL_NANOS, this::startAnnouncing);
+  }
+
+  /**
+   * Starts asking the leaders to confirm their quorums, for a {@link RebuildDecision}.
+   *
+   * @param onlyGroup the group to ask about, or null for all groups
+   * @param isAbandoned stops the poll once it returns true
+   */
+  public MembershipPoll askLeaders(@Nullable GroupId onlyGroup, BooleanSupplier isAbandoned) {
+    MembershipPoll poll = newPoll(onlyGroup, true);
+    start(
+        poll,
+        () -> {
+          if (isAbandoned.getAsBoolean()) {
+            poll.stop();
+          }
+        });
+    return poll;
+  }
+
+  /**
+   * Starts replacing lost replicas.
+   *
+   * @param known the lost replicas, or null to learn them from the peers
+   * @param progress called on a background thread; must not block or throw
+   */
+  public ReplicaReplacer replace(
+      @Nullable List<LostReplica> known,
+      Map<NodeId, String> peers,
+      ReplicaReplacer.LocalReplicas local,
+      long timeoutNanos,
+      Consumer<HostReplacement> progress) {
+    MembershipPoll poll =
+        newPoll(known != null && known.size() == 1 ? known.get(0).group() : null, false);
+    peers.forEach(poll::addPeer);
+    ReplicaReplacer replacer =
+        new ReplicaReplacer(
+            self, environment, poll, openGroups, local, known, timeoutNanos, progress);
+    start(poll, replacer::tick);
+    return replacer;
+  }
+
+  private MembershipPoll newPoll(@Nullable GroupId onlyGroup, boolean confirmQuorum) {
+    return new MembershipPoll(
+        lastPollId.incrementAndGet(),
+        self,
+        environment,
+        transport,
+        sender,
+        onlyGroup,
+        confirmQuorum);
+  }
+
+  private void start(MembershipPoll poll, Runnable onTick) {
+    polls.put(poll.id(), poll);
+    if (stopped) {
+      poll.stop();
+    }
+    after(0, () -> tick(poll, onTick));
+  }
+
+  private void tick(MembershipPoll poll, Runnable onTick) {
+    if (poll.isStopped()) {
+      polls.remove(poll.id());
+      poll.disconnect();
+      return;
+    }
+    poll.tick();
+    onTick.run();
+    after(TICK_NANOS, () -> tick(poll, onTick));
+  }
+
+  private void after(long delayNanos, Runnable task) {
+    if (!stopped) {
+      Runnable unused =
+          environment.schedule(
+              environment.nanoTime() + delayNanos,
+              () -> environment.executor(NodeEnvironment.Stage.BACKGROUND).execute(task));
+    }
+  }
+
+  void onMessage(NodeId from, HostMessage.Replacement message) {
+    if (message instanceof HostMessage.HostAddress announced) {
+      polls.values().forEach(poll -> poll.addPeer(from, announced.address()));
+    } else if (message instanceof HostMessage.MembershipQuery query) {
+      responder.onQuery(from, query);
+    } else if (message instanceof HostMessage.ReplaceReplica request) {
+      responder.onReplace(from, request);
+    } else if (message instanceof HostMessage.MembershipReport report) {
+      MembershipPoll poll = polls.get(report.nonce().bootId());
+      if (poll != null) {
+        poll.onReport(from, report);
+      }
+    }
+  }
+
+  public boolean isStopped() {
+    return stopped;
+  }
+
+  void stop() {
+    stopped = true;
+    polls.values().forEach(MembershipPoll::stop);
+  }
+}

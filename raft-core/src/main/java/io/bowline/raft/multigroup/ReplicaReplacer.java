@@ -1,0 +1,216 @@
+package io.bowline.raft.multigroup;
+
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets this host's lost replicas replaced by new ones, a few groups at a time. It serves both a
+ * rebuild, which knows its lost replicas, and an emptied host, which learns them from its peers.
+ *
+ * <p>It stores nothing. Each tick compares the committed memberships with the local replicas and
+ * asks the leaders for what is missing, so it survives lost messages, leader changes and restarts.
+ *
+ * <p>Ticks do not overlap. {@link #result} may be used from any thread.
+ */
+public final class ReplicaReplacer {
+  /** Limits the snapshots that peers send to this host at once. */
+  public static final int MAX_CONCURRENT = 8;
+
+  private static final GuardedLogger LOG = GuardedLogger.of(ReplicaReplacer.class);
+  private static final long RESEND_NANOS = 1_000_000_000L;
+  private static final long BACKOFF_NANOS = 5_000_000_000L;
+
+  /** The replicas that this host stores, whether or not they are open. */
+  public interface LocalReplicas {
+    /** Returns the incarnation of the group's replica, or null if there is none. */
+    @Nullable Incarnation incarnation(GroupId group);
+
+    /** Opens a joining replica. The result is an error message, or empty on success. */
+    CompletableFuture<String> join(GroupId group);
+  }
+
+  /** The state of one group that still lists a lost replica. */
+  private static final class Attempt {
+    String problem = "the replacement has not started yet";
+    @Nullable String lastFailure;
+    long nextNanos;
+    @Nullable CompletableFuture<String> joining;
+
+    Attempt(long nowNanos) {
+      nextNanos = nowNanos;
+    }
+  }
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final MembershipPoll poll;
+  private final OpenGroups openGroups;
+  private final LocalReplicas local;
+  private final @Nullable List<LostReplica> known;
+  private final long timeoutNanos;
+  private final long startNanos;
+  private final Consumer<HostReplacement> progress;
+  private final CompletableFuture<HostReplacement> result = new CompletableFuture<>();
+  private final Map<GroupId, Attempt> attempts = new TreeMap<>();
+  private final Set<GroupId> active = new TreeSet<>();
+  private volatile HostReplacement status = new HostReplacement(false, 0, 0, Map.of());
+
+  /**
+   * Creates a replacer.
+   *
+   * @param known the lost replicas, whose successors the application opens. If null, every member
+   *     with this node's ID that the host does not store is lost, and its successor is created here
+   */
+  ReplicaReplacer(
+      NodeId self,
+      NodeEnvironment environment,
+      MembershipPoll poll,
+      OpenGroups openGroups,
+      LocalReplicas local,
+      @Nullable List<LostReplica> known,
+      long timeoutNanos,
+      Consumer<HostReplacement> progress) {
+    this.self = self;
+    this.environment = environment;
+    this.poll = poll;
+    this.openGroups = openGroups;
+    this.local = local;
+    this.known = known;
+    this.timeoutNanos = timeoutNanos;
+    this.startNanos = environment.nanoTime();
+    this.progress = progress;
+    poll.whenStopped(() -> result.complete(status));
+  }
+
+  /** Completes when all groups are done, at the timeout, or when the replacer or host stops. */
+  public CompletableFuture<HostReplacement> result() {
+    return result;
+  }
+
+  public void stop() {
+    poll.stop();
+  }
+
+  void tick() {
+    long now = environment.nanoTime();
+    boolean foundAll = known != null || poll.isComplete();
+    Map<GroupId, GroupReport> reports = poll.reports();
+    List<LostReplica> candidates = known != null ? known : ownMembers(reports);
+    Map<GroupId, LostReplica> pending = new TreeMap<>();
+    for (LostReplica replica : candidates) {
+      if (needsReplacement(replica, reports.get(replica.group()))) {
+        pending.putIfAbsent(replica.group(), replica);
+      }
+    }
+    attempts.keySet().retainAll(pending.keySet());
+    active.retainAll(pending.keySet());
+    Map<GroupId, String> problems = new TreeMap<>();
+    pending.forEach(
+        (group, lost) -> {
+          Attempt attempt = attempts.computeIfAbsent(group, any -> new Attempt(now));
+          advance(lost, attempt, reports.get(group), now);
+          problems.put(group, attempt.problem);
+        });
+    int total = (int) candidates.stream().map(LostReplica::group).distinct().count();
+    HostReplacement before = status;
+    status =
+        new HostReplacement(foundAll && pending.isEmpty(), total - pending.size(), total, problems);
+    if (status.replaced() != before.replaced() || total != before.groups()) {
+      progress.accept(status);
+    }
+    if (status.isDone() || now - startNanos >= timeoutNanos) {
+      stop();
+    }
+  }
+
+  private List<LostReplica> ownMembers(Map<GroupId, GroupReport> reports) {
+    List<LostReplica> members = new ArrayList<>();
+    reports.forEach(
+        (group, report) -> {
+          for (Member member : report.membership().members()) {
+            if (member.id().equals(self) && member.incarnation() != null) {
+              members.add(new LostReplica(group, member.incarnation()));
+            }
+          }
+        });
+    return members;
+  }
+
+  private boolean needsReplacement(LostReplica replica, @Nullable GroupReport report) {
+    if (known == null) {
+      return !replica.incarnation().equals(local.incarnation(replica.group()));
+    }
+    // Require a committed removal before the old files are deleted. Mere absence proves nothing,
+    // because a lagging peer may report a membership from before the replica was added.
+    return report == null || report.membership().removedAt(replica.incarnation()).isEmpty();
+  }
+
+  private void advance(LostReplica lost, Attempt attempt, @Nullable GroupReport report, long now) {
+    GroupId group = lost.group();
+    String refusal = poll.takeProblem(group);
+    if (refusal != null) {
+      backOff(group, attempt, refusal, now);
+    }
+    if (now - attempt.nextNanos < 0) {
+      return;
+    }
+    NodeId leader = report == null ? null : report.leader();
+    OpenGroups.Replica successor = openGroups.replica(group);
+    String halted = successor == null ? null : successor.runtime().haltedBecause();
+    if (halted != null) {
+      backOff(group, attempt, "this host's replica has halted: " + halted, now);
+    } else if (leader == null || (successor == null && known != null)) {
+      attempt.problem =
+          leader == null ? "the group has no reachable leader" : "the group is not open";
+      active.remove(group);
+    } else if (active.contains(group) || active.size() < MAX_CONCURRENT) {
+      active.add(group);
+      if (successor == null) {
+        join(group, attempt, now);
+      } else {
+        attempt.problem =
+            attempt.lastFailure == null ? "the new replica is catching up" : attempt.lastFailure;
+        attempt.nextNanos = now + RESEND_NANOS;
+        poll.requestReplacement(leader, lost);
+      }
+    }
+  }
+
+  private void join(GroupId group, Attempt attempt, long now) {
+    CompletableFuture<String> joining = attempt.joining;
+    if (joining == null) {
+      attempt.joining = local.join(group);
+    } else if (joining.isDone()) {
+      attempt.joining = null;
+      if (!joining.join().isEmpty()) {
+        backOff(group, attempt, joining.join(), now);
+      }
+    }
+  }
+
+  /** Gives up the group's turn, so that a group that cannot be replaced delays no other. */
+  private void backOff(GroupId group, Attempt attempt, String problem, long now) {
+    if (!problem.equals(attempt.lastFailure)) {
+      LOG.withContext(self, group).warn(null, "cannot replace the lost replica yet: " + problem);
+    }
+    attempt.lastFailure = problem;
+    attempt.problem = problem;
+    attempt.nextNanos = now + BACKOFF_NANOS;
+    active.remove(group);
+  }
+}

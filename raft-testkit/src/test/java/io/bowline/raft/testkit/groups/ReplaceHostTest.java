@@ -1,0 +1,132 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.ReplicaReplacer;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code RaftHost.replaceLostReplicas} on a host that has lost its disk. */
+class ReplaceHostTest {
+  private static final Map<NodeId, String> ONE_PEER = Map.of(Names.id(1), Names.address(1));
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static Machine wipeFirstHost(DamageCluster cluster) {
+    cluster.machines.forEach(Machine::start);
+    cluster.awaitHealthy();
+    Machine machine = cluster.machines.get(0);
+    machine.crash();
+    machine.disk.replaceWith(SimulatedDisk.standalone(new Prng(1)));
+    bootWithoutGroups(cluster, machine);
+    return machine;
+  }
+
+  private static void bootWithoutGroups(DamageCluster cluster, Machine machine) {
+    machine.boot();
+    if (cluster.layout == Layout.HOST_DIRECTORY) {
+      machine.attempt(
+          () ->
+              machine
+                  .host()
+                  .directory(cluster.directory(GROUP), DamageCluster.OPTIONS, machine::describe));
+    }
+  }
+
+  private static HostReplacement replace(DamageCluster cluster, Machine machine) {
+    return cluster.get(() -> machine.host().replaceLostReplicas(ONE_PEER, TIMEOUT, now -> {}));
+  }
+
+  @Test
+  void replacesAllGroupsAFewAtATimeAndIsSafeToRepeat() {
+    DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 20);
+    Machine wiped = wipeFirstHost(cluster);
+    List<Integer> inFlight = new ArrayList<>();
+    Consumer<HostReplacement> progress =
+        now -> inFlight.add(wiped.host().groups().size() - now.replaced());
+
+    HostReplacement result =
+        cluster.get(() -> wiped.host().replaceLostReplicas(ONE_PEER, TIMEOUT, progress));
+
+    assertThat(result).isEqualTo(new HostReplacement(true, 20, 20, Map.of()));
+    assertThat(inFlight)
+        .hasSizeGreaterThan(2)
+        .allMatch(count -> count <= ReplicaReplacer.MAX_CONCURRENT);
+    cluster.awaitHealthy();
+    long index = cluster.get(wiped.node(GROUP)::status).membershipIndex();
+    assertThat(replace(cluster, wiped)).isEqualTo(result);
+    assertThat(cluster.get(wiped.node(GROUP)::status).membershipIndex()).isEqualTo(index);
+  }
+
+  @Test
+  void continuesAfterTheHostAndALeaderRestart() {
+    DamageCluster cluster = new DamageCluster(2, Layout.HOST_DIRECTORY, 3, 12);
+    Machine wiped = wipeFirstHost(cluster);
+    var interrupted = wiped.host().replaceLostReplicas(ONE_PEER, TIMEOUT, now -> {});
+    cluster.await("some replicas exist", () -> !wiped.host().groups().isEmpty());
+    assertThat(interrupted).isNotDone();
+    bootWithoutGroups(cluster, wiped);
+    cluster.leader(GROUP).start();
+
+    assertThat(replace(cluster, wiped).isDone()).isTrue();
+    cluster.awaitHealthy();
+  }
+
+  @Test
+  void replacesGroupsWithOwnDirectoriesOnceTheApplicationOpensThem() {
+    DamageCluster cluster = new DamageCluster(3, Layout.GROUP_DIRECTORY);
+    Machine wiped = wipeFirstHost(cluster);
+    GroupId second = GroupId.of("g1");
+    wiped.attempt(() -> wiped.builder(GROUP).join());
+
+    HostReplacement partial = replace(cluster, wiped);
+    assertThat(partial.isDone()).isFalse();
+    assertThat(partial.problems()).containsOnlyKeys(second);
+    assertThat(partial.problems().get(second)).contains("join()");
+
+    Membership initial = Objects.requireNonNull(cluster.groups.get(second)).initial();
+    wiped.attempt(() -> wiped.builder(second).bootstrapOrResume(initial));
+    assertThat(replace(cluster, wiped).isDone()).isTrue();
+    cluster.awaitHealthy();
+  }
+
+  @Test
+  void isNotDoneIfNoPeerAnswers() {
+    DamageCluster cluster = new DamageCluster(4, Layout.HOST_DIRECTORY);
+    Machine wiped = wipeFirstHost(cluster);
+    cluster.machines.get(1).crash();
+
+    assertThat(replace(cluster, wiped)).isEqualTo(new HostReplacement(false, 0, 0, Map.of()));
+  }
+
+  @Test
+  void rejectsInvalidArguments() {
+    Machine machine = new DamageCluster(5, Layout.HOST_DIRECTORY).machines.get(0);
+    machine.boot();
+
+    assertThatThrownBy(
+            () ->
+                machine
+                    .host()
+                    .replaceLostReplicas(Map.of(machine.id, "no port"), Duration.ZERO, now -> {})
+                    .join())
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContainingAll("at least one other host", "no port", "timeout");
+  }
+}
