@@ -1,7 +1,8 @@
 package io.bowline.raft.disk;
 
+import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
-import java.io.FileNotFoundException;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
@@ -361,7 +362,7 @@ public final class CrashDisk implements Disk {
   private synchronized Inode inode(Path file) throws IOException {
     Inode inode = cached.get(file);
     if (inode == null) {
-      throw new FileNotFoundException(file.toString());
+      throw new NoSuchFileException(file.toString());
     }
     return inode;
   }

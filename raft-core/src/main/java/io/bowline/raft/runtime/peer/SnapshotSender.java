@@ -184,6 +184,8 @@ final class SnapshotSender {
     } catch (IOException e) {
       if (CorruptFileException.caused(e)) {
         files.damaged(reader.meta().last());
+      } else {
+        requestNewSnapshot(); // in case the read error persists
       }
       close(reader);
       throw e;

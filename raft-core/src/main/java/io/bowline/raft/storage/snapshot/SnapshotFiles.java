@@ -455,8 +455,10 @@ public final class SnapshotFiles {
         try {
           WholeFile.deleteIfThere(disk, directory.resolve(name));
           names.remove(i);
-          damaged.remove(name);
           verified.remove(name);
+          if (damaged.remove(name)) {
+            disk.syncDirectory(directory); // after a crash, the file would count as intact again
+          }
         } catch (IOException e) {
           warn("cannot delete an old snapshot; will retry at the next snapshot", e);
         }

@@ -68,7 +68,7 @@ enum ByteKind {
           List.of(
               shared
                   ? lastRecord(disk, log, PEER_RECORD)
-                  : new Location(directory.resolve("peers"), 40));
+                  : new Location(directory.resolve("peers"), 20));
     };
   }
 
