@@ -43,6 +43,7 @@ class ArchitectureTest {
           "io.bowline.raft.storage.directory.Migration",
           "io.bowline.raft.runtime.exec.RealEnvironment",
           "io.bowline.raft.runtime.exec.StageExecutor",
+          "io.bowline.raft.threads.DaemonThreadFactory",
           "io.bowline.raft.client.ThreadClientEnvironment");
 
   private static final JavaClasses LIBRARY =
