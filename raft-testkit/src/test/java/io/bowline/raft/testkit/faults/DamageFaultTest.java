@@ -83,7 +83,8 @@ class DamageFaultTest {
   @Test
   void misdirectedWriteIsNeverServedAndPreventsRestart() {
     cluster.start();
-    assertThat(runAndCountCommits(cluster, 10)).isPositive();
+    // The node crashes before the scrubber's first pass, which would repair the log.
+    assertThat(runAndCountCommits(cluster, 5)).isPositive();
     injectFor(cluster, new DamageFault.Misdirected(N2, 5), 1);
     assertThat(cluster.protocol().isCorrupted(1)).isTrue();
     runAndCountCommits(cluster, 3);
@@ -105,7 +106,7 @@ class DamageFaultTest {
   }
 
   @Test
-  void leaderHaltsWhenLogReadForFollowerFails() {
+  void leaderRepairsItsLogWhenAReadForAFollowerFails() {
     // If the leader kept running with an unreadable log, the lagging follower could never catch up.
     Cluster uncached =
         new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(0)), new Ledger());
@@ -122,7 +123,7 @@ class DamageFaultTest {
     uncached.restart(lagging);
 
     assertThat(runAndCountCommits(uncached, 20)).isPositive();
-    assertThat(uncached.node(leader).isUp()).isFalse();
+    assertThat(uncached.node(leader).isUp()).isTrue();
     uncached.node(lagging).requireCommittedOnDisk();
   }
 

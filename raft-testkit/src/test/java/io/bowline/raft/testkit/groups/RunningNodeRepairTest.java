@@ -187,6 +187,23 @@ class RunningNodeRepairTest {
     assertThat(cluster.get(leader::status).haltedBecause()).contains("which a follower needs");
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void leaderWithoutSnapshotsHaltsAloneIfAFollowerNeedsACorruptEntry(Layout layout) {
+    DamageCluster cluster = withoutScrubbingOrCache(layout);
+    cluster.stateMachines =
+        (group, slot) -> new WithoutSnapshots(new HashingStateMachine(group, slot));
+    Machine lagging = lagBehindLastEntry(cluster.startAndFill());
+    Machine host = cluster.leader(GROUP);
+    RaftNode<String, Long> leader = host.node(GROUP);
+    host.flip(ByteKind.ENTRY);
+    lagging.start();
+    cluster.simulation.run(Duration.ofSeconds(5));
+    assertThat(cluster.get(leader::status).haltedBecause()).contains("which a follower needs");
+    assertThat(cluster.get(host.node(OTHER_GROUP)::status).haltedBecause()).isNull();
+    cluster.write(GROUP, "served by the other two");
+  }
+
   @Test
   void cleanerRepairsACorruptEntryWithASnapshotOfItsOwnerOnly() {
     DamageCluster cluster = new DamageCluster(7, Layout.HOST_DIRECTORY, 1, 3);
