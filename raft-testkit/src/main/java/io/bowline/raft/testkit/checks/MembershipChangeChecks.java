@@ -103,8 +103,7 @@ public final class MembershipChangeChecks {
   }
 
   private static boolean differs(Membership before, Membership after) {
-    return !before.members().equals(after.members())
-        || !RequestedMembershipChange.haveSameLimits(before.settings(), after.settings());
+    return !before.members().equals(after.members()) || !before.settings().equals(after.settings());
   }
 
   private void requireRequested(List<MembershipAt> chain, Membership before, MembershipAt entry) {

@@ -44,6 +44,12 @@ public record ClientSettings(
         LARGE_BYTE_LIMIT);
   }
 
+  /** Returns a workload with enough concurrent commands to fill a small reply cache. */
+  static ClientSettings pipelining() {
+    return new ClientSettings(
+        20 * MILLI, 15, 0.5, 0, MAX_CALL_NANOS, 1_000 * MILLI, LARGE_CALL_LIMIT, LARGE_BYTE_LIMIT);
+  }
+
   static ClientSettings faultFree() {
     return new ClientSettings(
         50 * MILLI, 1, 0, 0.2, 10_000 * MILLI, 1_000 * MILLI, LARGE_CALL_LIMIT, LARGE_BYTE_LIMIT);

@@ -36,6 +36,8 @@ public record ClusterSettings(
   /** Maximum number of clients. */
   public static final int MAX_CLIENTS = 16;
 
+  private static final long MIN_REPLY_BYTES = 1_024;
+
   /** Creates settings without spare machines. */
   public ClusterSettings(
       NetworkSettings network,
@@ -117,6 +119,13 @@ public record ClusterSettings(
       clientSettings.add(ClientSettings.draw(random));
     }
     GroupSettings group = random.nextBoolean() ? GroupSettings.defaults() : tightSessions(random);
+    Prng replyCache = random.split("full reply cache");
+    if (replyCache.nextInt(6) == 0) {
+      group = tightSessions(replyCache, MIN_REPLY_BYTES);
+      clientSettings.set(0, ClientSettings.pipelining());
+    }
+    int featureLevel = 1 + random.split("feature level").nextInt(Membership.FEATURE_LEVEL);
+    group = group.withLevels(featureLevel, group.applicationLevel());
     boolean onlyCommands = random.split("only commands").nextInt(8) == 0;
     boolean neighbour = random.split("neighbour").nextInt(8) == 0;
     Prng leases = random.split("leases");
@@ -151,12 +160,16 @@ public record ClusterSettings(
 
   /** Draws session limits low enough that clients lose their sessions. */
   static GroupSettings tightSessions(Prng random) {
+    return tightSessions(random, random.split("reply bytes").logUniform(MIN_REPLY_BYTES, 1 << 20));
+  }
+
+  private static GroupSettings tightSessions(Prng random, long maxReplyBytes) {
     GroupSettings usual = GroupSettings.defaults();
     return new GroupSettings(
         random.logUniform(2_000_000_000L, 60_000_000_000L),
         1 + random.nextInt(6),
         16 + random.nextInt(64),
-        random.split("reply bytes").logUniform(1_024, 1 << 20),
+        maxReplyBytes,
         usual.leaseBoundNanos(),
         usual.featureLevel());
   }

@@ -58,6 +58,12 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
 
   private final long[] overloadedAt;
 
+  /** For each machine, the latest refusal for the size of its session's cached replies. */
+  private final long[] replyCacheFullAt;
+
+  /** For each machine, when a command last succeeded. */
+  private final long[] commandCommittedAt;
+
   FaultFreeCallChecks(Cluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
@@ -67,6 +73,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     this.readNodes = new FollowerReadLatencyAllowance(cluster);
     this.refusalCauses = new RefusalCauseChecks(cluster, settings);
     this.lastSuccessStartedAt = new long[cluster.machines()];
+    this.replyCacheFullAt = new long[cluster.machines()];
+    this.commandCommittedAt = new long[cluster.machines()];
     this.overloadedAt = new long[cluster.machines()];
   }
 
@@ -135,9 +143,16 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
 
     /**
      * Returns whether the client may have delayed this call to back off after an overload refusal.
+     * A full reply cache counts only while the client's commands keep succeeding, because no other
+     * caller can fill it.
      */
     private boolean backedOff() {
-      return overloadedAt[slot] > Math.max(0, at - OVERLOAD_BACKOFF_NANOS);
+      long since = Math.max(0, at - OVERLOAD_BACKOFF_NANOS);
+      long stalledNanos = simulation.now() - Math.max(at, commandCommittedAt[slot]);
+      // One attempt is refused, and the next one acknowledges the cached replies.
+      long twoAttemptsNanos = 2 * (maxLatencyNanos() + OVERLOAD_BACKOFF_NANOS);
+      return overloadedAt[slot] > since
+          || (replyCacheFullAt[slot] > since && stalledNanos <= twoAttemptsNanos);
     }
 
     private long maxLatencyNanos() {
@@ -201,6 +216,9 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
   public void ended(int slot, boolean query, long askedAt, Outcome<?> outcome) {
     if (outcome instanceof Outcome.Committed) {
       lastSuccessStartedAt[slot] = Math.max(lastSuccessStartedAt[slot], askedAt);
+      if (!query) {
+        commandCommittedAt[slot] = simulation.now();
+      }
     }
     if (query || !sessionLimitReachable()) {
       refusalCauses.ended(slot, query, askedAt, outcome);
@@ -215,7 +233,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     if (client >= cluster.size() + settings.clients().size()) {
       return;
     }
-    overloadedAt[client] = simulation.now();
+    long[] refusedAt = over.limit().equals("maxReplyBytes") ? replyCacheFullAt : overloadedAt;
+    refusedAt[client] = simulation.now();
     refusalCauses.overloaded(client);
     if (!cluster.faultFreePhases().isActive()) {
       return;
@@ -312,7 +331,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
    */
   private boolean isAllowedSessionFailure(Outcome<?> outcome) {
     if (outcome instanceof Outcome.Unknown<?> unknown) {
-      return unknown.reason().contains(Refusal.Overloaded.class.getSimpleName());
+      return unknown.reason().contains(Refusal.Overloaded.class.getSimpleName())
+          && !unknown.reason().contains("maxReplyBytes");
     }
     return outcome instanceof Outcome.NotCommitted<?> not
         && not.refusal() instanceof Refusal.SessionExpired

@@ -95,6 +95,7 @@ public final class MembershipChangeGenerator {
           IntStream.range(0, 3)
               .forEach(i -> draw(COMBINABLE_KINDS.get(random.nextInt(COMBINABLE_KINDS.size()))));
       case ADD_REMOVED -> addRemoved();
+      case RAISE_FEATURE_LEVEL -> raiseFeatureLevel();
       case NONSENSE -> addArbitraryChange();
     }
     return this;
@@ -235,9 +236,17 @@ public final class MembershipChangeGenerator {
         id, 1 + random.nextInt(9), List.of("rack " + random.nextInt(1_000_000)));
   }
 
+  private void raiseFeatureLevel() {
+    if (base.settings().featureLevel() < Membership.FEATURE_LEVEL) {
+      changes.add(new MemberChange.RaiseFeatureLevel(Membership.FEATURE_LEVEL));
+    }
+  }
+
   private void changeSettings() {
     if (changes.stream().noneMatch(MemberChange.Settings.class::isInstance)) {
-      boolean loosens = random.nextInt(4) == 0 && !base.settings().equals(GroupSettings.defaults());
+      boolean loosens =
+          random.nextInt(4) == 0
+              && !base.settings().withLevels(1, 1).equals(GroupSettings.defaults());
       GroupSettings next =
           loosens ? GroupSettings.defaults() : ClusterSettings.tightSessions(random);
       Prng leases = random.split("leases " + next);

@@ -26,10 +26,12 @@ public enum MembershipChangeKind {
   /** Tries to add a removed replica again without wiping it. */
   ADD_REMOVED,
   /** Requests an arbitrary change, which may be invalid. */
-  NONSENSE;
+  NONSENSE,
+  /** Raises the feature level. Even a healthy group refuses this while any member is down. */
+  RAISE_FEATURE_LEVEL;
 
   /** Returns whether a healthy group is expected to accept this kind of change. */
   boolean isValid() {
-    return this != ADD_REMOVED && this != NONSENSE;
+    return this != ADD_REMOVED && this != NONSENSE && this != RAISE_FEATURE_LEVEL;
   }
 }

@@ -65,6 +65,8 @@ final class MembershipCoverageRecorder {
     marks.hitIf(change instanceof MemberChange.Move, MembershipCoverage.MOVED);
     marks.hitIf(change instanceof MemberChange.Describe, MembershipCoverage.DESCRIBED);
     marks.hitIf(
+        change instanceof MemberChange.RaiseFeatureLevel, MembershipCoverage.FEATURE_LEVEL_RAISED);
+    marks.hitIf(
         change instanceof MemberChange.Settings set
             && set.settings().maxSessions() < request.base().settings().maxSessions(),
         MembershipCoverage.BOUNDS_FELL);

@@ -12,8 +12,8 @@ final class MembershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
   /**
-   * The kinds of membership change to pick from at random. Add, promote, remove and replace are
-   * listed twice, which makes them twice as likely.
+   * The kinds of membership change to pick from at random. Add, promote, remove, replace and raise
+   * are listed twice, which makes them twice as likely.
    */
   private static final List<MembershipChangeKind> KINDS =
       Stream.concat(
@@ -22,7 +22,8 @@ final class MembershipFaultGenerator {
                   MembershipChangeKind.ADD,
                   MembershipChangeKind.PROMOTE,
                   MembershipChangeKind.REMOVE,
-                  MembershipChangeKind.REPLACE))
+                  MembershipChangeKind.REPLACE,
+                  MembershipChangeKind.RAISE_FEATURE_LEVEL))
           .toList();
 
   /**

@@ -31,6 +31,7 @@ final class ReferenceGroup {
 
   private final Map<Long, Integer> leaders = new TreeMap<>();
   private final Simulation simulation;
+  private final int featureLevel;
   private long acknowledged;
 
   /** True from the start of the group's destruction until it has been recreated. */
@@ -51,14 +52,17 @@ final class ReferenceGroup {
   ReferenceGroup(Simulation simulation, GroupId id, List<Integer> slots) {
     this.simulation = simulation;
     this.id = id;
+    this.featureLevel =
+        1 + simulation.random("feature level of " + id).nextInt(Membership.FEATURE_LEVEL);
     this.slots = new ArrayList<>(slots);
   }
 
   Membership initial() {
     return Membership.of(
-        slots.stream()
-            .map(slot -> Member.voter(Names.id(slot), Names.address(slot)))
-            .toArray(Member[]::new));
+            slots.stream()
+                .map(slot -> Member.voter(Names.id(slot), Names.address(slot)))
+                .toArray(Member[]::new))
+        .withFeatureLevel(featureLevel);
   }
 
   long applied() {

@@ -49,6 +49,7 @@ final class SimulatedClientTransport implements ClientTransport {
     private final Life client;
     private final String address;
     private final Listener listener;
+    private final SessionProgressChecks progress;
     private final Greetings greetings = new Greetings();
     private final RetriedCommandTracker repeated;
     private final ExpiredSessionChecks sessions;
@@ -71,6 +72,7 @@ final class SimulatedClientTransport implements ClientTransport {
       this.client = client;
       this.address = address;
       this.listener = listener;
+      this.progress = new SessionProgressChecks(simulation, client.slot());
     }
 
     boolean belongsTo(Life life) {
@@ -137,6 +139,7 @@ final class SimulatedClientTransport implements ClientTransport {
         return false;
       }
       sessions.onRequests(this, batch);
+      progress.onRequests(batch);
       byte[] bytes = network.requests.encode(new SimulatedNetwork.RequestBatch(batch));
       if (!pipe.hasCapacity(bytes.length)) {
         schedule(network.delay(client.slot(), to.slot()), this::notifyWritable);
@@ -204,6 +207,7 @@ final class SimulatedClientTransport implements ClientTransport {
               if (open) {
                 List<ClientReply> answers = network.replies.decode(bytes()).batch();
                 sessions.onReplies(Stream.this, answers);
+                progress.onReplies(answers);
                 simulation.run(() -> listener.replies(answers));
               }
             }

@@ -34,6 +34,8 @@ public enum MembershipCoverage implements Mark {
   BOUNDS_FELL,
   /** One request combined several changes. */
   SEVERAL_AT_ONCE,
+  /** The feature level was raised during the run. */
+  FEATURE_LEVEL_RAISED,
   /** A leader committed its own removal. */
   LEADER_REMOVED,
   /** A leader committed its own demotion. */

@@ -43,6 +43,10 @@ public final class RequestedMembershipChange {
   private final Map<NodeId, MemberChange.Describe> described = new TreeMap<>();
   private final Set<Integer> sentTo = new TreeSet<>();
   private @Nullable GroupSettings settings;
+
+  /** The requested feature level, or 0 if the request does not raise it. */
+  private int featureLevel;
+
   private long readIndex;
   private int calls;
   private boolean decided;
@@ -91,6 +95,8 @@ public final class RequestedMembershipChange {
       described.put(describe.id(), describe);
     } else if (change instanceof MemberChange.Settings set) {
       settings = set.settings();
+    } else if (change instanceof MemberChange.RaiseFeatureLevel raise) {
+      featureLevel = raise.level();
     } else {
       throw new IllegalArgumentException(
           "unsupported membership change in the simulator: " + change);
@@ -229,6 +235,7 @@ public final class RequestedMembershipChange {
         && all(moved, done, (member, address) -> member.address().equals(address))
         && all(roles, done, (member, role) -> member.role() == role)
         && all(described, done, RequestedMembershipChange::isDescribed)
+        && done.settings().featureLevel() >= featureLevel
         && (settings == null || haveSameLimits(done.settings(), settings));
   }
 
@@ -250,9 +257,9 @@ public final class RequestedMembershipChange {
 
   /**
    * Whether two sets of group settings are equal apart from their feature levels (protocol
-   * versions), which simulated operators never change.
+   * versions).
    */
-  public static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
+  private static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()
         && one.maxSessions() == other.maxSessions()
         && one.maxRepliesPerSession() == other.maxRepliesPerSession()
@@ -277,6 +284,10 @@ public final class RequestedMembershipChange {
           && !explainsAddition(before, now)) {
         return false;
       }
+    }
+    int levelAfter = after.settings().featureLevel();
+    if (levelAfter != before.settings().featureLevel() && levelAfter != featureLevel) {
+      return false;
     }
     return haveSameLimits(after.settings(), before.settings())
         || (settings != null && haveSameLimits(after.settings(), settings));
