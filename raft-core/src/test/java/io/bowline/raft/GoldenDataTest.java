@@ -38,24 +38,26 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Opens the data that {@link GoldenDataWriter} wrote with each released build. A failure means that
  * users could not upgrade: restore the reader for the old format, and never regenerate the data.
  */
 @ParameterizedClass
-@ValueSource(strings = "988f9c4d")
+@CsvSource({"988f9c4d, 1", "level-2, 2"})
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");
 
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;
   private final String release;
+  private final int featureLevel;
   @TempDir Path data;
 
-  GoldenDataTest(String release) throws RaftException {
+  GoldenDataTest(String release, int featureLevel) throws RaftException {
     this.release = release;
+    this.featureLevel = featureLevel;
     this.n1 = new GoldenDataHost(network, "n1");
   }
 
@@ -121,6 +123,7 @@ class GoldenDataTest {
         n1.group(GROUP, new ConcatenatingStateMachine()).directory(restored).resume();
     assertThat(GoldenDataHost.read(node)).isEqualTo("ab");
     assertThat(node.applicationLevel()).isEqualTo(2);
+    assertThat(node.status().join().membership().settings().featureLevel()).isEqualTo(featureLevel);
   }
 
   @Test
@@ -157,7 +160,7 @@ class GoldenDataTest {
     assertThat(membership.members().get(0).priority()).isEqualTo(7);
     assertThat(membership.members().get(0).attributes()).containsExactly("zone=a");
     assertThat(membership.removed()).hasSize(1);
-    assertThat(membership.settings()).isEqualTo(SETTINGS);
+    assertThat(membership.settings()).isEqualTo(SETTINGS.withLevels(featureLevel, 2));
 
     assertThat(reply(header(SNAPSHOT_SESSION, 1), "retry")).isEqualTo("ab");
     assertThat(reply(header(LOG_SESSION, 1), "retry")).isEqualTo("abc");
