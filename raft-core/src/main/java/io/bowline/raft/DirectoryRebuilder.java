@@ -238,6 +238,7 @@ final class DirectoryRebuilder {
     ReplicaReplacer replacer =
         service.replace(
             lost,
+            group -> true,
             target.peers(),
             local,
             Long.MAX_VALUE,

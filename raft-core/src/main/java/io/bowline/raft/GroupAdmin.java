@@ -61,7 +61,8 @@ public final class GroupAdmin {
 
   /**
    * Creates an empty replica that {@linkplain GroupBuilder#join joins} a group. Call {@link
-   * RaftAdmin#add} afterwards to make it a member.
+   * RaftAdmin#add} afterwards to make it a member. A host that lost its disk accepts this request
+   * too, but {@link RaftHost#replaceLostReplicas} restores all its groups in one call.
    *
    * @param group an existing group
    * @param on the host on which to create the replica

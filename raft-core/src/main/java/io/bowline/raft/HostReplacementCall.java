@@ -1,16 +1,20 @@
 package io.bowline.raft;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.multigroup.ReplicaReplacer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.time.Duration;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Validates and starts {@link RaftHost#replaceLostReplicas}, and calls back the application. */
 final class HostReplacementCall {
@@ -21,6 +25,7 @@ final class HostReplacementCall {
   static CompletableFuture<HostReplacement> start(
       RaftHost host,
       Map<NodeId, String> peers,
+      Predicate<GroupId> selection,
       Duration timeout,
       Consumer<HostReplacement> progress) {
     Problems problems = new Problems("replaceLostReplicas");
@@ -33,6 +38,7 @@ final class HostReplacementCall {
           String problem = AddressParser.problem(address);
           problems.unless(problem == null, "peers[%s]=%s: %s", peer, address, problem);
         });
+    problems.given("selection", selection, "pass a predicate that selects the groups");
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
     problems.given("progress", progress, "pass a listener, which may do nothing");
     problems.unless(
@@ -41,17 +47,18 @@ final class HostReplacementCall {
     problems.throwIfAny();
 
     CompletableFuture<HostReplacement> result = new CompletableFuture<>();
-    var unused =
-        host.services
-            .replacements
-            .replace(
-                null,
-                peers,
-                new StoredReplicas(host.groups, host.directories),
-                timeout.toNanos(),
-                now -> callBack(host, () -> progress.accept(now)))
-            .result()
-            .thenAccept(last -> callBack(host, () -> result.complete(last)));
+    Map<GroupId, Boolean> selected = new TreeMap<>();
+    ReplicaReplacer replacer =
+        host.services.replacements.replace(
+            null,
+            group -> selected.computeIfAbsent(group, selection::test),
+            peers,
+            new StoredReplicas(host.groups, host.directories),
+            timeout.toNanos(),
+            now -> callBack(host, () -> progress.accept(now)));
+    CompletableFuture<?> unused =
+        replacer.result().thenAccept(last -> callBack(host, () -> result.complete(last)));
+    unused = result.whenComplete((last, cancelled) -> replacer.stop());
     return result;
   }
 

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -206,7 +207,25 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<HostReplacement> replaceLostReplicas(
       Map<NodeId, String> peers, Duration timeout, Consumer<HostReplacement> progress) {
-    return HostReplacementCall.start(this, peers, timeout, progress);
+    return replaceLostReplicas(peers, group -> true, timeout, progress);
+  }
+
+  /**
+   * Like {@link #replaceLostReplicas(Map, Duration, Consumer)}, but only for some groups.
+   *
+   * @param peers the {@code host:port} of other hosts, by node ID
+   * @param selection called once for each group, on a host thread; it must not block. If it throws,
+   *     the call ends as not done
+   * @param timeout 1 ms to 365 days
+   * @param progress called on the callback executor when the counts change
+   * @return the result for the selected groups; cancelling it starts no further replacements
+   */
+  public CompletableFuture<HostReplacement> replaceLostReplicas(
+      Map<NodeId, String> peers,
+      Predicate<GroupId> selection,
+      Duration timeout,
+      Consumer<HostReplacement> progress) {
+    return HostReplacementCall.start(this, peers, selection, timeout, progress);
   }
 
   /**

@@ -63,9 +63,21 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     handle(from, guarded.request(), guarded);
   }
 
+  @Override
+  public boolean isEmptyHost() {
+    return !directories.isEmpty()
+        && openGroups.replicas().stream().allMatch(one -> one.runtime().bootstrapId() == null)
+        && directories.stream()
+            .flatMap(directory -> directory.groups().stream())
+            .allMatch(group -> openGroups.replica(group) != null);
+  }
+
   private void handle(
       NodeId from, HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
-    if (from.equals(self) || openGroups.peerHosts().contains(from)) {
+    // An empty host knows no peers and has no data to lose, so any host may ask it to join a group.
+    if (from.equals(self)
+        || openGroups.peerHosts().contains(from)
+        || (request.isJoin() && isEmptyHost())) {
       CompletableFuture<HostMessage> reply = start(request, guarded);
       if (reply != null) {
         var unused = reply.thenAccept(message -> sender.send(from, message));

@@ -54,6 +54,11 @@ public sealed interface HostMessage {
 
     /** The group of the replica. */
     GroupId group();
+
+    /** Whether this request asks for an empty replica that joins an existing group. */
+    default boolean isJoin() {
+      return this instanceof CreateReplica create && create.initial() == null;
+    }
   }
 
   /**

@@ -26,6 +26,9 @@ public final class MultiGroupServices implements HostMessageSender {
     void onPlainRequest(NodeId from, HostMessage.Request request);
 
     void onGuardedRequest(NodeId from, HostMessage.Guarded guarded);
+
+    /** Whether this host has a host directory but belongs to no group, as after losing its disk. */
+    boolean isEmptyHost();
   }
 
   /**
@@ -66,7 +69,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.heartbeats = new CoalescedHeartbeats(environment, this);
     this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
     this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
-    this.groupRequests = new ReplicaRequestSender(environment, this);
+    this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest);
     this.requestGuard =
         new ReplicaRequestGuard(
             environment::nanoTime, environment.random("request nonces").nextLong());
@@ -138,6 +141,13 @@ public final class MultiGroupServices implements HostMessageSender {
     lastSendFailed = failure != null;
   }
 
+  private void sendRequest(NodeId to, HostMessage message) {
+    if (message instanceof HostMessage.Guarded guarded && guarded.request().isJoin()) {
+      replacements.announceTo(to, guarded.request().group());
+    }
+    send(to, message);
+  }
+
   public void onMessage(NodeId from, @Nullable HostMessage message) {
     LeaderBalanceAgent balancer = balancing;
     if (message instanceof HostMessage.Probe roll) {
@@ -147,6 +157,9 @@ public final class MultiGroupServices implements HostMessageSender {
     } else if (message instanceof HostMessage.Request request) {
       requestHandler.onPlainRequest(from, request);
     } else if (message instanceof HostMessage.Guarded guarded) {
+      if (guarded.request().isJoin() && requestHandler.isEmptyHost()) {
+        replacements.connectBack(guarded.request().group());
+      }
       requestHandler.onGuardedRequest(from, guarded);
     } else if (message instanceof HostMessage.Challenge challenge) {
       groupRequests.onChallenge(from, challenge);

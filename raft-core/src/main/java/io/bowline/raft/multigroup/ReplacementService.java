@@ -1,19 +1,23 @@
 package io.bowline.raft.multigroup;
 
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.transport.Transport;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * passes the requests of other hosts to the {@link ReplacementResponder}. Thread-safe.
  */
 public final class ReplacementService {
+  private static final GuardedLogger LOG = GuardedLogger.of(ReplacementService.class);
+  private static final long CONNECTION_NANOS = 30_000_000_000L;
   private static final long TICK_NANOS = 100_000_000L;
   private static final long ANNOUNCE_INTERVAL_NANOS = 1_000_000_000L;
 
@@ -35,6 +41,7 @@ public final class ReplacementService {
   /** Starts at a random value, so that a report to an earlier process matches no poll. */
   private final AtomicLong lastPollId;
 
+  private final AtomicBoolean connectingBack = new AtomicBoolean();
   private volatile boolean stopped;
 
   ReplacementService(
@@ -96,6 +103,7 @@ public final class ReplacementService {
    */
   public ReplicaReplacer replace(
       @Nullable List<LostReplica> known,
+      Predicate<GroupId> selection,
       Map<NodeId, String> peers,
       ReplicaReplacer.LocalReplicas local,
       long timeoutNanos,
@@ -105,9 +113,28 @@ public final class ReplacementService {
     peers.forEach(poll::addPeer);
     ReplicaReplacer replacer =
         new ReplicaReplacer(
-            self, environment, poll, openGroups, local, known, timeoutNanos, progress);
+            self, environment, poll, openGroups, local, known, selection, timeoutNanos, progress);
     start(poll, replacer::tick);
     return replacer;
+  }
+
+  /** Sends this host's address to a peer that may have lost it. */
+  void announceTo(NodeId peer, GroupId group) {
+    OpenGroups.Replica replica = openGroups.replica(group);
+    Member own = replica == null ? null : replica.runtime().membership().member(self);
+    sender.send(
+        peer, new HostMessage.HostAddress(own == null ? transport.address() : own.address()));
+  }
+
+  /**
+   * Dials the hosts that announce themselves in the next 30 s, so that this host can answer them.
+   */
+  void connectBack(GroupId group) {
+    if (connectingBack.compareAndSet(false, true)) {
+      long start = environment.nanoTime();
+      askLeaders(group, () -> environment.nanoTime() - start > CONNECTION_NANOS)
+          .whenStopped(() -> connectingBack.set(false));
+    }
   }
 
   private MembershipPoll newPoll(@Nullable GroupId onlyGroup, boolean confirmQuorum) {
@@ -136,7 +163,11 @@ public final class ReplacementService {
       return;
     }
     poll.tick();
-    onTick.run();
+    Throwable failure = UserCodeGuard.attempt(onTick);
+    if (failure != null) {
+      LOG.withContext(self, null).error(failure, "stopped replacing lost replicas");
+      poll.stop();
+    }
     after(TICK_NANOS, () -> tick(poll, onTick));
   }
 

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,7 @@ public final class ReplicaReplacer {
   private final OpenGroups openGroups;
   private final LocalReplicas local;
   private final @Nullable List<LostReplica> known;
+  private final Predicate<GroupId> selection;
   private final long timeoutNanos;
   private final long startNanos;
   private final Consumer<HostReplacement> progress;
@@ -83,6 +85,7 @@ public final class ReplicaReplacer {
       OpenGroups openGroups,
       LocalReplicas local,
       @Nullable List<LostReplica> known,
+      Predicate<GroupId> selection,
       long timeoutNanos,
       Consumer<HostReplacement> progress) {
     this.self = self;
@@ -91,6 +94,7 @@ public final class ReplicaReplacer {
     this.openGroups = openGroups;
     this.local = local;
     this.known = known;
+    this.selection = selection;
     this.timeoutNanos = timeoutNanos;
     this.startNanos = environment.nanoTime();
     this.progress = progress;
@@ -143,7 +147,7 @@ public final class ReplicaReplacer {
     reports.forEach(
         (group, report) -> {
           for (Member member : report.membership().members()) {
-            if (member.id().equals(self) && member.incarnation() != null) {
+            if (member.id().equals(self) && member.incarnation() != null && selection.test(group)) {
               members.add(new LostReplica(group, member.incarnation()));
             }
           }

@@ -153,7 +153,7 @@ final class DamageCluster {
   /** Writes to every group, and waits until each host has a voter that has applied the write. */
   void awaitHealthy() {
     for (GroupId group : groups.keySet()) {
-      write(group, "probe");
+      write(group, "probe " + acknowledged(group));
       RaftNode<String, Long> leader = leader(group).node(group);
       long index = get(leader::status).commitIndex();
       for (Machine machine : machines) {

@@ -4,9 +4,11 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.ReplicaReplacer;
@@ -128,5 +130,31 @@ class ReplaceHostTest {
                     .join())
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll("at least one other host", "no port", "timeout");
+  }
+
+  @Test
+  void replacesOnlyTheSelectedGroups() {
+    DamageCluster cluster = new DamageCluster(6, Layout.HOST_DIRECTORY);
+    Machine wiped = wipeFirstHost(cluster);
+
+    HostReplacement result =
+        cluster.get(
+            () -> wiped.host().replaceLostReplicas(ONE_PEER, GROUP::equals, TIMEOUT, now -> {}));
+
+    assertThat(result).isEqualTo(new HostReplacement(true, 1, 1, Map.of()));
+    assertThat(wiped.host().groups()).containsOnlyKeys(GROUP);
+  }
+
+  @Test
+  void emptiedHostAcceptsAJoinRequestButNoBootstrap() {
+    DamageCluster cluster = new DamageCluster(7, Layout.HOST_DIRECTORY);
+    Machine wiped = wipeFirstHost(cluster);
+    GroupAdmin admin =
+        cluster.machines.get(1).node(GROUP).admin().within(Duration.ofSeconds(5)).groups();
+    Membership alone = Membership.of(Member.voter(wiped.id, Names.address(wiped.slot)));
+
+    assertThat(cluster.get(() -> admin.join(GROUP, wiped.id)).problems()).isEmpty();
+    assertThat(cluster.get(() -> admin.create(GroupId.of("g1"), alone)).isDone()).isFalse();
+    assertThat(wiped.host().groups()).containsOnlyKeys(GROUP);
   }
 }
