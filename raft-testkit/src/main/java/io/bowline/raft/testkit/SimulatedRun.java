@@ -179,7 +179,8 @@ public final class SimulatedRun {
     try {
       runOrThrow();
       if (served instanceof Ledger && plan.hasManyGroups()) {
-        runLostLeaseScenario();
+        runAlone("3s for 11s LostLeaseBound node=n2", 14);
+        runAlone("3s for 6s IsolatedWithoutState", 9);
         new RestoredHostRun(plan.seed()).run();
         long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
       }
@@ -232,16 +233,15 @@ public final class SimulatedRun {
   }
 
   /**
-   * Restarts a voter without its snapshots during a lease, in a separate cluster with no other
-   * faults. The voter must be asked for its vote within one election timeout, and among random
-   * faults that almost never happens.
+   * Runs a fault schedule in a separate cluster with no other faults. This is for scenarios whose
+   * steps almost never complete among random faults.
    */
-  private void runLostLeaseScenario() {
-    FaultSchedule schedule = FaultSchedule.parse("3s for 11s LostLeaseBound node=n2");
+  private void runAlone(String faults, int seconds) {
+    FaultSchedule schedule = FaultSchedule.parse(faults);
     RunPlan scenario =
         RunPlan.of(plan.seed())
             .withNodes(3)
-            .withLength(Duration.ofSeconds(14))
+            .withLength(Duration.ofSeconds(seconds))
             .withSchedule(schedule);
     new SimulatedRun(scenario, RunObserver.NONE).runOrThrow();
   }

@@ -172,6 +172,17 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
+  /**
+   * Restarts a follower with all snapshots corrupt, and partitions it before the leader can send it
+   * one. The run fails if that follower starts an election.
+   */
+  record IsolatedWithoutState() implements LeadershipFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LostStateScenario.inject(cluster);
+    }
+  }
+
   /** Makes the given nodes' transports report that the leader has exited, even if it is running. */
   record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
     @Override
