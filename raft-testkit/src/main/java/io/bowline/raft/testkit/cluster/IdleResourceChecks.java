@@ -11,6 +11,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Spent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +79,7 @@ public final class IdleResourceChecks {
   /**
    * Checks the work done while idle, and returns false if the measurement is inconclusive: a broken
    * node came back, or delayed messages kept arriving. An interval in which a snapshot completes is
-   * measured again.
+   * measured again, and so is a node that scrubs its files during the interval.
    */
   private boolean checkIdleCost(List<Integer> healedSlots, long snapshotsBefore) {
     long snapshots = snapshotsBefore;
@@ -87,6 +88,8 @@ public final class IdleResourceChecks {
       List<Spent> before = new ArrayList<>();
       healedSlots.forEach(slot -> before.add(cluster.node(slot).resourceUsage()));
       List<Object> brokenNodeStates = brokenNodeStates(healedSlots);
+      List<Long> scrubbed =
+          healedSlots.stream().map(slot -> cluster.node(slot).scrubbedBytes()).toList();
       long late = cluster.network().counts().late();
       long term = simulation.marks().newestTerm;
       long transferMessages = cluster.operators().transfers().transferMessageCount();
@@ -94,7 +97,12 @@ public final class IdleResourceChecks {
       if (!brokenNodeStates(healedSlots).equals(brokenNodeStates)) {
         return false;
       }
-      String excess = excess(healedSlots, before);
+      String excess = excess(healedSlots, before, i -> true);
+      String unexplained =
+          excess(
+              healedSlots,
+              before,
+              i -> cluster.node(healedSlots.get(i)).scrubbedBytes() == scrubbed.get(i));
       if (cluster.operators().transfers().transferMessageCount() > transferMessages) {
         // Inconclusive: the leader was not idle, because it tried to transfer leadership to a
         // broken voter with higher priority.
@@ -106,8 +114,10 @@ public final class IdleResourceChecks {
             // Allow one election, because the leader may have lost its quorum just before the
             // faults were repaired.
             true;
-      } else if (cluster.network().counts().late() == late && snapshots() == snapshots) {
-        throw simulation.failure("COST_AT_REST", excess);
+      } else if (unexplained != null
+          && cluster.network().counts().late() == late
+          && snapshots() == snapshots) {
+        throw simulation.failure("COST_AT_REST", unexplained);
       }
       snapshots = snapshots();
     }
@@ -132,11 +142,15 @@ public final class IdleResourceChecks {
     return cluster.nodes().stream().mapToLong(node -> node.disk().counts().snapshots).sum();
   }
 
-  private @Nullable String excess(List<Integer> healedSlots, List<Spent> before) {
+  private @Nullable String excess(
+      List<Integer> healedSlots, List<Spent> before, IntPredicate isChecked) {
     for (int i = 0; i < healedSlots.size(); i++) {
       SimulatedNode node = cluster.node(healedSlots.get(i));
       Spent spent = node.resourceUsage().since(before.get(i));
-      String excess = node.isUp() ? excess(node, spent, members() - healedSlots.size()) : null;
+      String excess =
+          node.isUp() && isChecked.test(i)
+              ? excess(node, spent, members() - healedSlots.size())
+              : null;
       if (excess != null) {
         return excess;
       }

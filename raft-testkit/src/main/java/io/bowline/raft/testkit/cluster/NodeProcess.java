@@ -176,6 +176,10 @@ final class NodeProcess {
     return CompletableFuture.allOf(closing.toArray(new CompletableFuture<?>[0]));
   }
 
+  long scrubbedBytes() {
+    return host == null ? 0 : host.scrubStatus().verifiedBytes();
+  }
+
   /** Closes the host. Call this after its groups have closed. */
   void closeHost() {
     if (host != null) {

@@ -196,6 +196,11 @@ public final class SimulatedNode {
     return simulation.counts().of(slot, disk.counts().fsyncs, checks.hints().readBacks());
   }
 
+  /** Returns the bytes that the running process has verified in the background. */
+  long scrubbedBytes() {
+    return process == null ? 0 : process.scrubbedBytes();
+  }
+
   /** Returns the nanoseconds since the process started. */
   public long uptimeNanos() {
     return simulation.now() - startedAt;

@@ -110,6 +110,10 @@ final class ClassLoaderBridge {
       if (called.getName().equals("equals") && arguments != null) {
         return proxy == arguments[0];
       }
+      if (called.isDefault() && called.getName().equals("log")) {
+        // A logger cannot be copied, so the calling build creates its own.
+        return InvocationHandler.invokeDefault(proxy, called, arguments);
+      }
       ClassLoader targetLoader = Objects.requireNonNull(target.getClass().getClassLoader());
       Method method = methods.get(called);
       if (method == null) {
