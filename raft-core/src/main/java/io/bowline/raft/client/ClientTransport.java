@@ -66,6 +66,13 @@ public interface ClientTransport extends AutoCloseable {
     void writable();
 
     /**
+     * Called before {@link #closed} if the node rejected the client's certificate or token.
+     *
+     * @param reason the cause and the remedy
+     */
+    default void credentialsRejected(String reason) {}
+
+    /**
      * Called once when the connection closes. The outcome of unanswered requests is unknown.
      *
      * @param reason a human-readable explanation

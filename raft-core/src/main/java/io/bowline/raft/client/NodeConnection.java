@@ -154,4 +154,9 @@ final class NodeConnection implements ClientTransport.Listener {
   public void closed(String reason) {
     loop.post(all -> all.of(this).onClosed(this, reason));
   }
+
+  @Override
+  public void credentialsRejected(String reason) {
+    loop.post(all -> all.of(this).onCredentialsRejected(this, reason));
+  }
 }

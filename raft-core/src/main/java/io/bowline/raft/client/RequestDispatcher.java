@@ -158,6 +158,17 @@ final class RequestDispatcher {
     }
   }
 
+  /**
+   * Fails pending calls once every node has rejected a new client. A client that has reached its
+   * group before keeps retrying, because its credentials may be in the middle of a rotation.
+   */
+  void onCredentialsRejected(NodeConnection link, String reason) {
+    if (!pinned.hasSeenGroup()) {
+      pinned.recordRejection(link.address, new Refusal.NotServed(reason));
+      failIfRejectedByAll();
+    }
+  }
+
   // Reply handling.
 
   void onReplies(NodeConnection link, List<ClientReply> replies) {

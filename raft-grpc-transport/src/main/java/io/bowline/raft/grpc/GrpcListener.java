@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.internal.limit.NettyAcceptor;
 import io.bowline.raft.grpc.internal.limit.NettyFrameInspector;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.peer.InboundPeerStream;
@@ -121,7 +122,7 @@ final class GrpcListener {
     }
     String detail = String.valueOf(root.getMessage());
     String remedy =
-        detail.contains("in use")
+        NettySocketErrors.isAddressInUse(root)
             ? "the port is in use: stop the process that holds it (ss -ltnp shows it), or listen"
                 + " on another port; port 0 takes any free one"
             : detail + ": give an address of this machine and a port that this user may open";

@@ -6,6 +6,7 @@ import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.grpc.internal.admin.AdminService;
 import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
+import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
@@ -90,6 +91,7 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
    * loopback addresses, and cannot serve the admin API.
    */
   public static Builder builder() {
+    DependencyCheck.requireShadedNetty(GrpcTransport.class.getClassLoader());
     return new Builder();
   }
 

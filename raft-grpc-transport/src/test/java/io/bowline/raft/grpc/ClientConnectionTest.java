@@ -161,6 +161,17 @@ class ClientConnectionTest {
 
       await().until(() -> !listener.closed.isEmpty());
       assertThat(listener.closed.element()).contains("no hello within 2 s");
+
+      // Retry through the backoff. The next real attempt gets twice the time.
+      await()
+          .until(
+              () -> {
+                String reason = listener.closed.poll();
+                if (reason != null) {
+                  clients.connect("127.0.0.1:" + silent.getLocalPort(), listener);
+                }
+                return reason != null && reason.contains("no hello within 4 s");
+              });
     }
   }
 

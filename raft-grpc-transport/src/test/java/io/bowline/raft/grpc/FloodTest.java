@@ -130,16 +130,19 @@ class FloodTest {
   }
 
   @Test
-  void addressIsBannedForOpeningTooManyStreamsWithoutAHandshake() throws IOException {
+  void excessStreamsWithoutAHandshakeAreRefusedWithoutABan() throws IOException {
     RawHttp2Connection flood = floodConnection();
     flood.openClientStream();
-    for (int i = 0; i < 10_000; i++) {
+    for (int i = 0; i < 1_100; i++) {
       flood.open(REQUESTS);
     }
 
-    assertThat(flood.isClosedWithin(CLOSE_TIMEOUT)).isTrue();
-    assertThat(floodConnection().isClosedWithin(CLOSE_TIMEOUT)).isTrue();
-    awaitWarning("96 streams without a hello", "banned");
+    flood.expect("stream limit reached");
+    try (RawHttp2Connection next = floodConnection()) {
+      next.openClientStream();
+      next.expect("n1");
+    }
+    flood.close();
     await().until(() -> node.transport.admission().clients.streams() == 0);
   }
 

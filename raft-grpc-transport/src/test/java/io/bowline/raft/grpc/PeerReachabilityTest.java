@@ -290,4 +290,14 @@ class PeerReachabilityTest {
 
     await().until(() -> n1.send(n2, vote(n1)));
   }
+
+  @Test
+  void dialTimeoutIsLogged() throws IOException {
+    TestHost n1 = start("n1");
+    TestHost n2 = start("n2");
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      dial(n1, n2, "127.0.0.1:" + silent.getLocalPort());
+      await().until(() -> !warnings.containing("peer gone", "no hello within 2 s").isEmpty());
+    }
+  }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
 import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import io.bowline.raft.grpc.internal.net.HostPort;
@@ -18,6 +19,7 @@ import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
@@ -385,5 +387,23 @@ class UnauthorizedCallerTest {
         .hasSize(2);
     assertThat(tlsWarnings.containing("is refused", "an issuer carries a Bowline identity"))
         .isNotEmpty();
+  }
+
+  @Test
+  void callWithRejectedCredentialsFailsBeforeItsDeadline() throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(token -> Optional.empty()));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+    try (RaftClient<String, Long> client =
+        RaftClient.builder()
+            .group(TestHost.GROUP)
+            .commands(Codec.utf8())
+            .replies(Codec.int64())
+            .addresses(List.of(node.transport.address()))
+            .transport(clients(GrpcClientTransport.builder().tls(none).token(() -> "old")))
+            .timeout(Duration.ofMinutes(1))
+            .open()) {
+      assertThat(client.submit("a").get(10, TimeUnit.SECONDS).toString())
+          .contains("NotServed", "check the client's certificate and token");
+    }
   }
 }

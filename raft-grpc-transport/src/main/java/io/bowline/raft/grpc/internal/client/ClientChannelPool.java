@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc.internal.client;
 
-import io.bowline.raft.grpc.internal.limit.AcceptedConnection;
+import io.bowline.raft.grpc.internal.net.DialTimeout;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
@@ -37,10 +37,9 @@ public final class ClientChannelPool {
 
   /**
    * Maximum number of streams on one channel whose handshake is in progress. It stays below the
-   * node's own limit, above which the node would close the connection as abusive.
+   * limit of 96, above which nodes of earlier releases close the connection as abusive.
    */
-  private static final int MAX_PENDING_HANDSHAKES =
-      AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO * 2 / 3;
+  private static final int MAX_PENDING_HANDSHAKES = 64;
 
   /**
    * Limit on the bytes of large messages that one channel has passed to gRPC but not yet sent. gRPC
@@ -111,7 +110,8 @@ public final class ClientChannelPool {
     }
   }
 
-  private record Failure(ReconnectBackoff backoff, long untilNanos, String reason) {}
+  private record Failure(
+      ReconnectBackoff backoff, long untilNanos, String reason, int timeoutSeconds) {}
 
   private final int maxMessageBytes;
   private final AccessControl accessControl;
@@ -184,15 +184,21 @@ public final class ClientChannelPool {
    * Handles a channel that failed to connect: stops using it for new streams, and starts or extends
    * the reconnect backoff for its address.
    */
-  synchronized void markUnreachable(SharedChannel shared, String reason) {
+  synchronized void markUnreachable(SharedChannel shared, String reason, boolean timedOut) {
     if (channels.remove(shared.address, shared)) {
+      int seconds = timeoutSeconds(shared.address);
       Failure before = failed.remove(shared.address);
       ReconnectBackoff backoff =
           before == null
               ? new ReconnectBackoff(INITIAL_BACKOFF_NANOS, MAX_BACKOFF_NANOS)
               : before.backoff();
       failed.put(
-          shared.address, new Failure(backoff, System.nanoTime() + backoff.nextNanos(), reason));
+          shared.address,
+          new Failure(
+              backoff,
+              System.nanoTime() + backoff.nextNanos(),
+              reason,
+              timedOut ? DialTimeout.next(seconds) : seconds));
       if (failed.size() > MAX_FAILED_ADDRESSES) {
         failed.remove(failed.keySet().iterator().next());
       }
@@ -208,5 +214,11 @@ public final class ClientChannelPool {
       channels.remove(shared.address, shared);
     }
     shared.channel.shutdownNow();
+  }
+
+  /** Returns how long a new stream to the address may take to complete its handshake. */
+  synchronized int timeoutSeconds(String address) {
+    Failure last = failed.get(address);
+    return last == null ? DialTimeout.INITIAL_SECONDS : last.timeoutSeconds();
   }
 }

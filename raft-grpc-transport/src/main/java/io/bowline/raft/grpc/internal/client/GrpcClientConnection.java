@@ -37,8 +37,6 @@ import java.util.function.Consumer;
 public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     implements ClientTransport.Connection, StreamSendBuffer.Sink<ClientRequest> {
 
-  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
   /**
    * If a stream closes after waiting at least this long, and nothing arrived on its shared channel
    * in that time, the channel is presumed dead and is not reused.
@@ -152,13 +150,17 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
                         .setProtocol(HelloValidator.PROTOCOL)
                         .setMaxReplyBytes(context.maxReplyBytes()))
                 .build()));
-    context.timer().after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
+    int seconds = context.channels().timeoutSeconds(address);
+    context.timer().after(TimeUnit.SECONDS.toNanos(seconds), () -> checkHelloTimeout(seconds));
   }
 
-  private void checkHelloTimeout() {
-    if (!open) {
-      retireIfSilent();
-      call.cancel("the handshake timed out: the node sent no hello within 2 s", null);
+  private void checkHelloTimeout(int seconds) {
+    if (!open && !closeReported.get()) {
+      String reason = "the handshake timed out: the node sent no hello within " + seconds + " s";
+      if (sharedChannel.isSilentSince(waitingSinceNanos)) {
+        context.channels().markUnreachable(sharedChannel, reason, true);
+      }
+      call.cancel(reason, null);
     }
   }
 
@@ -299,9 +301,16 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
             || status.getCode() == Status.Code.UNAUTHENTICATED;
     if (isUnreached && !open) {
       // Drop the channel, so that a retry uses the latest certificate.
-      context.channels().markUnreachable(sharedChannel, reason);
+      context.channels().markUnreachable(sharedChannel, reason, false);
     } else if (status.getCode() == Status.Code.UNAVAILABLE) {
       context.channels().retire(sharedChannel);
+    }
+    if (status.getCode() == Status.Code.UNAUTHENTICATED && !open) {
+      listener.credentialsRejected(
+          address
+              + " rejected this client ("
+              + reason
+              + "): check the client's certificate and token");
     }
     handleClosed(reason);
   }

@@ -32,9 +32,9 @@ public final class AcceptedConnection {
 
   /**
    * Maximum open streams that have not yet sent a hello, the first message, which identifies the
-   * caller. Until some stream has sent one, closed streams count towards this limit too.
+   * caller. Further streams are refused.
    */
-  public static final int MAX_STREAMS_WITHOUT_HELLO = 96;
+  public static final int MAX_STREAMS_WITHOUT_HELLO = 1_024;
 
   private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(HELLO_TIMEOUT_SECONDS);
   private static final int MAX_BYTES_BEFORE_HELLO = 64 << 10;
@@ -66,7 +66,6 @@ public final class AcceptedConnection {
   private volatile @Nullable ConnectionMemoryAccount account;
   private Runnable cancelTimeout = () -> {};
   private int openingStreamId;
-  private int streamsBeforeHello;
   private long bytesBeforeHello;
   private boolean helloCheckScheduled;
   private boolean helloReceived;
@@ -116,15 +115,11 @@ public final class AcceptedConnection {
 
   void onFrame(int type, int stream, int length) {
     if (!frames.allowFrame(type, length)) {
-      closeForAbuse("too many HTTP/2 frames without payload");
+      // HTTP/2 permits these frames, so other callers at the same address are not banned.
+      admission.addressLimiter.penalize(origin());
+      close("too many HTTP/2 frames without payload");
     } else if (type == FrameRateLimiter.HEADERS) {
       openingStreamId = stream;
-      if (!helloReceived && ++streamsBeforeHello > MAX_STREAMS_WITHOUT_HELLO) {
-        ban(
-            "the caller opened over "
-                + MAX_STREAMS_WITHOUT_HELLO
-                + " streams before a hello (handshake message)");
-      }
     } else if (type == FrameRateLimiter.DATA) {
       AcceptedStream to = streams.get(stream);
       if (to != null) {
@@ -170,14 +165,9 @@ public final class AcceptedConnection {
     if (pool != target) {
       throw new AccessControl.RejectedException(
           "clients cannot share a connection with peers or operators");
-    } else if (awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO) {
-      ban(
-          "the caller opened over "
-              + MAX_STREAMS_WITHOUT_HELLO
-              + " streams without a hello (handshake message)");
     }
-    if (closed || !tryAddStream(target)) {
-      frames.refund();
+    frames.refund();
+    if (closed || awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO || !tryAddStream(target)) {
       return null;
     }
     AcceptedStream stream = new AcceptedStream(this, openingStreamId, caller);
@@ -227,9 +217,7 @@ public final class AcceptedConnection {
    * connections.
    */
   boolean onHello(AcceptedStream stream) {
-    if (awaitingHello.remove(stream)) {
-      frames.refund();
-    }
+    awaitingHello.remove(stream);
     if (!helloReceived && !closed) {
       admission.addressLimiter.onHello(token);
       cancelTimeout.run();
@@ -269,7 +257,9 @@ public final class AcceptedConnection {
   }
 
   void onStreamClosed(AcceptedStream stream) {
-    awaitingHello.remove(stream);
+    if (awaitingHello.remove(stream)) {
+      frames.chargeUnusedStream();
+    }
     if (streams.remove(stream.id, stream)) {
       stream.release();
       Objects.requireNonNull(pool).removeStream();
@@ -346,6 +336,7 @@ public final class AcceptedConnection {
 
   /** Releases all resources after the socket has closed. Called once. */
   void onSocketClosed() {
+    admission.addressLimiter.release(token);
     closed = true;
     cancelTimeout.run();
     List.copyOf(streams.values()).forEach(this::onStreamClosed);

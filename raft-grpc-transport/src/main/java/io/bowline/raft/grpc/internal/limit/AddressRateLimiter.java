@@ -3,9 +3,11 @@ package io.bowline.raft.grpc.internal.limit;
 import io.bowline.raft.grpc.TransportBudget;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import java.net.InetAddress;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -13,9 +15,9 @@ import java.util.function.LongSupplier;
  * Limits connections, streams and new sessions per remote address.
  *
  * <p>A new connection takes a token from a token bucket. It gives the token back when it completes
- * the handshake by sending a hello message. The tokens therefore bound both the pending handshakes
- * and the rate of connections that never complete one, while legitimate callers do not deplete
- * them.
+ * the handshake by sending a hello message. The tokens therefore bound the rate of connections that
+ * never complete one. Pending handshakes are also limited by count, because each holds a file
+ * descriptor.
  *
  * <p>An address becomes <em>known</em> after it completes a handshake, or after this host connects
  * to a peer there. Known addresses use a separate bucket that unknown addresses cannot drain.
@@ -65,6 +67,7 @@ public final class AddressRateLimiter {
     private long bannedUntilNanos;
     private int connections;
     private int streams;
+    private int pendingHandshakes;
 
     private Origin(String name, long nowNanos) {
       this.name = name;
@@ -79,7 +82,7 @@ public final class AddressRateLimiter {
    * The rate-limit token that a new connection holds during its handshake. It records the source
    * address and the shared bucket, which are refunded when the handshake completes.
    */
-  record Token(Origin origin, TokenBucket sharedBucket) {}
+  record Token(long id, Origin origin, TokenBucket sharedBucket) {}
 
   private final TransportBudget budget;
   private final LongSupplier clock;
@@ -94,6 +97,9 @@ public final class AddressRateLimiter {
   private final Map<String, Origin> unknown = new LinkedHashMap<>(16, 0.75f, true);
   private final TokenBucket allKnown;
   private final TokenBucket allUnknown;
+  private final Set<Token> pendingKnown = new HashSet<>();
+  private final Set<Token> pendingUnknown = new HashSet<>();
+  private long lastTokenId;
 
   AddressRateLimiter(TransportBudget budget, boolean isPlaintext, LongSupplier clock) {
     this.budget = budget;
@@ -118,21 +124,34 @@ public final class AddressRateLimiter {
     Origin origin = origin(address);
     long now = clock.getAsLong();
     TokenBucket sharedBucket = origin.isKnown ? allKnown : allUnknown;
+    Set<Token> pending = origin.isKnown ? pendingKnown : pendingUnknown;
+    int maxPerAddress = Math.max(8, budget.connections() / 4);
     if (origin.bannedUntilNanos - now > 0) {
       throw new AccessControl.RejectedException("the address is temporarily banned");
-    } else if (origin.tokens.refill(
-            rateMultiplier * (origin.isKnown ? KNOWN_RATE : UNKNOWN_RATE), now)
-        == 0) {
+    } else if (origin.pendingHandshakes >= maxPerAddress
+        || origin.tokens.refill(rateMultiplier * (origin.isKnown ? KNOWN_RATE : UNKNOWN_RATE), now)
+            == 0) {
       throw new AccessControl.RejectedException("too many incomplete handshakes from this address");
-    } else if (sharedBucket.refill(
-            rateMultiplier * (origin.isKnown ? ALL_KNOWN_RATE : ALL_UNKNOWN_RATE), now)
-        == 0) {
+    } else if (pending.size() >= 2 * maxPerAddress
+        || sharedBucket.refill(
+                rateMultiplier * (origin.isKnown ? ALL_KNOWN_RATE : ALL_UNKNOWN_RATE), now)
+            == 0) {
       throw new AccessControl.RejectedException(
           "too many incomplete handshakes from all addresses");
     }
     origin.tokens.add(-1);
     sharedBucket.add(-1);
-    return new Token(origin, sharedBucket);
+    Token token = new Token(++lastTokenId, origin, sharedBucket);
+    pending.add(token);
+    origin.pendingHandshakes++;
+    return token;
+  }
+
+  /** Stops counting a connection as a pending handshake. May be called repeatedly. */
+  synchronized void release(Token token) {
+    if (pendingKnown.remove(token) || pendingUnknown.remove(token)) {
+      token.origin().pendingHandshakes--;
+    }
   }
 
   private Origin origin(String address) {
@@ -157,6 +176,7 @@ public final class AddressRateLimiter {
    * counts as known, so floods from unknown addresses cannot lock it out.
    */
   synchronized void onHello(Token token) {
+    release(token);
     token.origin().tokens.add(1);
     token.sharedBucket().add(1);
     markKnown(token.origin());

@@ -63,8 +63,8 @@ public final class FrameRateLimiter {
   }
 
   /**
-   * Gives back the rate-limit token that opening a stream cost, once the stream has proved
-   * legitimate.
+   * Gives back the rate-limit token that opening a stream cost, once the stream has been
+   * authenticated.
    */
   void refund() {
     bucket.add(1);
@@ -82,5 +82,10 @@ public final class FrameRateLimiter {
     boolean has = bucket.refill(TOKENS_PER_SECOND, clock.getAsLong()) >= tokens;
     bucket.add(-tokens);
     return has;
+  }
+
+  /** Charges for a stream that ended without a message, which limits rapid resets. */
+  void chargeUnusedStream() {
+    bucket.add(-1);
   }
 }

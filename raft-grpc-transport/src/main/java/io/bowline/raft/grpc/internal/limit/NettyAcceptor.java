@@ -45,8 +45,9 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
         connection.remoteAddress() instanceof InetSocketAddress at
             ? AddressRateLimiter.name(at.getAddress())
             : "nowhere";
+    AddressRateLimiter.Token token = null;
     try {
-      AddressRateLimiter.Token token = admission.addressLimiter.admit(address);
+      token = admission.addressLimiter.admit(address);
       SSLEngine engine = accessControl.newServerEngine();
       NettyFrameInspector inspector =
           new NettyFrameInspector(connection, accessControl, admission, token, engine);
@@ -57,6 +58,9 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
       }
       connection.pipeline().addLast(inspector);
     } catch (AccessControl.RejectedException | RuntimeException refused) {
+      if (token != null) {
+        admission.addressLimiter.release(token);
+      }
       // A normal close() needs an event loop, which this channel does not have yet.
       connection.unsafe().closeForcibly();
       admission.warnings.warnUntrusted(

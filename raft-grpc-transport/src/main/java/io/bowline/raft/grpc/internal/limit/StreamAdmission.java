@@ -104,7 +104,9 @@ public final class StreamAdmission {
                 Status.ABORTED,
                 "stream limit reached ("
                     + budget.streams()
-                    + " in total, three quarters of that per address)")
+                    + " in total, three quarters of that per address, "
+                    + AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO
+                    + " per connection before their first message)")
             : new AccountingListener<>(service.serve(call, headers, inbound), inbound);
       } catch (AccessControl.RejectedException refused) {
         return reject(call, endpoint, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));

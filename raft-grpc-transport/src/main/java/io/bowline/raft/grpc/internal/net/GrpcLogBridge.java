@@ -52,7 +52,9 @@ final class GrpcLogBridge {
   private static boolean tryRedirect(LogRecord line) {
     ThrottledWarnings warnings = THREAD_WARNINGS.get();
     if (warnings != null
-        && line.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
+        && (line.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()
+            // gRPC logs a connection that ran out of direct memory at INFO.
+            || line.getThrown() instanceof OutOfMemoryError)) {
       Throwable cause = line.getThrown();
       warnings.warnUntrusted(
           "gRPC",

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * is closed and reopened gets a new binding, even on the same stream.
  */
 final class GroupStreamBinding implements GroupLink {
-  private final PeerStream stream;
+  final PeerStream stream;
   private final GroupId group;
-  private final int number;
+  final int number;
   private volatile @Nullable Peer admitted;
   private boolean ended;
 

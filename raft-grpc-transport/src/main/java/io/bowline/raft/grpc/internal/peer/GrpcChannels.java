@@ -2,6 +2,7 @@ package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.net.AddressResolverProvider;
 import io.bowline.raft.grpc.internal.net.NettyEventLoops;
+import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
@@ -13,7 +14,6 @@ import io.grpc.ManagedChannelBuilder;
 import io.grpc.Status;
 import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Creates outgoing gRPC channels for peers and clients, and classifies their failures. */
@@ -78,26 +78,21 @@ public final class GrpcChannels {
    * Returns whether the TCP connection was refused, which means that nothing listens on the port.
    */
   public static boolean wasRefused(Status status) {
-    return status.getCause() instanceof ConnectException cause && messageContains(cause, "refused");
+    return status.getCause() instanceof ConnectException cause
+        && NettySocketErrors.isRefused(cause);
   }
 
   /**
    * Returns whether the remote side reset or abruptly closed the stream. Timeouts and missing
-   * routes do not count. gRPC and the JDK distinguish these cases only by message text.
+   * routes do not count.
    */
   static boolean wasReset(Status status) {
     Throwable cause = status.getCause();
     if (cause != null) {
-      return cause instanceof ClosedChannelException
-          || messageContains(cause, "reset")
-          || messageContains(cause, "broken pipe");
+      return cause instanceof ClosedChannelException || NettySocketErrors.isReset(cause);
     }
     return status.getCode() == Status.Code.CANCELLED
         || (status.getCode() == Status.Code.UNAVAILABLE
             && !String.valueOf(status.getDescription()).startsWith("Keepalive failed"));
-  }
-
-  private static boolean messageContains(Throwable cause, String fragment) {
-    return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains(fragment);
   }
 }

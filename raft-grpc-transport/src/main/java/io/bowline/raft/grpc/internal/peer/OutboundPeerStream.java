@@ -31,12 +31,6 @@ import java.util.concurrent.TimeUnit;
  * the dialer creates a new instance, so no state carries over between connections.
  */
 public final class OutboundPeerStream extends PeerStream {
-  /**
-   * The connection attempt fails if the peer's first handshake message (its hello) does not arrive
-   * within this time.
-   */
-  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
   static final long RESPONSIVE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final PeerDialer dialer;
@@ -88,12 +82,16 @@ public final class OutboundPeerStream extends PeerStream {
     // Accept messages without limit, because the peer only sends replies to this node's requests.
     call.request(Integer.MAX_VALUE);
     sendHandshake(context.hello(kind));
-    context.after(HELLO_TIMEOUT_NANOS, this::checkHelloTimeout);
+    int seconds = dialer.timeoutSeconds();
+    context.after(TimeUnit.SECONDS.toNanos(seconds), () -> checkHelloTimeout(seconds));
   }
 
-  private void checkHelloTimeout() {
-    if (peer() == null) {
-      abort("the handshake timed out: the peer sent no hello within 2 s");
+  private void checkHelloTimeout(int seconds) {
+    if (peer() == null && !isEnded()) {
+      String reason = "the handshake timed out: the peer sent no hello within " + seconds + " s";
+      context.warnings.warn("peer gone", dialer.peer(), dialer.groups(), reason);
+      dialer.extendTimeout();
+      abort(reason);
     }
   }
 

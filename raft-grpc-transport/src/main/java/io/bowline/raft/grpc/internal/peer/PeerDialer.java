@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.peer;
 
+import io.bowline.raft.grpc.internal.net.DialTimeout;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
@@ -35,6 +36,7 @@ final class PeerDialer {
   private List<String> addresses;
 
   private int addressIndex;
+  private int timeoutSeconds = DialTimeout.INITIAL_SECONDS;
 
   /**
    * Whether the currently selected address of the peer has not been tried yet. If so, the failure
@@ -68,6 +70,14 @@ final class PeerDialer {
     this.peer = peer;
     this.addresses = addresses;
     this.kind = kind;
+  }
+
+  synchronized int timeoutSeconds() {
+    return timeoutSeconds;
+  }
+
+  synchronized void extendTimeout() {
+    timeoutSeconds = DialTimeout.next(timeoutSeconds);
   }
 
   NodeId peer() {
@@ -185,6 +195,7 @@ final class PeerDialer {
     synchronized (this) {
       openedNanos = context.nanoTime();
       reconnected = lost;
+      timeoutSeconds = DialTimeout.INITIAL_SECONDS;
       lost = false;
       stored = addresses.get(0);
       elsewhere =

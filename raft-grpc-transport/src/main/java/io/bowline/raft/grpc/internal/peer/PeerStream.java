@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
    */
   private final Map<Integer, GroupStreamBinding> bindingsByRemoteNumber = new ConcurrentHashMap<>();
 
+  private final Set<Integer> usedGroupNumbers = ConcurrentHashMap.newKeySet();
   private volatile @Nullable LocalNode peer;
   private volatile boolean ended;
   private int lastGroupNumber;
@@ -238,7 +240,22 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
 
   /** Returns the object that holds the group's state on this stream, creating it if necessary. */
   final GroupStreamBinding bindingFor(GroupId group) {
-    return bindings.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, ++lastGroupNumber));
+    return bindings.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, nextGroupNumber()));
+  }
+
+  /**
+   * Returns an unused group number. Peers reject numbers above {@code MAX_GROUPS}, so they wrap
+   * around. Cycling delays reuse, so a late packet is not attributed to another group.
+   */
+  private int nextGroupNumber() {
+    for (int i = 0; i < NetworkInputChecks.MAX_GROUPS; i++) {
+      lastGroupNumber = lastGroupNumber % NetworkInputChecks.MAX_GROUPS + 1;
+      if (usedGroupNumbers.add(lastGroupNumber)) {
+        return lastGroupNumber;
+      }
+    }
+    throw new IllegalStateException(
+        "two hosts can share at most " + NetworkInputChecks.MAX_GROUPS + " groups");
   }
 
   /** Records the number that the remote side's packets will carry in place of this group's ID. */
@@ -269,7 +286,11 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final boolean unbind(GroupStreamBinding binding) {
     binding.end();
     bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
-    return bindings.remove(binding.group(), binding);
+    boolean removed = bindings.remove(binding.group(), binding);
+    if (removed) {
+      usedGroupNumbers.remove(binding.number);
+    }
+    return removed;
   }
 
   /**

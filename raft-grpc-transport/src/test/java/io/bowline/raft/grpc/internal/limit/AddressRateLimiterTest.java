@@ -89,4 +89,18 @@ class AddressRateLimiterTest {
         .isEqualTo(AddressRateLimiter.name(InetAddress.getByName("2001:db8::ff:2")))
         .isEqualTo("2001:0db8:0000:0000::/64");
   }
+
+  @Test
+  void pendingHandshakesAreLimitedByCount() throws Exception {
+    AddressRateLimiter.Token first = limiter.admit("a");
+    int pending = 1;
+    for (int i = 0; i < 1_000; i++) {
+      advanceSeconds(60);
+      pending += admitUntilRefused("a");
+    }
+    assertThat(pending).isEqualTo(TransportBudget.defaults().connections() / 4);
+    limiter.release(first);
+    limiter.release(first);
+    assertThat(admitUntilRefused("a")).isEqualTo(1);
+  }
 }
