@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.ReplicationView;
+import io.bowline.raft.grpc.proto.ScrubView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -45,6 +46,22 @@ final class ClusterDiagnosis {
     }
   }
 
+  private void checkFiles(String node, ScrubView scrub) {
+    for (String problem : scrub.getProblemsList()) {
+      findings.add(
+          node
+              + ": "
+              + problem
+              + ". Before you restart this node, read docs/operations/damaged-log.md");
+    }
+    reportIf(
+        scrub.getRepairedFiles() > 0,
+        "%s has repaired corrupt files since it started (%d files, %d scrub passes): check its disk",
+        node,
+        scrub.getRepairedFiles(),
+        scrub.getPasses());
+  }
+
   private void checkHosts(Survey survey) {
     for (Survey.Answer answer : survey.answers()) {
       HostView host = answer.host();
@@ -58,6 +75,7 @@ final class ClusterDiagnosis {
               : "start it, or replace the member");
       if (host != null) {
         host.getTlsProblemsList().forEach(problem -> findings.add(host.getNode() + ": " + problem));
+        checkFiles(host.getNode(), host.getScrub());
         long ahead = answer.clockAheadMillis();
         reportIf(
             Math.abs(ahead) > MAX_CLOCK_SKEW_MILLIS,

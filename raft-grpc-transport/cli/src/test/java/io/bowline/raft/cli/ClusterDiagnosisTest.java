@@ -72,6 +72,17 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void reportsCorruptAndRepairedFiles() {
+    assertHostFinding(
+        "n1: /data/peers is corrupt",
+        host -> host.getScrubBuilder().addProblems("/data/peers is corrupt"));
+    assertHostFinding(
+        "(2 files, 7 scrub passes)",
+        host -> host.getScrubBuilder().setRepairedFiles(2).setPasses(7));
+    assertThat(findings(0, host -> host.getScrubBuilder().setPasses(7))).isEmpty();
+  }
+
+  @Test
   void reportsGroupProblems() {
     assertGroupFinding("no leader", GroupView.Builder::clearMayFail);
     assertGroupFinding("one more of its 3 voters", group -> group.setMayFail(0));

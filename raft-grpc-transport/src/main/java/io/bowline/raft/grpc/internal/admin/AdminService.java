@@ -278,6 +278,7 @@ public final class AdminService {
               .setNode(served.node().value())
               .setAddress(served.address())
               .setVersion(VERSION)
+              .setScrub(StatusCodec.toProto(served.scrubStatus()))
               .setFeatureLevel(context.local.featureLevel())
               .setClockMillis(System.currentTimeMillis())
               .addAllTlsProblems(context.accessControl.tlsProblems())

@@ -10,12 +10,14 @@ import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.RefusedView;
 import io.bowline.raft.grpc.proto.ReplicationView;
+import io.bowline.raft.grpc.proto.ScrubView;
 import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.grpc.proto.SnapshotWorkView;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.SnapshotWork;
 import java.lang.reflect.RecordComponent;
 import org.jspecify.annotations.Nullable;
@@ -146,5 +148,15 @@ final class StatusCodec {
 
   static String orEmpty(@Nullable Object id) {
     return id == null ? "" : id.toString();
+  }
+
+  static ScrubView toProto(ScrubStatus status) {
+    return ScrubView.newBuilder()
+        .setPasses(status.passes())
+        .setVerifiedBytes(status.verifiedBytes())
+        .setRepairedFiles(status.repairedFiles())
+        .setReadErrors(status.readErrors())
+        .addAllProblems(status.problems())
+        .build();
   }
 }
