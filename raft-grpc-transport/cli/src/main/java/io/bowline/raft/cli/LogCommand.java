@@ -199,6 +199,9 @@ final class LogCommand {
    */
   private static boolean isSystemError(IOException error) {
     for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof StorageException storage && storage.isCorrupt()) {
+        return false;
+      }
       if (at instanceof IOException && !(at instanceof StorageException)) {
         return true;
       }
