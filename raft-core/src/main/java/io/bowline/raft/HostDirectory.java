@@ -73,7 +73,8 @@ public final class HostDirectory {
             environment.disk(),
             environment.executor(Stage.LOG),
             environment.executor(Stage.BACKGROUND),
-            environment.random("directory " + path));
+            environment.random("directory " + path),
+            environment.blockingLogExecutor());
     try {
       SharedLog log = SharedLog.open(path, host.cluster(), host.node(), options, parts);
       try {
@@ -298,7 +299,7 @@ public final class HostDirectory {
                     throw new RaftException(other);
                   }
                   if (incarnation != null && incarnation.equals(incarnation(group))) {
-                    journal.begin(group, incarnation);
+                    log.runWithReserve(() -> journal.begin(group, incarnation));
                     host.services.requestGuard.recordChange(group);
                     log.destroy(group);
                     journal.confirm(group);

@@ -62,6 +62,8 @@ class CatchUpReadFailureTest {
               throw error;
             } else if (failure instanceof RuntimeException exception) {
               throw exception;
+            } else if (failure instanceof IOException exception) {
+              throw exception;
             }
           }
           return super.read(target, position);
@@ -90,6 +92,16 @@ class CatchUpReadFailureTest {
   @Test
   void failedLogReadIsRetried() {
     String behind = makeFollowerLag(new IllegalStateException("once"));
+
+    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
+
+    assertThat(thrown.get()).as("the failure was injected").isNull();
+    assertThat(members.halted).isEmpty();
+  }
+
+  @Test
+  void lackOfFileDescriptorsDoesNotHaltTheLeader() {
+    String behind = makeFollowerLag(new IOException("Too many open files"));
 
     await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
 

@@ -65,6 +65,14 @@ public interface Disk {
   }
 
   /**
+   * Returns whether overwriting a file in this directory needs free space, as on btrfs or ZFS. The
+   * log then checks {@link #usableBytes} before every write. The default is false.
+   */
+  default boolean isCopyOnWrite(Path directory) {
+    return false;
+  }
+
+  /**
    * Acquires a lock that excludes other processes and other nodes in this process.
    *
    * @param holder describes the caller; shown to anyone who fails to acquire the lock

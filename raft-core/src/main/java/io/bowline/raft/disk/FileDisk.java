@@ -4,6 +4,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
@@ -29,6 +31,8 @@ import java.util.stream.Stream;
  * that is interrupted during a call, so never interrupt a writing thread.
  */
 public final class FileDisk implements Disk {
+  private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("btrfs", "zfs", "bcachefs", "apfs");
+
   private final boolean allowDirectIo;
 
   /** Creates a disk that uses direct I/O where possible. */
@@ -165,7 +169,27 @@ public final class FileDisk implements Disk {
 
   @Override
   public long usableBytes(Path directory) throws IOException {
-    return Files.getFileStore(directory).getUsableSpace();
+    // Finding the FileStore reads the mount table. File needs one system call and no descriptor,
+    // but reports every error as 0.
+    long usable =
+        directory.getFileSystem().equals(FileSystems.getDefault())
+            ? directory.toFile().getUsableSpace()
+            : 0;
+    if (usable > 0) {
+      return usable;
+    }
+    FileStore store = Files.getFileStore(directory);
+    // Some file systems, such as ramfs, report no sizes at all.
+    return store.getTotalSpace() == 0 ? Long.MAX_VALUE : store.getUsableSpace();
+  }
+
+  @Override
+  public boolean isCopyOnWrite(Path directory) {
+    try {
+      return COPY_ON_WRITE_TYPES.contains(Files.getFileStore(directory).type());
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** Returns whether this process holds the given lock file. */

@@ -85,4 +85,9 @@ public class ForwardingDisk implements Disk {
   public Closeable lock(Path file, String holder) throws IOException {
     return disk.lock(file, holder);
   }
+
+  @Override
+  public boolean isCopyOnWrite(Path directory) {
+    return disk.isCopyOnWrite(directory);
+  }
 }

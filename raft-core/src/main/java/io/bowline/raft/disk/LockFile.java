@@ -110,10 +110,11 @@ final class LockFile implements Closeable {
       }
       String firstLine = description + "\n";
       ByteBuffer content = UTF_8.encode(firstLine + ownerRecord(file, pid).orElse(""));
-      channel.truncate(0);
+      // Overwrite before truncating, because a full disk might not give the block back.
       while (content.hasRemaining()) {
         channel.write(content, content.position());
       }
+      channel.truncate(content.limit());
       keepOpen = true;
       return new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
     } catch (OverlappingFileLockException e) {

@@ -13,6 +13,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,15 @@ public interface RaftStorage extends AutoCloseable {
   void saveFounding(Founding next) throws StorageException;
 
   /**
+   * Like {@link #saveFounding}, but may return early and call {@code done} from another thread, so
+   * that many groups can share an fsync. The default blocks. The node repeats the call after a
+   * {@linkplain StorageException#isRetryable retryable} failure.
+   */
+  default void saveFoundingAsync(Founding next, Completion done) {
+    done.after(() -> saveFounding(next));
+  }
+
+  /**
    * Returns the latest boot ID (start counter and nonce) of each peer passed to {@link #remember}.
    * The handshake uses them to detect a peer restored from an old copy (identity.md rule 11).
    */
@@ -77,6 +87,26 @@ public interface RaftStorage extends AutoCloseable {
    */
   @Nullable Incarnation remember(Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
       throws StorageException;
+
+  /**
+   * Like {@link #remember}, with the threading and retries of {@link #saveFoundingAsync}.
+   *
+   * @param done receives the evicted peer and the failure; each is {@code null} if there is none
+   */
+  default void rememberAsync(
+      Incarnation of,
+      StartPair pair,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    Incarnation evicted;
+    try {
+      evicted = remember(of, pair, isMember);
+    } catch (StorageException e) {
+      done.accept(null, e);
+      return;
+    }
+    done.accept(evicted, null);
+  }
 
   /**
    * Durably bars this replica from running, because it was restored from an old copy and may have

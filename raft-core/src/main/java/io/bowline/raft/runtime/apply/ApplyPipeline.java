@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the apply stage, except where noted.
  */
 public final class ApplyPipeline extends Actor {
+  private static final long READ_RETRY_NANOS = 200_000_000L;
 
   private final ReplicatedState state;
   private final CompatibilityLevels levels;
@@ -62,6 +63,9 @@ public final class ApplyPipeline extends Actor {
   private boolean wakeupPostponed; // owned by the Raft stage
   private volatile long lastApplied;
   private volatile boolean stopped;
+
+  /** Set while applying pauses, because a log file could not be opened for lack of descriptors. */
+  private volatile boolean awaitsReadRetry;
 
   /** Collects request outcomes for delivery. Confined to the apply stage. */
   private final CompletionBatch outcomes;
@@ -189,6 +193,7 @@ public final class ApplyPipeline extends Actor {
   @Override
   public boolean hasWork() {
     return !stopped
+        && !awaitsReadRetry
         && !state.isLost()
         && (state.mustRestore()
             || lastApplied < target
@@ -198,7 +203,7 @@ public final class ApplyPipeline extends Actor {
 
   @Override
   public void runIteration() {
-    if (stopped) {
+    if (stopped || awaitsReadRetry) {
       return;
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
@@ -227,7 +232,7 @@ public final class ApplyPipeline extends Actor {
       long needed = Math.max(target, state.initialCompactedIndex());
       isLost =
           state.isRestoreIncomplete()
-              || (lastApplied < needed && committed.next(lastApplied + 1, needed, 1) == null);
+              || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
       if (!stopped) {
         stop();
@@ -238,6 +243,28 @@ public final class ApplyPipeline extends Actor {
         onStateLost.accept(isLost);
       }
     }
+  }
+
+  private boolean isMissingFromLog(long index) throws StorageException {
+    try {
+      return committed.next(index, index, 1) == null;
+    } catch (StorageException e) {
+      if (e.retryable()) {
+        return false; // the log has the entry, but cannot open its file just now
+      }
+      throw e;
+    }
+  }
+
+  private void retryReadLater() {
+    awaitsReadRetry = true;
+    Runnable unused =
+        environment.schedule(
+            environment.nanoTime() + READ_RETRY_NANOS,
+            () -> {
+              awaitsReadRetry = false;
+              wake();
+            });
   }
 
   private void onRestored(SnapshotMeta meta) {
@@ -273,6 +300,10 @@ public final class ApplyPipeline extends Actor {
       }
       return next == null ? null : supportedPrefix(next);
     } catch (StorageException e) {
+      if (e.retryable()) {
+        retryReadLater();
+        return null;
+      }
       stop();
       node.halt(
           "the committed entry at index "

@@ -124,7 +124,7 @@ final class SnapshotRestorer {
         progress.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
     SnapshotReader reader;
     try {
-      reader = files.open(last, work.tracking(throttle));
+      reader = open(last, work);
     } catch (StorageException e) {
       work.end();
       if (!CorruptFileException.caused(e)) {
@@ -188,5 +188,21 @@ final class SnapshotRestorer {
     log.warn(
         cause, "snapshot is corrupt; falling back to an older snapshot if one exists", "at", last);
     files.damaged(last);
+  }
+
+  /** Opens a snapshot, waiting out a temporary lack of file descriptors. */
+  private SnapshotReader open(EntryId last, SnapshotProgress.Operation work)
+      throws StorageException {
+    for (int tries = 1; ; tries++) {
+      try {
+        return files.open(last, work.tracking(throttle));
+      } catch (StorageException e) {
+        if (!e.retryable() || throttle.isStopped() || tries == MAX_ATTEMPTS) {
+          throw e;
+        }
+        log.warn(e, "cannot open a snapshot; will retry", "at", last);
+        environment.pause(RETRY_NANOS);
+      }
+    }
   }
 }

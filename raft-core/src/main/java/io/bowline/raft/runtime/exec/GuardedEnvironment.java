@@ -187,6 +187,11 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public Executor blockingLogExecutor() {
+    return environment.blockingLogExecutor();
+  }
+
+  @Override
   public boolean allowsInlineExecution() {
     return environment.allowsInlineExecution();
   }

@@ -78,6 +78,14 @@ public interface NodeEnvironment extends AutoCloseable {
    */
   boolean allowsInlineExecution();
 
+  /**
+   * Returns the executor for log writes that the submitting thread blocks on. The default runs them
+   * on that thread, because a simulation has no other.
+   */
+  default Executor blockingLogExecutor() {
+    return Runnable::run;
+  }
+
   /** Returns the logger for a class. A node's environment adds the node and group to each line. */
   default GuardedLogger log(Class<?> owner) {
     return GuardedLogger.of(owner);

@@ -146,6 +146,11 @@ public final class RealEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public Executor blockingLogExecutor() {
+    return executor(Stage.LOG);
+  }
+
+  @Override
   public boolean allowsInlineExecution() {
     return true;
   }

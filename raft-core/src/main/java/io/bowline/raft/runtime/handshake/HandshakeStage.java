@@ -23,6 +23,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
+import java.io.IOException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandshakeStage extends Actor implements HandshakeHandler {
   private static final long PROGRESS_LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WRITE_RETRY_NANOS = 200_000_000L;
+  private static final int RETRIES_PER_WARNING = 300;
 
   /**
    * The maximum number of handshake messages from peers that may be queued. Tasks that this node
@@ -65,6 +68,14 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final GuardedLogger log;
   private final Executor background;
   private final HandshakeProtocol protocol;
+  private final PeerBootRegistry bootIds;
+
+  /** The bootstrap state whose write must be repeated, or null. */
+  private @Nullable Founding unsavedState;
+
+  private boolean retryScheduled;
+  private int writeRetries;
+
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
@@ -111,7 +122,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     this.log = environment.log(HandshakeStage.class);
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
     this.status = bootstrap.status();
-    PeerBootRegistry bootIds =
+    this.bootIds =
         new PeerBootRegistry(
             storage, background, this::post, peers::isMember, e -> onWriteFailed("peers", e));
     this.protocol =
@@ -251,21 +262,47 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   private void saveBootstrapState(Founding next) {
     background.execute(
-        () -> {
-          try {
-            storage.saveFounding(next);
-            post(
-                () -> {
-                  protocol.perform(bootstrap.onWriteDurable());
-                  publishStatus();
-                });
-          } catch (StorageException e) {
-            post(() -> onWriteFailed("identity", e));
-          }
-        });
+        () -> storage.saveFoundingAsync(next, failure -> post(() -> onStateSaved(next, failure))));
+  }
+
+  private void onStateSaved(Founding state, @Nullable IOException failure) {
+    if (failure == null) {
+      protocol.perform(bootstrap.onWriteDurable());
+      publishStatus();
+    } else {
+      unsavedState = state;
+      onWriteFailed("identity", StorageException.of("cannot store the bootstrap state", failure));
+    }
+  }
+
+  private void retryWrites() {
+    retryScheduled = false;
+    bootIds.retryFailedWrites();
+    Founding state = unsavedState;
+    unsavedState = null;
+    if (state != null) {
+      saveBootstrapState(state);
+    }
+  }
+
+  private void scheduleRetry(String file, StorageException cause) {
+    if (retryScheduled) {
+      return;
+    }
+    retryScheduled = true;
+    if (writeRetries++ % RETRIES_PER_WARNING == 0) {
+      log.warn(cause, "handshakes are waiting for disk space or file descriptors", "file", file);
+    }
+    Runnable unused =
+        environment.schedule(
+            environment.nanoTime() + WRITE_RETRY_NANOS, () -> post(this::retryWrites));
   }
 
   private void onWriteFailed(String file, StorageException cause) {
+    if (cause.retryable()) {
+      scheduleRetry(file, cause);
+      return;
+    }
     node.halt(
         "the file '"
             + file

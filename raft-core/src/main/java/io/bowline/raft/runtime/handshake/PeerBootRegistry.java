@@ -4,7 +4,9 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -27,6 +29,9 @@ final class PeerBootRegistry {
   private final Predicate<Incarnation> isMember;
   private final Consumer<StorageException> onWriteFailed;
   private final Map<Incarnation, StartPair> durable;
+
+  /** Writes that failed for lack of disk space or file descriptors, oldest first. */
+  private final List<Runnable> retries = new ArrayList<>();
 
   /**
    * Loads the stored boot IDs.
@@ -82,20 +87,43 @@ final class PeerBootRegistry {
     }
   }
 
+  /** Repeats the writes that failed with a retryable error. */
+  void retryFailedWrites() {
+    List<Runnable> due = List.copyOf(retries);
+    retries.clear();
+    due.forEach(Runnable::run);
+  }
+
   private void write(Incarnation replica, StartPair bootId, Runnable onDurable) {
-    try {
-      Incarnation evicted = storage.remember(replica, bootId, isMember);
-      handshakeStage.accept(
-          () -> {
-            durable.remove(evicted);
-            if (isStale(replica, bootId)) {
-              return; // the peer restarted again during the write
-            }
-            durable.put(replica, bootId);
-            onDurable.run();
-          });
-    } catch (StorageException e) {
-      handshakeStage.accept(() -> onWriteFailed.accept(e));
+    storage.rememberAsync(
+        replica,
+        bootId,
+        isMember,
+        (evicted, failure) ->
+            handshakeStage.accept(
+                () -> {
+                  if (failure != null) {
+                    onFailure(
+                        StorageException.of("cannot store a peer's boot ID", failure),
+                        () -> remember(replica, bootId, onDurable));
+                    return;
+                  }
+                  durable.remove(evicted);
+                  if (isStale(replica, bootId)) {
+                    return; // the peer restarted again during the write
+                  }
+                  durable.put(replica, bootId);
+                  onDurable.run();
+                }));
+  }
+
+  private void onFailure(StorageException failure, Runnable retry) {
+    if (failure.retryable()) {
+      if (retries.size() == RaftStorage.MOST_REMEMBERED) {
+        retries.remove(0); // peers keep redialling, and the oldest links have closed
+      }
+      retries.add(retry);
     }
+    onWriteFailed.accept(failure);
   }
 }

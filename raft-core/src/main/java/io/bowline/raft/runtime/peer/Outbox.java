@@ -132,7 +132,10 @@ public final class Outbox {
       EntryBatch read = storage.read(request.firstIndex(), request.maxBytes());
       result = new ReplicationIoResult.EntriesRead(request, read.isEmpty() ? null : read);
     } catch (StorageException e) {
-      result = new ReplicationIoResult.ReadFailed(request, e);
+      // A lack of file descriptors counts as a failed send, which the core repeats.
+      if (!e.retryable()) {
+        result = new ReplicationIoResult.ReadFailed(request, e);
+      }
     } finally { // the background executor logs any other exception
       raftStage.accept(result);
     }

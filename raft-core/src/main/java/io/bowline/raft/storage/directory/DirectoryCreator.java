@@ -1,10 +1,12 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.shared.EmptyDirectoryCheck;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -100,22 +102,16 @@ final class DirectoryCreator {
     if (found != null && fence.equals(found.fence())) {
       return;
     }
-    for (String name : disk.list(directory)) {
-      Path child = directory.resolve(name);
-      boolean emptySubdirectory = subdirectories.contains(child) && disk.list(child).isEmpty();
-      if (!emptySubdirectory
-          && !name.equals(DirectoryLock.LOCK)
-          && !name.equals(DirectoryLock.OWNER)
-          && !name.equals(IdentityFile.TEMP_NAME)) {
-        throw new DirectoryRefusedException(
-            DirectoryRefusedException.Reason.NOT_EMPTY,
-            directory
-                + " holds '"
-                + name
-                + "': "
-                + command
-                + " into an empty directory, and let the other members join");
-      }
+    List<String> data = EmptyDirectoryCheck.findDataOrUnrelatedFiles(disk, directory);
+    if (!data.isEmpty()) {
+      throw new DirectoryRefusedException(
+          DirectoryRefusedException.Reason.NOT_EMPTY,
+          directory
+              + " holds '"
+              + data.get(0)
+              + "': "
+              + command
+              + " into an empty directory, and let the other members join");
     }
   }
 
@@ -137,6 +133,7 @@ final class DirectoryCreator {
     }
     for (String name :
         List.of(
+            DiskReserve.NAME,
             TermVoteFile.NAME,
             TermVoteFile.COPY,
             PeersFile.NAME,

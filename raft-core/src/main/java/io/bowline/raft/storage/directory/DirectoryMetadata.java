@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
@@ -27,6 +28,7 @@ final class DirectoryMetadata {
   private final Disk disk;
   private final Path directory;
   private final Poison poison;
+  private final DiskReserve reserve;
   private Map<Incarnation, StartPair> peers;
   private volatile Identity identity;
   private boolean closed;
@@ -35,11 +37,13 @@ final class DirectoryMetadata {
       Disk disk,
       Path directory,
       Poison poison,
+      DiskReserve reserve,
       Identity identity,
       Map<Incarnation, StartPair> peers) {
     this.disk = disk;
     this.directory = directory;
     this.poison = poison;
+    this.reserve = reserve;
     this.identity = identity;
     this.peers = new LinkedHashMap<>(peers);
   }
@@ -94,8 +98,11 @@ final class DirectoryMetadata {
     }
     try {
       Path next = directory.resolve(temp);
-      WholeFile.write(disk, next, bytes);
-      WholeFile.publish(disk, next, directory.resolve(name));
+      reserve.run(
+          () -> {
+            WholeFile.write(disk, next, bytes);
+            WholeFile.publish(disk, next, directory.resolve(name));
+          });
     } catch (IOException e) {
       throw StorageException.of(directory.resolve(name) + " cannot be replaced", e);
     }

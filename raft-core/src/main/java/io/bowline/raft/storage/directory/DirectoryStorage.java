@@ -108,7 +108,10 @@ final class DirectoryStorage implements RaftStorage {
       return;
     }
     termVoteFile.save(
-        next, hints(), failure -> done.completed(failure == null ? null : poison.by(failure)));
+        next,
+        hints(),
+        log::runOrWait,
+        failure -> done.completed(failure == null ? null : poison.by(failure)));
   }
 
   private LogRecoveryHints hints() {
@@ -131,16 +134,15 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public void idle(Completion done) {
-    if (poison.refuses(done)) {
-      return;
-    }
-    try {
-      termVoteFile.repairCorruptSlots();
-    } catch (IOException e) {
-      done.completed(poison.by(e));
-      return;
-    }
-    log.idle(done);
+    log.runOrWait(
+        termVoteFile::repairCorruptSlots,
+        failure -> {
+          if (failure == null) {
+            log.idle(done);
+          } else {
+            done.completed(failure);
+          }
+        });
   }
 
   @Override
@@ -202,15 +204,7 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public void beginBehind(SnapshotMeta snapshot, Completion done) {
-    if (poison.refuses(done)) {
-      return;
-    }
-    try {
-      log.resetAfter(snapshot.last(), snapshot.replicatedTime());
-      done.completed(null);
-    } catch (IOException e) {
-      done.completed(poison.by(e));
-    }
+    log.resetAfter(snapshot.last(), snapshot.replicatedTime(), done);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.ErrorClassifyingDisk;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
@@ -25,6 +26,7 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.shared.EmptyDirectoryCheck;
 import io.bowline.raft.storage.shared.LevelCheck;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -152,7 +154,11 @@ public final class SegmentedStorage implements StorageProvider {
     }
     Identity owner = owner();
     owner.requireOwner(directory.toString(), cluster, group, node);
-    return openLocked(owner, lock -> resume(lock, cluster, group, node, random));
+    return openLocked(
+        owner,
+        lock ->
+            new DiskReserve(disk, directory)
+                .call(() -> resume(lock, cluster, group, node, random)));
   }
 
   @Override
@@ -241,12 +247,14 @@ public final class SegmentedStorage implements StorageProvider {
     Poison poison = new Poison();
     SegmentedLog log = logFiles().create(identity, random, poison);
     try {
+      log.reserve().createIfPossible();
       // The ballot and peers files must be durable before the identity appears.
       disk.syncDirectory(directory);
       WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
       TermVoteFile ballot =
           TermVoteFile.open(disk, directory, TermVoteFile.readSlots(disk, directory, identity));
-      DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
+      DirectoryMetadata metadata =
+          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers);
       return new DirectoryStorage(
           lock, metadata, ballot, log, snapshots, poison, RecoveryReport.FRESH);
     } catch (IOException | RuntimeException | Error e) {
@@ -287,12 +295,7 @@ public final class SegmentedStorage implements StorageProvider {
               + " already: resume it, or choose an empty directory");
     }
     boolean unfinished = disk.exists(directory.resolve(IdentityFile.BOOTSTRAP_NAME));
-    boolean empty =
-        disk.list(directory.resolve(LOG)).isEmpty()
-            && !disk.exists(directory.resolve(TermVoteFile.NAME))
-            && !disk.exists(directory.resolve(TermVoteFile.COPY))
-            && !disk.exists(directory.resolve(PeersFile.NAME))
-            && snapshots().kept().isEmpty();
+    boolean empty = EmptyDirectoryCheck.findData(disk, directory).isEmpty();
     if (!unfinished && !empty) {
       throw new StorageException(
           directory
@@ -409,7 +412,8 @@ public final class SegmentedStorage implements StorageProvider {
       snapshots.settle();
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
-      DirectoryMetadata metadata = new DirectoryMetadata(disk, directory, poison, identity, peers);
+      DirectoryMetadata metadata =
+          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers);
       RaftStorage storage = open(lock, metadata, ballot, log, snapshots, poison, files.report());
       opened = true;
       return storage;
@@ -437,6 +441,7 @@ public final class SegmentedStorage implements StorageProvider {
       if (newest != null && !log.contains(newest.last())) {
         log.resetAfter(newest.last(), newest.replicatedTime());
       }
+      log.reserve().createIfPossible();
       succeeded = true;
     } finally {
       if (!succeeded) {

@@ -44,6 +44,11 @@ final class TermVoteFile implements AutoCloseable {
     this.newest = newest;
   }
 
+  /** Repeats a write until there is space, which even an overwrite needs under copy-on-write. */
+  interface WriteRunner {
+    void run(Completion.Action write, Completion done);
+  }
+
   /** The two term and vote records (slots) that saves alternate between, as read from disk. */
   record Slots(TermVoteSlot even, TermVoteSlot odd) {
     TermVoteSlot newest() {
@@ -237,10 +242,11 @@ final class TermVoteFile implements AutoCloseable {
    * Saves the term and vote over the older of the two stored records. Writes and fsyncs the main
    * file first, then its mirror.
    */
-  void save(Ballot ballot, LogRecoveryHints hints, Completion done) {
+  void save(Ballot ballot, LogRecoveryHints hints, WriteRunner runner, Completion done) {
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();
     write(
+        runner,
         file,
         bytes,
         next.slotIndex(),
@@ -252,6 +258,7 @@ final class TermVoteFile implements AutoCloseable {
           // Write the mirror file only after the main file is fsynced, so that a crash cannot
           // leave both half written (durability.md rule F5).
           write(
+              runner,
               copy,
               bytes.rewind(),
               next.slotIndex(),
@@ -264,14 +271,17 @@ final class TermVoteFile implements AutoCloseable {
         });
   }
 
-  private void write(DiskFile to, ByteBuffer bytes, int slotIndex, Completion done) {
-    try {
-      writeSlot(to, bytes, slotIndex);
-    } catch (IOException e) {
-      done.completed(e);
-      return;
-    }
-    to.force(done);
+  private void write(
+      WriteRunner runner, DiskFile to, ByteBuffer bytes, int slotIndex, Completion done) {
+    runner.run(
+        () -> writeSlot(to, bytes.rewind(), slotIndex),
+        failure -> {
+          if (failure != null) {
+            done.completed(failure);
+            return;
+          }
+          to.force(done);
+        });
   }
 
   /** Synchronized so that the scrubber never reads a half-written slot. */

@@ -127,7 +127,7 @@ final class NextSegmentPreparer {
 
   private void discard(Path path, DiskFile file) throws IOException {
     file.close();
-    disk.delete(path);
+    WholeFile.deleteIfThere(disk, path);
   }
 
   /** Returns whether a prepared file is available. */

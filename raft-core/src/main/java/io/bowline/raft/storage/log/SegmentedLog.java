@@ -3,9 +3,9 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
@@ -38,6 +38,7 @@ public final class SegmentedLog {
   private final Executor background;
   private final RandomGenerator random;
   private final Poison poison;
+  private final DiskReserve reserve;
   private final TermAndMembershipIndex termIndex;
   private final SparseLogIndex index;
   private final SegmentFileCache files;
@@ -51,7 +52,7 @@ public final class SegmentedLog {
   private final DiskFullTracker freeSpace = new DiskFullTracker();
   private final CommitSizeAverage commitSizes = new CommitSizeAverage();
   private final AtomicBoolean preparing = new AtomicBoolean();
-  private @Nullable BlockedWrite blockedWrite;
+  private volatile @Nullable BlockedWrite blockedWrite;
   private boolean closing;
 
   private volatile long openBytes;
@@ -78,6 +79,7 @@ public final class SegmentedLog {
     this.background = background;
     this.random = random;
     this.poison = poison;
+    this.reserve = new DiskReserve(disk, directory.resolveSibling(""));
     this.termIndex = log.termIndex();
     this.index = log.index();
     this.files = new SegmentFileCache(disk);
@@ -133,6 +135,11 @@ public final class SegmentedLog {
     openBytes = 0;
   }
 
+  /** Returns the reserve of the data directory that contains this log. */
+  public DiskReserve reserve() {
+    return reserve;
+  }
+
   /** Sets the listener for the start and end of a disk space shortage. */
   public void setFreeSpaceListener(RoomListener listener) {
     freeSpace.setListener(listener);
@@ -146,8 +153,8 @@ public final class SegmentedLog {
     try {
       validator.validate(batches);
     } catch (StorageException e) {
-      // Validation could not read the preceding entry from disk, which is fatal for the log.
-      done.completed(poison.by(e));
+      // Validation could not read the preceding entry from disk.
+      retryLaterOrFail(e, () -> append(batches, commitIndex, done), done);
       return;
     }
     writer.advanceCommitHint(commitIndex);
@@ -177,6 +184,7 @@ public final class SegmentedLog {
       return; // the log may have failed while this write waited for space
     }
     try {
+      reserve.require(bytes, 0);
       long end = writer.position() + bytes + SegmentFooter.BYTES;
       if ((end > segmentBytes || mustSealEarly()) && !writer.isEmpty()) {
         writer.preallocator().allocateTo(writer.position() + SegmentFooter.BYTES);
@@ -195,19 +203,41 @@ public final class SegmentedLog {
       // on a full disk.
       allocateSpace(end);
     } catch (IOException e) {
-      if (!StorageException.isRetryable(e)) {
-        done.completed(poison.by(e));
-        return;
-      }
-      freeSpace.reportShortage(
-          e); // nothing was written, so the write can be retried (durability.md rule D-e)
-      blockedWrite = new BlockedWrite(() -> startWrite(bytes, write, done), done);
-      if (closing) {
-        stopWaitingForSpace();
-      }
+      retryLaterOrFail(e, () -> startWrite(bytes, write, done), done);
       return;
     }
     writeAndFsync(write, done);
+  }
+
+  /**
+   * Performs a repeatable step of the current write. If disk space is short even with the reserve,
+   * or file descriptors are, {@link #retryAllocation} repeats the step. Any other error fails the
+   * log.
+   */
+  public void runOrWait(Completion.Action step, Completion done) {
+    if (poison.refuses(done)) {
+      return;
+    }
+    try {
+      reserve.run(step);
+    } catch (IOException e) {
+      retryLaterOrFail(e, () -> runOrWait(step, done), done);
+      return;
+    }
+    done.completed(null);
+  }
+
+  /** Handles the failure of a step that has left the log intact (durability.md rule D-e). */
+  private void retryLaterOrFail(IOException error, Runnable retry, Completion done) {
+    if (!StorageException.isRetryable(error)) {
+      done.completed(poison.by(error));
+      return;
+    }
+    blockedWrite = new BlockedWrite(retry, done);
+    freeSpace.reportShortage(error);
+    if (closing) {
+      stopWaitingForSpace();
+    }
   }
 
   private void writeAndFsync(Write write, Completion done) {
@@ -248,15 +278,11 @@ public final class SegmentedLog {
         .file()
         .force(
             failure -> {
-              IOException result = failure;
-              if (result == null) {
-                try {
-                  startNext();
-                } catch (IOException e) {
-                  result = e;
-                }
+              if (failure != null) {
+                done.completed(poison.by(failure));
+                return;
               }
-              done.completed(result == null ? null : poison.by(result));
+              runOrWait(this::startNext, done);
             });
   }
 
@@ -266,7 +292,7 @@ public final class SegmentedLog {
     NextSegmentPreparer.PreparedSegment ready =
         nextSegment.prepare(number, SegmentPreallocator.FIRST_STEP);
     Path path = directory.resolve(NextSegmentPreparer.name(number, NextSegmentPreparer.LOG));
-    WholeFile.publish(disk, ready.path(), path);
+    publish(ready.path(), path);
     nextSegment.markUsed(number);
     writer.preallocator().close();
     seal(writer.segment());
@@ -276,7 +302,22 @@ public final class SegmentedLog {
         full.successor(random.nextLong(), writer.lastBlock() + 1, last.index() + 1, last);
     writer.segment().setSuccessor(header);
     writer.startSegment(new Segment(path, header), ready.file(), ready.preallocator());
-    before.close();
+    try {
+      before.close();
+    } catch (IOException e) {
+      // The switch is complete, so this error must not make the caller repeat it.
+      throw new StorageException("cannot close a log segment in " + directory + ": " + e);
+    }
+  }
+
+  /**
+   * Renames a segment into place. May be repeated if the directory could not be opened for fsync.
+   */
+  private void publish(Path prepared, Path segment) throws IOException {
+    if (!disk.exists(segment) || disk.exists(prepared)) {
+      disk.rename(prepared, segment);
+    }
+    disk.syncDirectory(directory);
   }
 
   /** Removes the oldest segments whose entries are all at or below {@code upTo}. */
@@ -306,6 +347,30 @@ public final class SegmentedLog {
    * log.
    */
   public void resetAfter(EntryId last, long time) throws IOException {
+    beginReset(last, time).run();
+  }
+
+  /** Like {@link #resetAfter(EntryId, long)}, but waits for disk space and file descriptors. */
+  public void resetAfter(EntryId last, long time, Completion done) {
+    runOrWait(
+        () -> nextSegment.prepare(nextNumber(), SegmentPreallocator.FIRST_STEP),
+        failure -> {
+          if (failure != null) {
+            done.completed(failure);
+            return;
+          }
+          try {
+            runOrWait(beginReset(last, time), done);
+          } catch (IOException e) {
+            done.completed(poison.by(e));
+          }
+        });
+  }
+
+  /**
+   * Switches to a new, empty segment. Returns the repeatable step that makes the switch durable.
+   */
+  private Completion.Action beginReset(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();
     long number = before.number() + 1;
     NextSegmentPreparer.PreparedSegment ready =
@@ -321,10 +386,12 @@ public final class SegmentedLog {
     index.resetAfter(last.index());
     writer.writeHeader();
     ready.file().force();
-    WholeFile.publish(disk, ready.path(), begun);
-    nextSegment.markUsed(number);
-    writer.segment().setDurableBytes(writer.position());
-    sealed.removeAll();
+    return () -> {
+      publish(ready.path(), begun);
+      nextSegment.markUsed(number);
+      writer.segment().setDurableBytes(writer.position());
+      sealed.removeAll();
+    };
   }
 
   public LogShape shape() {
@@ -373,7 +440,8 @@ public final class SegmentedLog {
     }
   }
 
-  private void prepare(
+  /** Preallocates space. Returns false if there is a shortage to wait for. */
+  private boolean prepare(
       @Nullable SegmentPreallocator zeros, long nextNumber, long initialPreallocation) {
     try {
       if (zeros != null) {
@@ -382,16 +450,20 @@ public final class SegmentedLog {
       if (nextNumber > 0) {
         nextSegment.prepareAhead(nextNumber, initialPreallocation);
       }
-      freeSpace.clearShortage();
+      return true;
     } catch (IOException e) {
-      if (StorageException.isRetryable(e)) {
-        freeSpace.reportShortage(e);
-      } else {
-        poison.by(e);
-        // The error is fatal, so stop waiting for disk space. The next write reports it.
-        freeSpace.clearShortage();
-      }
+      return onPreallocationFailed(e);
     }
+  }
+
+  private boolean onPreallocationFailed(IOException error) {
+    if (StorageException.isRetryable(error)) {
+      freeSpace.reportShortage(error);
+      return false;
+    }
+    // The error is fatal, so there is nothing to wait for. The next write reports it.
+    poison.by(error);
+    return true;
   }
 
   /**
@@ -399,16 +471,31 @@ public final class SegmentedLog {
    * increment of space for future writes can be preallocated too.
    */
   public void retryAllocation() {
+    if (freeSpace.hasShortage() && !poison.isSet()) {
+      spares.deleteAll();
+    }
     BlockedWrite waiting = blockedWrite;
     if (waiting != null) {
       blockedWrite = null;
       waiting.retry().run();
     }
-    if (blockedWrite == null && freeSpace.hasShortage() && !poison.isSet()) {
-      spares.deleteAll();
-      boolean nextWanted = writer.position() > segmentBytes / 2;
-      prepare(writer.preallocator(), nextWanted ? nextNumber() : 0, initialPreallocation());
+    // Only this method ends a shortage. If the background task did, the caller would stop polling
+    // while a write is still blocked.
+    if (blockedWrite == null
+        && freeSpace.hasShortage()
+        && (poison.isSet() || prepareAfterShortage())) {
+      freeSpace.clearShortage();
     }
+  }
+
+  private boolean prepareAfterShortage() {
+    try {
+      reserve.require(0, 0);
+    } catch (IOException e) {
+      return onPreallocationFailed(e);
+    }
+    boolean nextWanted = writer.position() > segmentBytes / 2;
+    return prepare(writer.preallocator(), nextWanted ? nextNumber() : 0, initialPreallocation());
   }
 
   private long nextNumber() {

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.DiskFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +17,18 @@ final class ActiveSegment implements Closeable {
 
   private static final int MAX_PREALLOCATION_BYTES = 1 << 20;
 
+  /** Reserved for destroying groups, compaction records and peers' boot IDs on a full disk. */
+  private static final int METADATA_RESERVE_BYTES = 1 << 20;
+
+  /** The headers, padding and proof that the cleaner may add when it copies one segment. */
+  private static final int CLEANING_OVERHEAD_BYTES = 6 * BlockHeader.PAGE;
+
   /** A file and its header. */
   record OpenSegment(SegmentHeader header, DiskFile file) {}
 
   private final SegmentFiles segments;
   private final long segmentBytes;
+  private final LongSupplier liveBytes;
   private final RandomGenerator random;
   private final BlockBuilder staging = new BlockBuilder();
   private OpenSegment open;
@@ -36,13 +44,14 @@ final class ActiveSegment implements Closeable {
   private volatile long allocatedEnd;
   private volatile long end;
   private long lastBlock;
-  private long corruptSegment;
+  private long segmentToSeal;
 
   ActiveSegment(
       SegmentFiles segments,
       OpenSegment open,
       long position,
       long segmentBytes,
+      LongSupplier liveBytes,
       RandomGenerator random) {
     this.segments = segments;
     this.open = open;
@@ -51,6 +60,7 @@ final class ActiveSegment implements Closeable {
     this.end = SegmentFiles.logPosition(open.header().number(), position);
     this.lastBlock = open.header().copiedBlock();
     this.segmentBytes = segmentBytes;
+    this.liveBytes = liveBytes;
     this.random = random;
   }
 
@@ -74,12 +84,12 @@ final class ActiveSegment implements Closeable {
 
   /** Makes the next block start a new segment, if the given segment is still the active one. */
   void sealEarly(long segment) {
-    corruptSegment = Math.max(corruptSegment, segment);
+    segmentToSeal = Math.max(segmentToSeal, segment);
   }
 
   boolean isFull(int length) {
     return next != null
-        || open.header().number() == corruptSegment
+        || open.header().number() == segmentToSeal
         || (position + BlockHeader.paddedSize(length) > segmentBytes
             && position > BlockHeader.PAGE);
   }
@@ -87,7 +97,7 @@ final class ActiveSegment implements Closeable {
   /**
    * Starts the next segment. All blocks must be durable. May be repeated after a retryable error.
    */
-  void roll() throws IOException {
+  private void roll() throws IOException {
     OpenSegment made = next;
     if (made == null) {
       SegmentHeader before = open.header();
@@ -109,18 +119,40 @@ final class ActiveSegment implements Closeable {
   }
 
   /**
-   * Reserves disk space for a block with {@code length} bytes of records, and for one more block
-   * header. The extra header is needed to record later that this block was fsynced. A retryable
-   * error leaves the log intact (durability.md rule D-e).
+   * Starts a new segment if this one {@linkplain #isFull is full}. Allocates disk space for a block
+   * with {@code length} bytes of records, and for one more block header. The extra header is needed
+   * to record later that this block was fsynced. A retryable error leaves the log intact
+   * (durability.md rule D-e).
    */
-  BlockBuilder reserve(int length) throws IOException {
+  BlockBuilder allocate(int length) throws IOException {
+    // The cleaner must copy a segment's live records before it can delete the segment, and may
+    // have to copy all live records before it reaches any dead ones.
+    long live = liveBytes.getAsLong() + length;
+    long forCleaning = Math.min(live, segmentBytes) + live / segmentBytes * CLEANING_OVERHEAD_BYTES;
+    segments.reserve.require(length, forCleaning + Math.min(segmentBytes, METADATA_RESERVE_BYTES));
+    return beginBlock(length, MAX_PREALLOCATION_BYTES);
+  }
+
+  /**
+   * Like {@link #allocate}, but releases the disk reserve if needed and allocates nothing ahead.
+   */
+  BlockBuilder allocateFromReserve(int length) throws IOException {
+    return segments.reserve.call(() -> beginBlock(length, 0));
+  }
+
+  private BlockBuilder beginBlock(int length, int maxAheadBytes) throws IOException {
+    if (isFull(length)) {
+      roll();
+    }
     long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);
     if (needed > allocatedEnd
-        && (length < LARGE_BLOCK_BYTES || file().roomToGrow() < segmentBytes + length)) {
+        && (length < LARGE_BLOCK_BYTES
+            || maxAheadBytes == 0
+            || file().roomToGrow() < segmentBytes + length)) {
       long goal =
           Math.max(
               needed,
-              Math.min(segmentBytes, allocatedEnd + Math.min(allocatedEnd, MAX_PREALLOCATION_BYTES))
+              Math.min(segmentBytes, allocatedEnd + Math.min(allocatedEnd, maxAheadBytes))
                   & -BlockHeader.PAGE);
       for (long at = allocatedEnd; at < goal; at += SegmentFiles.MAX_ZERO_BYTES) {
         int step = (int) Math.min(SegmentFiles.MAX_ZERO_BYTES, goal - at);
@@ -132,7 +164,7 @@ final class ActiveSegment implements Closeable {
     return staging;
   }
 
-  /** Writes the records added since {@link #reserve} as one block. */
+  /** Writes the records added since {@link #allocate} as one block. */
   BlockHeader write(long durableBlock) throws IOException {
     BlockHeader block = staging.writeTo(file(), open.header().epoch(), ++lastBlock, durableBlock);
     position = block.end();

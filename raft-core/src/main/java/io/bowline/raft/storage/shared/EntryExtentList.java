@@ -8,11 +8,19 @@ final class EntryExtentList {
   private static final int LONGS_PER_EXTENT = 3;
 
   /** Three longs per extent: first index, log position, and entry count packed with byte length. */
-  private long[] numbers = new long[4 * LONGS_PER_EXTENT];
+  private long[] numbers;
 
   private int head;
   private int size;
   private long bytes;
+
+  EntryExtentList() {
+    this(4);
+  }
+
+  EntryExtentList(int capacity) {
+    numbers = new long[capacity * LONGS_PER_EXTENT];
+  }
 
   int size() {
     return size;

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
@@ -23,7 +25,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each block's header records which earlier blocks were fsynced. A block is called <i>proven</i>
  * once such a header is itself durable. If a proven block is damaged, recovery reports corruption
- * instead of dropping it as an interrupted write. Thread-safe.
+ * instead of dropping it as an interrupted write.
+ *
+ * <p>Writes are performed in FIFO order, except on a full disk: ordinary writes then wait, while
+ * those that may {@linkplain PendingWrite#usingReserve use the reserve} go ahead.
+ *
+ * <p>Thread-safe. Callers' threads never touch the segment file, because interrupting one of them
+ * would close the file for all groups.
  */
 final class GroupCommitWriter {
   /**
@@ -44,6 +52,7 @@ final class GroupCommitWriter {
 
   private final ActiveSegment segment;
   private final Executor executor;
+  private final Executor blockingExecutor;
   private final Listener listener;
   private final Runnable flush = this::flush;
 
@@ -58,18 +67,25 @@ final class GroupCommitWriter {
   private final Queue<PendingWrite> completed = new ConcurrentLinkedQueue<>();
   private final Set<Incarnation> closingReplicas = ConcurrentHashMap.newKeySet();
   private volatile boolean needsProofBlock;
+
+  /** Whether a flush may achieve something although the disk is full. */
+  private volatile boolean flushDespiteShortage;
+
   private volatile long provenBlock;
   private volatile @Nullable IOException spaceShortage;
   private volatile @Nullable IOException failure;
 
   // Guarded by the lock.
   private final List<PendingWrite> written = new ArrayList<>();
+  private final List<PendingWrite> batch = new ArrayList<>();
   private long durableBlock;
   private boolean fsyncInFlight;
 
-  GroupCommitWriter(ActiveSegment segment, Executor executor, Listener listener) {
+  GroupCommitWriter(
+      ActiveSegment segment, Executor executor, Executor blockingExecutor, Listener listener) {
     this.segment = segment;
     this.executor = executor;
+    this.blockingExecutor = blockingExecutor;
     this.listener = listener;
     this.durableBlock = segment.lastBlock();
     // Normally a later block must record that a block was fsynced. At startup, the manifest file
@@ -95,6 +111,9 @@ final class GroupCommitWriter {
   /** Queues a write without blocking. */
   void writeAsync(PendingWrite write) {
     waiting.add(write);
+    if (write.usesReserve || write.failsWhenFull) {
+      flushDespiteShortage = true;
+    }
     scheduleFlush();
   }
 
@@ -116,6 +135,7 @@ final class GroupCommitWriter {
 
   private void flush() {
     boolean completesLater = false;
+    flushDespiteShortage = false;
     lock.lock();
     try {
       BlockHeader block =
@@ -157,7 +177,9 @@ final class GroupCommitWriter {
       listener.written();
     } finally {
       flushScheduled.set(false);
-      if (spaceShortage == null && (needsProofBlock || !waiting.isEmpty())) {
+      if (!completed.isEmpty()
+          || ((spaceShortage == null || flushDespiteShortage)
+              && (needsProofBlock || !waiting.isEmpty()))) {
         scheduleFlush();
       }
     }
@@ -188,7 +210,7 @@ final class GroupCommitWriter {
 
   private void failClosingWrites() {
     completeIf(
-        write -> write.owner != null && closingReplicas.contains(write.owner),
+        write -> !write.usesReserve && write.owner != null && closingReplicas.contains(write.owner),
         new StorageException("the storage was closed while waiting for disk space"));
   }
 
@@ -215,27 +237,51 @@ final class GroupCommitWriter {
   // ---- Blocking writes
 
   /**
-   * Performs this write and earlier queued ones on the calling thread. Fails if the disk is full.
+   * Performs this write and earlier queued ones, and waits for the result. Concurrent calls share
+   * their fsyncs. Fails if the disk is full. An interrupt does not end the wait, and stays set.
    */
   void writeBlocking(PendingWrite write) throws StorageException {
-    waiting.add(write);
+    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    write.waiter = ended;
+    waiting.add(write.failingWhenFull());
+    try {
+      // Do not rely on the flush task: its callbacks may need a lock that the caller holds.
+      blockingExecutor.execute(() -> writeUntilDone(write));
+    } catch (RejectedExecutionException e) {
+      locked(() -> completeIf(write::equals, new StorageException("the host is closed", e)));
+    }
+    ended.join();
+    if (write.failure != null) {
+      throw StorageException.of("cannot write to the shared log", write.failure);
+    }
+  }
+
+  /**
+   * Like {@link #writeBlocking}, for a replica that is not open, and using the reserve if
+   * necessary. Earlier writes of the replica that wait for space fail, so none of them can follow
+   * this one.
+   */
+  void writeForClosedReplica(Incarnation owner, PendingWrite write) throws StorageException {
+    closingReplicas.add(owner);
+    try {
+      writeBlocking(write.usingReserve());
+    } finally {
+      closingReplicas.remove(owner);
+    }
+  }
+
+  private void writeUntilDone(PendingWrite write) {
     locked(
         () -> {
           while (!write.isDone) {
             BlockHeader block = writeBlock();
             if (block != null) {
               fsyncBlocking(block);
-            } else {
-              completeIf(other -> other.equals(write), spaceShortage);
             }
           }
         });
-    completed.remove(write);
-    if (!completed.isEmpty() || needsProofBlock) {
+    if (!completed.isEmpty() || needsProofBlock || (spaceShortage == null && !waiting.isEmpty())) {
       scheduleFlush();
-    }
-    if (write.failure != null) {
-      throw StorageException.of("cannot write to the shared log", write.failure);
     }
   }
 
@@ -292,30 +338,23 @@ final class GroupCommitWriter {
     }
   }
 
-  /**
-   * Writes queued records in FIFO order as one block. Returns null if space is short or the log has
-   * failed.
-   */
+  /** Writes queued records as one block. Returns null if space is short or the log has failed. */
   private @Nullable BlockHeader writeBlock() {
-    int count = 0;
-    int length = 0;
-    for (PendingWrite next : waiting) {
-      if (count > 0 && length + next.maxBytes > MAX_BLOCK_BYTES) {
-        break;
-      }
-      count++;
-      length += next.maxBytes;
+    BlockBuilder staging = beginBlock(false);
+    if (staging == null && failure == null) {
+      staging = beginBlock(true);
     }
-    BlockBuilder staging = reserve(length);
     if (staging == null) {
+      batch.clear();
       return null;
     }
-    for (int i = 0; i < count; i++) {
-      PendingWrite write = waiting.remove();
+    for (PendingWrite write : batch) {
+      waiting.remove(write);
       write.block = write.block == 0 ? blockBeingBuilt() : write.block;
       written.add(write);
       write.records.accept(staging);
     }
+    batch.clear();
     try {
       return segment.write(durableBlock);
     } catch (IOException e) {
@@ -324,7 +363,37 @@ final class GroupCommitWriter {
     }
   }
 
-  private @Nullable BlockBuilder reserve(int length) {
+  /** Fills {@link #batch} with the writes of the next block, and returns their size in bytes. */
+  private int selectBatch(boolean fromReserve) {
+    batch.clear();
+    int length = 0;
+    for (PendingWrite next : waiting) {
+      if (fromReserve && !next.usesReserve) {
+        continue;
+      }
+      if (!batch.isEmpty() && length + next.maxBytes > MAX_BLOCK_BYTES) {
+        break;
+      }
+      batch.add(next);
+      length += next.maxBytes;
+    }
+    return length;
+  }
+
+  /**
+   * Selects the writes of the next block and allocates space. Returns null if none can be written.
+   */
+  private @Nullable BlockBuilder beginBlock(boolean fromReserve) {
+    int length = selectBatch(fromReserve);
+    if (fromReserve) {
+      // Fail these only after selecting the batch, so that none of its writes can overtake them.
+      failClosingWrites();
+      waiting.removeIf(
+          write -> write.failsWhenFull && !write.usesReserve && complete(write, spaceShortage));
+      if (batch.isEmpty() && !needsProofBlock) {
+        return null;
+      }
+    }
     try {
       if (failure == null && segment.isFull(length) && durableBlock < segment.lastBlock()) {
         fsyncBlocking(new BlockHeader(0, segment.lastBlock(), 0, 0, 0));
@@ -333,18 +402,21 @@ final class GroupCommitWriter {
         completeIf(any -> true, failure);
         return null;
       }
-      if (segment.isFull(length)) {
-        segment.roll();
+      if (fromReserve) {
+        BlockBuilder staging = segment.allocateFromReserve(length);
+        flushDespiteShortage = true;
+        return staging;
       }
-      BlockBuilder staging = segment.reserve(length);
+      BlockBuilder staging = segment.allocate(length);
       onFreeSpaceChanged(null);
       return staging;
     } catch (IOException e) {
-      if (StorageException.isRetryable(e)) {
-        onFreeSpaceChanged(e);
-        failClosingWrites();
-      } else {
+      if (!StorageException.isRetryable(e)) {
         fail(e);
+      } else if (fromReserve) {
+        completeIf(write -> write.failsWhenFull, e);
+      } else {
+        onFreeSpaceChanged(e);
       }
       return null;
     }
@@ -393,6 +465,11 @@ final class GroupCommitWriter {
   private boolean complete(PendingWrite write, @Nullable IOException why) {
     write.isDone = true;
     write.failure = why;
-    return completed.add(write);
+    if (write.waiter == null) {
+      completed.add(write);
+    } else {
+      write.waiter.complete(null);
+    }
+    return true;
   }
 }

@@ -6,11 +6,12 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.model.TermRuns;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -22,7 +23,13 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class GroupLogReplayer {
   private final EntryExtentList appended = new EntryExtentList();
-  private final TreeMap<Long, EntryExtent> moved = new TreeMap<>();
+
+  /**
+   * The cleaner's copies, as lists that are each in index order. Cleaning a segment adds at most
+   * one list. Replay keeps no object per extent, or it would need more heap than the running log
+   * did.
+   */
+  private final List<EntryExtentList> moved = new ArrayList<>();
 
   /** Terms, keyed by the index from which each applies. */
   private final TreeMap<Long, Long> terms = new TreeMap<>();
@@ -37,27 +44,49 @@ final class GroupLogReplayer {
       truncate(first);
     }
     appended.add(EntryExtent.of(entries, logPosition));
-    trackTermsAndMemberships(entries);
+    trackTermsAndMemberships(entries, last);
   }
 
   private void truncate(long first) {
     appended.truncate(first);
-    moved.tailMap(first).clear();
-    moved.replaceAll((index, extent) -> extent.clampTo(0, first - 1));
+    moved.forEach(copies -> copies.truncate(first));
+    moved.removeIf(copies -> copies.size() == 0);
     terms.tailMap(first).clear();
     memberships.tailMap(first).clear();
     last = 0;
   }
 
   void moved(EntryBatch entries, long logPosition) {
-    moved.put(entries.firstIndex(), EntryExtent.of(entries, logPosition));
-    trackTermsAndMemberships(entries);
+    long previous = lastMovedIndex();
+    if (moved.isEmpty() || entries.firstIndex() <= previous) {
+      moved.add(new EntryExtentList());
+    }
+    moved.get(moved.size() - 1).add(EntryExtent.of(entries, logPosition));
+    trackTermsAndMemberships(entries, previous);
   }
 
-  private void trackTermsAndMemberships(EntryBatch entries) {
+  private long lastMovedIndex() {
+    if (moved.isEmpty()) {
+      return 0;
+    }
+    EntryExtentList copies = moved.get(moved.size() - 1);
+    return copies.get(copies.size() - 1).last();
+  }
+
+  /** Forgets the locations of the entries up to {@code index}, as the running log did. */
+  void compacted(long index) {
+    appended.dropTo(index);
+    moved.forEach(copies -> copies.dropTo(index));
+    moved.removeIf(copies -> copies.size() == 0);
+  }
+
+  /**
+   * Adds no term for entries that continue the term of the already replayed index {@code known}.
+   */
+  private void trackTermsAndMemberships(EntryBatch entries, long known) {
     for (TermRun run : entries.termRuns()) {
       Map.Entry<Long, Long> before = terms.floorEntry(run.first());
-      if (run.first() != last + 1 || before == null || before.getValue() != run.term()) {
+      if (run.first() != known + 1 || before == null || before.getValue() != run.term()) {
         terms.put(run.first(), run.term());
       }
     }
@@ -98,14 +127,28 @@ final class GroupLogReplayer {
    * both sets is identical in both.
    */
   private EntryExtentList merged(long first) {
-    EntryExtentList extents = new EntryExtentList();
-    Deque<EntryExtent> copies = new ArrayDeque<>(moved.values());
+    List<EntryExtentList> sources = new ArrayList<>(moved);
+    if (appended.size() > 0) {
+      sources.add(0, appended);
+    }
+    int[] positions = new int[sources.size()];
+    // Of two records that start at the same index, prefer the later copy.
+    PriorityQueue<Integer> order =
+        new PriorityQueue<>(
+            Comparator.<Integer>comparingLong(i -> sources.get(i).get(positions[i]).first())
+                .thenComparing(Comparator.reverseOrder()));
+    for (int i = 0; i < sources.size(); i++) {
+      order.add(i);
+    }
+    EntryExtentList extents =
+        new EntryExtentList(sources.stream().mapToInt(EntryExtentList::size).sum());
     long next = first;
-    for (int i = 0; i < appended.size() || !copies.isEmpty(); ) {
-      boolean isCopy =
-          i == appended.size()
-              || (!copies.isEmpty() && copies.element().first() <= appended.get(i).first());
-      EntryExtent extent = isCopy ? copies.remove() : appended.get(i++);
+    while (!order.isEmpty()) {
+      int source = order.remove();
+      EntryExtent extent = sources.get(source).get(positions[source]++);
+      if (positions[source] < sources.get(source).size()) {
+        order.add(source);
+      }
       if (extent.first() > next) {
         throw new IllegalArgumentException(
             "entries " + next + " to " + (extent.first() - 1) + " are missing");

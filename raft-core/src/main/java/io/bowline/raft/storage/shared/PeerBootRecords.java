@@ -1,14 +1,17 @@
 package io.bowline.raft.storage.shared;
 
+import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,16 +21,23 @@ import org.jspecify.annotations.Nullable;
  * directory, so a peer host's restart costs only one write. Thread-safe.
  */
 final class PeerBootRecords {
+  /** Bounds the two records of an update: one boot ID and the longest list of peers. */
+  private static final int MAX_UPDATE_BYTES =
+      2 * RecordKind.HEADER_BYTES + (2 + RaftStorage.MOST_REMEMBERED) * 2 * Long.BYTES;
+
   private final LiveRecordIndex contents;
   private final GroupCommitWriter writer;
   private final Incarnation owner;
-  private List<Incarnation> knownPeers;
+
+  /** The durably stored peers, least recently updated first. */
+  private final List<Incarnation> knownPeers;
 
   PeerBootRecords(LiveRecordIndex contents, GroupCommitWriter writer, Incarnation owner) {
     this.contents = contents;
     this.writer = writer;
     this.owner = owner;
-    this.knownPeers = MetadataCodec.knownPeers(contents.metadata.get(owner, RecordKind.MET));
+    this.knownPeers =
+        new ArrayList<>(MetadataCodec.knownPeers(contents.metadata.get(owner, RecordKind.MET)));
   }
 
   synchronized Map<Incarnation, StartPair> all() {
@@ -42,39 +52,87 @@ final class PeerBootRecords {
   }
 
   /** Implements {@link RaftStorage#remember}. */
-  synchronized @Nullable Incarnation remember(
-      Incarnation of, StartPair bootId, Predicate<Incarnation> isMember) throws StorageException {
-    StartPair known = contents.peerBootId(of);
-    boolean isNew = !knownPeers.contains(of);
-    if (!isNew && known != null && known.counter() >= bootId.counter()) {
+  @Nullable Incarnation remember(Incarnation of, StartPair bootId, Predicate<Incarnation> isMember)
+      throws StorageException {
+    if (isStored(of, bootId)) {
       return null;
     }
-    List<Incarnation> next = new ArrayList<>(knownPeers);
-    Incarnation forgotten = null;
-    if (isNew && next.size() >= RaftStorage.MOST_REMEMBERED) {
-      forgotten = next.stream().filter(isMember.negate()).findFirst().orElseThrow();
+    Update update = new Update(of, bootId, isMember);
+    writer.writeBlocking(update.asWrite(any -> {}));
+    return update.onDurable();
+  }
+
+  /** Implements {@link RaftStorage#rememberAsync}. */
+  void rememberAsync(
+      Incarnation of,
+      StartPair bootId,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    if (isStored(of, bootId)) {
+      done.accept(null, null);
+      return;
     }
-    next.remove(forgotten);
-    next.remove(of);
-    next.add(of);
-    byte[] list = MetadataCodec.encode(next);
-    Consumer<BlockBuilder> records =
-        block -> {
-          put(block, LiveRecordIndex.directoryOf(of), bootId);
-          if (isNew) {
-            contents.metadata.put(block, owner, RecordKind.MET, list);
-          }
-        };
-    writer.writeBlocking(
-        new PendingWrite(
-            owner,
-            2 * RecordKind.HEADER_BYTES + 2 * Long.BYTES + list.length,
-            records,
-            true,
-            any -> {}));
-    contents.updatePeerBootId(of, bootId);
-    knownPeers = next;
-    return forgotten;
+    Update update = new Update(of, bootId, isMember);
+    writer.writeAsync(
+        update.asWrite(
+            failure -> done.accept(failure == null ? update.onDurable() : null, failure)));
+  }
+
+  private synchronized boolean isStored(Incarnation of, StartPair bootId) {
+    StartPair known = contents.peerBootId(of);
+    return knownPeers.contains(of) && known != null && known.counter() >= bootId.counter();
+  }
+
+  /** The write of one boot ID. Several may be queued, so each builds on the last written list. */
+  private final class Update {
+    private final Incarnation peer;
+    private final StartPair bootId;
+    private final Predicate<Incarnation> isMember;
+    private @Nullable Incarnation evicted;
+
+    Update(Incarnation peer, StartPair bootId, Predicate<Incarnation> isMember) {
+      this.peer = peer;
+      this.bootId = bootId;
+      this.isMember = isMember;
+    }
+
+    PendingWrite asWrite(Completion done) {
+      return new PendingWrite(owner, MAX_UPDATE_BYTES, this::addRecords, true, done)
+          .usingReserve()
+          .failingWhenFull();
+    }
+
+    private void addRecords(BlockBuilder block) {
+      put(block, LiveRecordIndex.directoryOf(peer), bootId);
+      List<Incarnation> peers =
+          new ArrayList<>(MetadataCodec.knownPeers(contents.metadata.get(owner, RecordKind.MET)));
+      if (peers.contains(peer)) {
+        return;
+      }
+      synchronized (PeerBootRecords.this) {
+        // Peers whose write is not durable yet are the most recent ones.
+        peers.sort(
+            Comparator.comparingInt(
+                one -> knownPeers.contains(one) ? knownPeers.indexOf(one) : Integer.MAX_VALUE));
+      }
+      if (peers.size() >= RaftStorage.MOST_REMEMBERED) {
+        evicted = peers.stream().filter(isMember.negate()).findFirst().orElseThrow();
+        peers.remove(evicted);
+      }
+      peers.add(peer);
+      contents.metadata.put(block, owner, RecordKind.MET, MetadataCodec.encode(peers));
+    }
+
+    /** Publishes the update and returns the evicted peer, if any. */
+    @Nullable Incarnation onDurable() {
+      synchronized (PeerBootRecords.this) {
+        contents.updatePeerBootId(peer, bootId);
+        knownPeers.remove(evicted);
+        knownPeers.remove(peer);
+        knownPeers.add(peer);
+      }
+      return evicted;
+    }
   }
 
   private void put(BlockBuilder block, Incarnation directory, StartPair bootId) {

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.model.Incarnation;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,15 @@ final class PendingWrite {
 
   final Completion done;
 
+  /** Set before the write is queued; see {@link #usingReserve}. */
+  boolean usesReserve;
+
+  /** Set before the write is queued; see {@link #failingWhenFull}. */
+  boolean failsWhenFull;
+
+  /** Completed as soon as the write ends, if a thread is blocked on it. */
+  @Nullable CompletableFuture<@Nullable Void> waiter;
+
   // Guarded by the lock of GroupCommitWriter.
   long block;
   boolean isDone;
@@ -51,5 +61,20 @@ final class PendingWrite {
     PendingWrite proof = new PendingWrite(owner, 0, staging -> {}, true, done);
     proof.block = block;
     return proof;
+  }
+
+  /**
+   * Lets this write use the disk reserve on a full disk. It then overtakes the writes that wait for
+   * space, so its records must not depend on them.
+   */
+  PendingWrite usingReserve() {
+    usesReserve = true;
+    return this;
+  }
+
+  /** Makes this write fail with a retryable error instead of waiting for space. */
+  PendingWrite failingWhenFull() {
+    failsWhenFull = true;
+    return this;
   }
 }

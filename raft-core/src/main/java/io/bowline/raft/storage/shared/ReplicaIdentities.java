@@ -116,6 +116,6 @@ final class ReplicaIdentities {
                 });
     int bytes =
         fenced.values().stream().mapToInt(one -> RecordKind.HEADER_BYTES + one.length).sum();
-    writer.writeBlocking(new PendingWrite(null, bytes, records, true, any -> {}));
+    writer.writeBlocking(new PendingWrite(null, bytes, records, true, any -> {}).usingReserve());
   }
 }

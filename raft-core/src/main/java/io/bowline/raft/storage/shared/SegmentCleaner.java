@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryBatch;
@@ -28,6 +29,11 @@ final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);
   private static final int BATCH_BYTES = 2 << 20;
 
+  /**
+   * On a full disk, a pass over the log must be able to free this many bytes, and 1/256 of the log.
+   */
+  private static final int MIN_GAIN_BYTES = 128 << 10;
+
   private record LiveExtent(GroupLogIndex log, EntryExtent extent) {}
 
   private final SegmentFiles segments;
@@ -47,6 +53,12 @@ final class SegmentCleaner {
    * next segment or for {@link #resume}, instead of failing again after every write.
    */
   private volatile long pausedAtSegment;
+
+  /** The last segment of the latest pass that a full disk started. */
+  private volatile long passEndSegment;
+
+  /** The live bytes when that pass began, or the maximum if the disk has had space since. */
+  private volatile long liveBytesAtPass = Long.MAX_VALUE;
 
   SegmentCleaner(
       SegmentFiles segments,
@@ -70,12 +82,7 @@ final class SegmentCleaner {
    */
   Map<GroupId, Long> removeCorrupt(long segment) {
     corruptSegment = Math.max(corruptSegment, segment);
-    if (segment == segments.manifest().newestSegment() && sealing.compareAndSet(false, true)) {
-      // This write needs a later block as proof, and that block starts the next segment.
-      writer.writeAsync(
-          new PendingWrite(
-              null, 0, block -> active.sealEarly(segment), true, any -> sealing.set(false)));
-    }
+    sealIfActive(segment);
     Map<GroupId, Long> owners = new TreeMap<>();
     contents.groups().forEach((group, log) -> owners.put(group, log.corruptUpTo()));
     owners.values().removeIf(index -> index == 0);
@@ -91,8 +98,10 @@ final class SegmentCleaner {
 
   /** Starts cleaning if needed and not already running. Callable from any thread. */
   void cleanIfNeeded() {
+    boolean needsSpace = cleansForSpace();
     if ((active.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
-            || segments.manifest().firstSegment() <= corruptSegment)
+            || segments.manifest().firstSegment() <= corruptSegment
+            || needsSpace)
         && pausedAtSegment != segments.manifest().newestSegment()
         && segments.manifest().firstSegment() < segments.manifest().newestSegment()
         && writer.failure() == null
@@ -101,11 +110,45 @@ final class SegmentCleaner {
     }
   }
 
+  private void sealIfActive(long segment) {
+    if (segment == segments.manifest().newestSegment() && sealing.compareAndSet(false, true)) {
+      // This write needs a later block as proof, and that block starts the next segment.
+      writer.writeAsync(
+          new PendingWrite(
+                  null, 0, block -> active.sealEarly(segment), true, any -> sealing.set(false))
+              .usingReserve());
+    }
+  }
+
+  /**
+   * Returns whether to clean because the disk is full, and starts a pass over all segments if that
+   * is worthwhile. Another pass follows only after more records have died, so a log that is all
+   * live is not copied endlessly.
+   */
+  private boolean cleansForSpace() {
+    IOException shortage = writer.spaceShortage();
+    if (shortage == null || !DiskReserve.isLackOfSpace(shortage)) {
+      if (liveBytesAtPass != Long.MAX_VALUE) {
+        liveBytesAtPass = Long.MAX_VALUE;
+      }
+      return false;
+    }
+    long live = contents.liveBytes.get();
+    if (segments.manifest().firstSegment() > passEndSegment
+        && live < liveBytesAtPass
+        && active.bytes() - live >= Math.max(MIN_GAIN_BYTES, active.bytes() / 256)) {
+      liveBytesAtPass = live;
+      passEndSegment = segments.manifest().newestSegment();
+    }
+    sealIfActive(passEndSegment);
+    return segments.manifest().firstSegment() <= passEndSegment;
+  }
+
   private void cleanOldest() throws IOException {
     long oldest = segments.manifest().firstSegment();
     PendingWrite metadata = contents.metadata.copyOf(oldest);
     if (metadata.maxBytes > 0) {
-      writer.writeAsync(metadata);
+      writer.writeAsync(metadata.usingReserve());
     }
     Deque<LiveExtent> live = new ArrayDeque<>();
     contents
@@ -153,7 +196,8 @@ final class SegmentCleaner {
         };
     writer.writeAsync(
         new PendingWrite(
-            null, bytes, block -> moves.forEach(move -> move.accept(block)), isLast, done));
+                null, bytes, block -> moves.forEach(move -> move.accept(block)), isLast, done)
+            .usingReserve());
   }
 
   private void pause() {
@@ -162,8 +206,12 @@ final class SegmentCleaner {
   }
 
   private void drop() throws IOException {
-    segments.dropOldest();
+    long oldest = segments.manifest().firstSegment();
+    segments.reserve.run(() -> segments.dropOldest(oldest));
     running.set(false);
+    if (writer.spaceShortage() != null) {
+      writer.scheduleFlush();
+    }
     cleanIfNeeded();
   }
 

@@ -2,6 +2,7 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import java.io.IOException;
@@ -22,6 +23,7 @@ final class SegmentFiles {
 
   final Disk disk;
   final Path directory;
+  final DiskReserve reserve;
 
   /** Receives the number of a segment whose entries could not be read. */
   volatile LongConsumer failedReadListener = segment -> {};
@@ -36,6 +38,7 @@ final class SegmentFiles {
   SegmentFiles(Disk disk, Path directory, SharedLogManifest manifest) {
     this.disk = disk;
     this.directory = directory;
+    this.reserve = new DiskReserve(disk, directory);
     this.manifest = manifest;
   }
 
@@ -125,8 +128,7 @@ final class SegmentFiles {
    * manifest (the stored list of segments) first, so that a crash cannot leave a listed file
    * missing (durability.md, host-directory rule O4).
    */
-  synchronized void dropOldest() throws IOException {
-    long oldest = manifest.firstSegment();
+  synchronized void dropOldest(long oldest) throws IOException {
     publish(manifest.withFirst(oldest + 1));
     Long bytes = sizes.remove(oldest);
     sealedBytes -= bytes == null ? 0 : bytes;

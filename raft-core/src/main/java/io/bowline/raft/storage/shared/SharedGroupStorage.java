@@ -21,6 +21,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,12 @@ final class SharedGroupStorage implements RaftStorage {
    * unaffected.
    */
   private final Poison poison = new Poison();
+
+  /** The number of unfinished asynchronous writes of bootstrap state and boot IDs. */
+  private final AtomicInteger handshakeWrites = new AtomicInteger();
+
+  /** Keeps a completing write of the bootstrap state from undoing a concurrent fence. */
+  private final Object identityLock = new Object();
 
   private volatile Identity identity;
   private volatile RoomListener freeSpaceListener = shortage -> {};
@@ -100,9 +108,9 @@ final class SharedGroupStorage implements RaftStorage {
     // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
     // (durability.md rule D-i).
     if (newest != null && !log.contains(newest.last())) {
-      writer.writeBlocking(reset(newest, any -> {}));
+      writer.writeForClosedReplica(owner, reset(newest, any -> {}));
     } else if (writer.isWriting(owner)) {
-      writer.writeBlocking(new PendingWrite(owner, 0, block -> {}, true, any -> {}));
+      writer.writeForClosedReplica(owner, new PendingWrite(owner, 0, block -> {}, true, any -> {}));
     }
   }
 
@@ -126,6 +134,30 @@ final class SharedGroupStorage implements RaftStorage {
   }
 
   @Override
+  public synchronized void saveFoundingAsync(Founding next, Completion done) {
+    Completion ended =
+        error -> {
+          if (error == null) {
+            synchronized (identityLock) {
+              identity = identity.movedTo(next);
+            }
+          }
+          handshakeWrites.decrementAndGet();
+          done.completed(error);
+        };
+    directory.fenceLock.readLock().lock();
+    try {
+      if (!poison.refuses(done)) {
+        byte[] content = MetadataCodec.encode(identity.movedTo(next));
+        handshakeWrites.incrementAndGet();
+        writer.writeAsync(metadataWrite(RecordKind.IDENTITY, content, ended).failingWhenFull());
+      }
+    } finally {
+      directory.fenceLock.readLock().unlock();
+    }
+  }
+
+  @Override
   public synchronized void fence(String why) throws StorageException {
     requireOpen();
     directory.fence(owner, why);
@@ -143,7 +175,9 @@ final class SharedGroupStorage implements RaftStorage {
     if (owner.high() != copy.high() || identity.fenced()) {
       return false;
     }
-    identity = identity.fencedBecause(reason);
+    synchronized (identityLock) {
+      identity = identity.fencedBecause(reason);
+    }
     poison.by(cause);
     return !owner.equals(copy);
   }
@@ -183,6 +217,29 @@ final class SharedGroupStorage implements RaftStorage {
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     requireOpen();
     return peerBootIds.remember(of, pair, isMember);
+  }
+
+  @Override
+  public synchronized void rememberAsync(
+      Incarnation of,
+      StartPair pair,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    try {
+      requireOpen();
+    } catch (StorageException e) {
+      done.accept(null, e);
+      return;
+    }
+    handshakeWrites.incrementAndGet();
+    peerBootIds.rememberAsync(
+        of,
+        pair,
+        isMember,
+        (evicted, error) -> {
+          handshakeWrites.decrementAndGet();
+          done.accept(evicted, error);
+        });
   }
 
   @Override
@@ -305,8 +362,8 @@ final class SharedGroupStorage implements RaftStorage {
             log.compacted(before.index());
           };
       writer.writeAsync(
-          new PendingWrite(
-              owner, RecordKind.HEADER_BYTES + begin.length, record, false, any -> {}));
+          new PendingWrite(owner, RecordKind.HEADER_BYTES + begin.length, record, false, any -> {})
+              .usingReserve());
     }
   }
 
@@ -416,8 +473,21 @@ final class SharedGroupStorage implements RaftStorage {
       closed = true;
       poison.by(new StorageException("the storage is closed"));
       snapshots.close();
+      awaitHandshakeWrites();
       writer.onReplicaClosed(owner);
       directory.release(identity.group());
+    }
+  }
+
+  /** Ensures that the next opening of this group reads only metadata that is durable and final. */
+  private void awaitHandshakeWrites() {
+    if (handshakeWrites.get() > 0) {
+      try {
+        writer.writeForClosedReplica(
+            owner, new PendingWrite(owner, 0, block -> {}, true, any -> {}));
+      } catch (StorageException e) {
+        // The earlier writes have ended too, and report their own failures.
+      }
     }
   }
 }

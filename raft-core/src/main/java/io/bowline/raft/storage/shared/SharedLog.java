@@ -1,6 +1,8 @@
 package io.bowline.raft.storage.shared;
 
+import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.ErrorClassifyingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
@@ -47,9 +49,19 @@ public final class SharedLog implements AutoCloseable {
    *
    * @param writer writes and fsyncs blocks, and runs completions
    * @param background runs the segment cleaner
+   * @param blockingWriter performs the writes that a caller waits for
    */
   public record Dependencies(
-      Disk disk, Executor writer, Executor background, RandomGenerator random) {}
+      Disk disk,
+      Executor writer,
+      Executor background,
+      RandomGenerator random,
+      Executor blockingWriter) {
+    /** For callers that are never interrupted: they perform their blocking writes themselves. */
+    public Dependencies(Disk disk, Executor writer, Executor background, RandomGenerator random) {
+      this(disk, writer, background, random, Runnable::run);
+    }
+  }
 
   final SegmentFiles segments;
   final LiveRecordIndex contents;
@@ -90,8 +102,10 @@ public final class SharedLog implements AutoCloseable {
     this.recovery = new SharedLogRecovery(segments);
     this.contents = recovery.read();
     this.identities = new ReplicaIdentities(segments.manifest(), contents.metadata, random);
-    this.active = recovery.reopen(segmentBytes, random);
-    this.commitWriter = new GroupCommitWriter(active, dependencies.writer(), new WriterListener());
+    this.active = recovery.reopen(segmentBytes, contents.liveBytes::get, random);
+    this.commitWriter =
+        new GroupCommitWriter(
+            active, dependencies.writer(), dependencies.blockingWriter(), new WriterListener());
     this.cleaner =
         new SegmentCleaner(
             segments, active, contents, commitWriter, dependencies.background(), segmentBytes);
@@ -118,26 +132,19 @@ public final class SharedLog implements AutoCloseable {
       Closeable lock = DirectoryLock.acquire(disk, directory, "node " + node);
       SharedLog log = null;
       try {
-        SharedLogManifest found = readManifest(disk, directory, cluster, node);
-        long nonce = dependencies.random().nextLong();
-        SharedLogManifest manifest =
-            found != null
-                ? found.withNextBootId(nonce)
-                : new SharedLogManifest(
-                    cluster,
-                    node,
-                    dependencies.random().nextLong(),
-                    Identity.Starts.first(nonce),
-                    1,
-                    0,
-                    0);
         List<String> snapshotOwners = disk.list(directory.resolve(SNAPSHOTS));
         log =
-            new SharedLog(
-                new SegmentFiles(disk, directory, manifest),
-                lock,
-                dependencies,
-                options.segmentBytes());
+            new DiskReserve(disk, directory)
+                .call(
+                    () -> {
+                      SharedLogManifest manifest =
+                          manifestForStart(disk, directory, cluster, node, dependencies.random());
+                      return new SharedLog(
+                          new SegmentFiles(disk, directory, manifest),
+                          lock,
+                          dependencies,
+                          options.segmentBytes());
+                    });
         log.removeOrphanedSnapshots(snapshotOwners);
         return log;
       } finally {
@@ -148,6 +155,17 @@ public final class SharedLog implements AutoCloseable {
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be opened", e);
     }
+  }
+
+  private static SharedLogManifest manifestForStart(
+      Disk disk, Path directory, ClusterId cluster, NodeId node, RandomGenerator random)
+      throws IOException {
+    SharedLogManifest found = readManifest(disk, directory, cluster, node);
+    long nonce = random.nextLong();
+    return found != null
+        ? found.withNextBootId(nonce)
+        : new SharedLogManifest(
+            cluster, node, random.nextLong(), Identity.Starts.first(nonce), 1, 0, 0);
   }
 
   /** Returns whether {@code directory} has an identity file. Writes nothing. */
@@ -163,10 +181,15 @@ public final class SharedLog implements AutoCloseable {
   private static @Nullable SharedLogManifest readManifest(
       Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
     if (!exists(disk, directory)) {
-      if (!disk.list(directory.resolve(SNAPSHOTS)).isEmpty()) {
+      // Recovery examines the log, which may hold the unused segment of an interrupted first start.
+      List<String> data =
+          EmptyDirectoryCheck.findData(disk, directory).stream()
+              .filter(name -> !name.equals(SegmentFiles.LOG))
+              .toList();
+      if (!data.isEmpty()) {
         throw SegmentFiles.corruption(
             directory.resolve(SharedLogManifest.NAME),
-            "the file is missing, but the directory holds snapshots");
+            "the file is missing, but the directory holds " + String.join(", ", data));
       }
       return null;
     }
@@ -295,13 +318,23 @@ public final class SharedLog implements AutoCloseable {
               block.add(RecordKind.DESTROYED, log.owner, new byte[0]);
               contents.remove(group, log);
             };
-        commitWriter.writeBlocking(
+        commitWriter.writeForClosedReplica(
+            log.owner,
             new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
         removeSnapshots(log.owner.toString());
         cleaner.resume();
       }
     } finally {
       release(group);
+    }
+  }
+
+  /** Runs a repeatable write to this directory, releasing the disk reserve if the disk is full. */
+  public void runWithReserve(Completion.Action write) throws StorageException {
+    try {
+      segments.reserve.run(write);
+    } catch (IOException e) {
+      throw StorageException.of("cannot write to " + segments.directory, e);
     }
   }
 

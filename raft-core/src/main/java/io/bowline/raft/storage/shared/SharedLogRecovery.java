@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -209,7 +210,8 @@ final class SharedLogRecovery {
    * Starts a new segment with copies of the blocks not known to be durable, because they may exist
    * only in the page cache (durability.md rule D-h).
    */
-  ActiveSegment reopen(long segmentBytes, RandomGenerator random) throws IOException {
+  ActiveSegment reopen(long segmentBytes, LongSupplier liveBytes, RandomGenerator random)
+      throws IOException {
     SegmentHeader header =
         new SegmentHeader(
             manifest.id(), manifest.newestSegment() + 1, random.nextLong(), proven + 1, lastIntact);
@@ -220,7 +222,12 @@ final class SharedLogRecovery {
       segments.publishNewest(header.number(), lastIntact);
       removeLeftOver();
       return new ActiveSegment(
-          segments, new ActiveSegment.OpenSegment(header, file), end, segmentBytes, random);
+          segments,
+          new ActiveSegment.OpenSegment(header, file),
+          end,
+          segmentBytes,
+          liveBytes,
+          random);
     } catch (IOException e) {
       file.close();
       throw e;

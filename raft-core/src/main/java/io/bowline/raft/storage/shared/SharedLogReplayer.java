@@ -60,6 +60,10 @@ final class SharedLogReplayer {
                   contents.metadata.register(
                       owner, kind, Arrays.copyOfRange(bytes, from, from + length), logPosition));
     }
+    if (kind == RecordKind.BEGIN && groups.containsKey(owner)) {
+      replayerFor(owner)
+          .compacted(MetadataCodec.logStart(contents.metadata.get(owner, kind)).before().index());
+    }
   }
 
   private GroupLogReplayer replayerFor(Incarnation owner) {

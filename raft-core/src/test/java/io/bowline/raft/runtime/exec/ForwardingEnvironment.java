@@ -33,6 +33,11 @@ public class ForwardingEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public Executor blockingLogExecutor() {
+    return delegate.blockingLogExecutor();
+  }
+
+  @Override
   public boolean allowsInlineExecution() {
     return delegate.allowsInlineExecution();
   }

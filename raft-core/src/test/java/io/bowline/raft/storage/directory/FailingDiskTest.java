@@ -17,6 +17,7 @@ import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
@@ -253,9 +254,10 @@ class FailingDiskTest {
   }
 
   @Test
-  void startReportsFullDisk() throws Exception {
+  void startWithoutAReserveReportsFullDisk() throws Exception {
     CrashDisk disk = new CrashDisk();
     bootstrap(disk).close();
+    disk.lose(StorageFixture.DIRECTORY.resolve(DiskReserve.NAME));
     disk.limitTo(disk.used() + 100);
 
     try {

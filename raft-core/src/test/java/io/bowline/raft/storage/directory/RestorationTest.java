@@ -159,6 +159,16 @@ class RestorationTest {
   }
 
   @Test
+  void restoresOntoANewVolume() throws IOException {
+    disk.createDirectories(StorageFixture.DIRECTORY);
+    disk.create(StorageFixture.DIRECTORY.resolve("lost+found")).close();
+
+    restore(backup, disk);
+
+    assertThat(disk.list(StorageFixture.DIRECTORY)).contains("identity", "lost+found");
+  }
+
+  @Test
   void restoreOnFullDiskLeavesNoFiles() {
     disk.limitTo(20_000);
 

@@ -1,0 +1,64 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskReserve;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Defines "empty directory" for every operation that creates storage. A directory is empty if it
+ * holds no replica data: no identity, term and vote, peers, log or snapshot. Anything else, such as
+ * {@code lost+found}, a lock file or the application's own files, does not count.
+ */
+public final class EmptyDirectoryCheck {
+  private static final List<String> DATA_FILES =
+      List.of("ballot", "ballot.copy", SharedLogManifest.NAME, "peers");
+  private static final List<String> DATA_DIRECTORIES =
+      List.of(SegmentFiles.LOG, SnapshotFiles.DIRECTORY);
+
+  private static final List<String> EXPECTED_NAMES =
+      List.of(
+          "lost+found",
+          "set-aside",
+          "destroyed",
+          "identity.tmp",
+          DirectoryLock.LOCK,
+          DirectoryLock.OWNER,
+          DiskReserve.NAME);
+
+  private EmptyDirectoryCheck() {}
+
+  /** Returns the names of the directory's children that hold replica data. Writes nothing. */
+  public static List<String> findData(Disk disk, Path directory) throws IOException {
+    List<String> found = new ArrayList<>();
+    for (String name : DATA_FILES) {
+      if (disk.exists(directory.resolve(name))) {
+        found.add(name);
+      }
+    }
+    for (String name : DATA_DIRECTORIES) {
+      if (!disk.list(directory.resolve(name)).isEmpty()) {
+        found.add(name);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Like {@link #findData}, but also lists files that come from neither Bowline nor the file
+   * system. Offline commands refuse those too, because they suggest a mistyped path.
+   */
+  public static List<String> findDataOrUnrelatedFiles(Disk disk, Path directory)
+      throws IOException {
+    List<String> data = findData(disk, directory);
+    return disk.list(directory).stream()
+        .filter(
+            name ->
+                data.contains(name)
+                    || !(EXPECTED_NAMES.contains(name) || DATA_DIRECTORIES.contains(name)))
+        .toList();
+  }
+}

@@ -1,0 +1,79 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests that a running node repeats the disk operations that lacked a file descriptor. */
+class TemporaryShortageTest {
+  @TempDir Path root;
+  private final Set<Path> refused = ConcurrentHashMap.newKeySet();
+
+  @ParameterizedTest
+  @CsvSource({"identity.tmp, -background-", "peers.tmp, -background-", ".log, -apply-"})
+  void failedOpenDoesNotHaltTheNode(String suffix, String thread) throws Exception {
+    try (RestartableClusterFixture members = new RestartableClusterFixture(root)) {
+      members.disk = id -> new RefusingDisk(suffix, thread);
+      members.openAll(BOOTSTRAP);
+      commit(members, "before");
+      // After a restart, the apply stage has to read the log from disk.
+      members.closeAll();
+      members.openAll(RestartableClusterFixture.RESUME);
+      commit(members, "after");
+
+      assertThat(refused).isNotEmpty();
+    }
+  }
+
+  private static void commit(RestartableClusterFixture members, String command) {
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> !members.halted.isEmpty() || members.tryCommit(command));
+    assertThat(members.halted).isEmpty();
+  }
+
+  /** Refuses the first open of each matching file by a matching thread. */
+  private final class RefusingDisk extends ForwardingDisk {
+    private final String suffix;
+    private final String thread;
+
+    RefusingDisk(String suffix, String thread) {
+      super(new FileDisk());
+      this.suffix = suffix;
+      this.thread = thread;
+    }
+
+    private void beforeOpen(Path file) throws IOException {
+      if (file.toString().endsWith(suffix)
+          && Thread.currentThread().getName().contains(thread)
+          && refused.add(file)) {
+        throw new FileSystemException(file.toString(), null, "Too many open files");
+      }
+    }
+
+    @Override
+    public DiskFile open(Path file) throws IOException {
+      beforeOpen(file);
+      return super.open(file);
+    }
+
+    @Override
+    public DiskFile create(Path file) throws IOException {
+      beforeOpen(file);
+      return super.create(file);
+    }
+  }
+}
