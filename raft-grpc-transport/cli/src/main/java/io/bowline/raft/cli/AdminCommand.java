@@ -127,6 +127,17 @@ final class AdminCommand extends MembershipChangeCommands {
   }
 
   @Command(
+      name = "replace-host",
+      description =
+          "Brings host ID back into all its groups after it lost its disk. It must be running at its former address. Safe to repeat.")
+  int replaceHost(@Parameters(paramLabel = "ID") String id) {
+    try (GrpcAdmin admin = remote.connect()) {
+      return remote.printOutcome(
+          new HostReplacementRequest(remote, admin).run(id, Duration.ofSeconds(withinSeconds)));
+    }
+  }
+
+  @Command(
       description = "Takes a snapshot on the leader, or with --only on the first node in --nodes.")
   int snapshot() throws InterruptedException {
     return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setSnapshot(true)));

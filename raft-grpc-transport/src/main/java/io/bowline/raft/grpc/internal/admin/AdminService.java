@@ -124,9 +124,10 @@ public final class AdminService {
 
     void begin() {
       try {
-        boolean readOnly = request.hasStatus() || request.hasEvents();
+        boolean allowsAllGroups =
+            request.hasStatus() || request.hasEvents() || request.hasReplaceHost();
         GroupId named =
-            readOnly && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
+            allowsAllGroups && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
         String denialReason = denialReason(named);
         Map<GroupId, RaftNode<?, ?>> groups = served.groups();
         groups
@@ -137,6 +138,13 @@ public final class AdminService {
           stream.finish(AdminCodec.refused("NOT_ALLOWED", denialReason));
         } else if (request.hasStatus()) {
           sendStatus(groups);
+        } else if (request.hasReplaceHost()) {
+          logRequest(named);
+          HostReplacementRunner.start(
+              served,
+              request,
+              group -> named == null ? denialReason(group) == null : group.equals(named),
+              stream);
         } else if (request.hasRestore()) {
           logRequest(named);
           restores.begin(context.local.cluster(), served, request, stream);

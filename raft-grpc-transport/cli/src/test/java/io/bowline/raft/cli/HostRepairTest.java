@@ -1,0 +1,136 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.storage.StorageOptions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Repairs a host with real threads, files and gRPC connections. */
+@Tag("slow")
+class HostRepairTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final List<GroupId> GROUPS = List.of(GroupId.of("a"), GroupId.of("b"));
+
+  @TempDir Path directory;
+  private final List<Integer> ports = Ports.free(3);
+  private final Map<Integer, RaftHost> hosts = new TreeMap<>();
+
+  @BeforeEach
+  void bootstrapAndStopTheFirstHost() throws RaftException {
+    Membership members = Membership.of(member(0), member(1), member(2));
+    Map<GroupId, Membership> initial = new TreeMap<>();
+    GROUPS.forEach(group -> initial.put(group, members));
+    for (int host = 0; host < 3; host++) {
+      start(host, "n" + host).bootstrapOrResumeAll(initial, count -> {}).join();
+    }
+    awaitFirstHostServes();
+    firstHost().close();
+  }
+
+  @AfterEach
+  void closeHosts() {
+    hosts.values().forEach(RaftHost::close);
+  }
+
+  @Test
+  void replaceHostCommandRestoresAWipedHost() throws RaftException {
+    assertThat(replaceHost("n9", 1)).contains("UNKNOWN_MEMBER");
+    assertThat(replaceHost("n0", 1)).contains("NOT_REACHED");
+    start(0, "empty");
+
+    assertThat(replaceHost("n0", 0)).contains("groups replaced", "2 of its 2 groups");
+    assertThat(replaceHost("n0", 0)).contains("2 of its 2 groups");
+    awaitFirstHostServes();
+  }
+
+  @Test
+  void openingACorruptDirectoryBlocksUntilTheLeadersAgree() throws Exception {
+    Path identity = directory.resolve("n0/identity");
+    byte[] bytes = Files.readAllBytes(identity);
+    bytes[0] ^= 1;
+    Files.write(identity, bytes);
+
+    HostDirectory rebuilt = start(0, "n0");
+
+    assertThat(directory.resolve("n0/set-aside/1/identity")).hasBinaryContent(bytes);
+    assertThat(rebuilt.resumeAll(count -> {}).join().problems()).isEmpty();
+    await().atMost(TIMEOUT).until(() -> Files.notExists(directory.resolve("n0/set-aside/1")));
+    awaitFirstHostServes();
+  }
+
+  private String replaceHost(String id, int exitCode) {
+    CommandOutput output =
+        CommandOutput.of(
+            "admin", "replace-host", id, "--plaintext", "--nodes", member(1).address());
+    assertThat(output.exit()).as("%s", output).isEqualTo(exitCode);
+    return output.err() + output.out();
+  }
+
+  private void awaitFirstHostServes() {
+    assertThat(firstHost().groups()).containsOnlyKeys(GROUPS);
+    for (RaftNode<?, ?> node : firstHost().groups().values()) {
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> node.status().join(),
+              status ->
+                  status.lastApplied() > 0
+                      && status.membership().members().size() == 3
+                      && status.membership().names(new Peer(status.self(), status.incarnation())));
+    }
+  }
+
+  private RaftHost firstHost() {
+    return Objects.requireNonNull(hosts.get(0));
+  }
+
+  private Member member(int host) {
+    return Member.voter(NodeId.of("n" + host), "127.0.0.1:" + ports.get(host));
+  }
+
+  private HostDirectory start(int number, String data) throws RaftException {
+    GrpcTransport transport =
+        GrpcTransport.builder().listen(member(number).address()).plaintext().build();
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("shop"))
+            .node(member(number).id())
+            .transport(transport)
+            .rebuildFromPeers()
+            .open();
+    hosts.put(number, host);
+    transport.serveAdmin(host);
+    return host.directory(
+        directory.resolve(data),
+        StorageOptions.defaults().withSegmentBytes(64 << 10),
+        (on, group) ->
+            on.group(group, new FaultyWordCounter(fault -> false))
+                .commands(Codec.utf8())
+                .replies(Codec.int64()));
+  }
+}
