@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -39,7 +38,7 @@ public final class ReplacementService {
   private final Map<Long, MembershipPoll> polls = new ConcurrentSkipListMap<>();
 
   /** Starts at a random value, so that a report to an earlier process matches no poll. */
-  private final AtomicLong lastPollId;
+  private long lastPollId; // guarded by this
 
   private final AtomicBoolean connectingBack = new AtomicBoolean();
   private volatile boolean stopped;
@@ -56,7 +55,7 @@ public final class ReplacementService {
     this.sender = sender;
     this.openGroups = openGroups;
     this.responder = new ReplacementResponder(environment, sender, openGroups);
-    this.lastPollId = new AtomicLong(environment.random("membership polls").nextLong());
+    this.lastPollId = environment.random("membership polls").nextLong();
   }
 
   /**
@@ -137,9 +136,10 @@ public final class ReplacementService {
     }
   }
 
-  private MembershipPoll newPoll(@Nullable GroupId onlyGroup, boolean confirmQuorum) {
+  private synchronized MembershipPoll newPoll(
+      @Nullable GroupId onlyGroup, boolean confirmQuorum) {
     return new MembershipPoll(
-        lastPollId.incrementAndGet(),
+        ++lastPollId,
         self,
         environment,
         transport,
