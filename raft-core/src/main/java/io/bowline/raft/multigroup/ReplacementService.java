@@ -136,16 +136,9 @@ public final class ReplacementService {
     }
   }
 
-  private synchronized MembershipPoll newPoll(
-      @Nullable GroupId onlyGroup, boolean confirmQuorum) {
+  private synchronized MembershipPoll newPoll(@Nullable GroupId onlyGroup, boolean confirmQuorum) {
     return new MembershipPoll(
-        ++lastPollId,
-        self,
-        environment,
-        transport,
-        sender,
-        onlyGroup,
-        confirmQuorum);
+        ++lastPollId, self, environment, transport, sender, onlyGroup, confirmQuorum);
   }
 
   private void start(MembershipPoll poll, Runnable onTick) {

@@ -279,6 +279,11 @@ public final class ApplyPipeline extends Actor {
 
   private void applyAndServeReads() {
     reads.drainIncoming();
+    if (state.isRestoreIncomplete()) {
+      // A commit or a read wakes this stage even while it waits for the leader's snapshot. The
+      // state is invalid until then, even if the log holds every entry.
+      return;
+    }
     long goal = target;
     if (lastApplied < goal) {
       EntryBatch batch = fetch(lastApplied + 1, goal);
