@@ -22,7 +22,12 @@ final class Server {
     NodeId id = NodeId.of(args[0]);
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(args[1]).build();
     try (RaftHost host =
-        RaftHost.builder().cluster(ClusterId.of("tutorial")).node(id).transport(transport).open()) {
+        RaftHost.builder()
+            .cluster(ClusterId.of("tutorial"))
+            .node(id)
+            .transport(transport)
+            .rebuildFromPeers() // Repairs a corrupt directory at startup.
+            .open()) {
       transport.serveAdmin(host); // Enables the admin API, which the CLI uses.
       GroupBuilder<String, Long> group =
           host.group(GroupId.of("visits"), new Visits())
