@@ -20,6 +20,8 @@ import java.util.Optional;
  * @param transfer the snapshot that is being sent to it, if any
  * @param trouble a description of its problem, if any, such as corrupt snapshots, a full disk or a
  *     failed handshake
+ * @param storesEntries whether it responds, has disk space and keeps up with the log, so that it
+ *     helps to commit new entries
  */
 public record MemberStatus(
     Member member,
@@ -31,7 +33,34 @@ public record MemberStatus(
     long lagBytes,
     Replication replication,
     Optional<SnapshotWork> transfer,
-    Optional<String> trouble) {
+    Optional<String> trouble,
+    boolean storesEntries) {
+
+  /** Creates the status of a member that stores entries if it is alive. */
+  public MemberStatus(
+      Member member,
+      boolean alive,
+      Optional<Duration> lastHeard,
+      long matchIndex,
+      long applied,
+      long lagEntries,
+      long lagBytes,
+      Replication replication,
+      Optional<SnapshotWork> transfer,
+      Optional<String> trouble) {
+    this(
+        member,
+        alive,
+        lastHeard,
+        matchIndex,
+        applied,
+        lagEntries,
+        lagBytes,
+        replication,
+        transfer,
+        trouble,
+        alive);
+  }
 
   /** The mode in which the leader replicates to a member. */
   public enum Replication {

@@ -57,8 +57,8 @@ public record NodeStatus(
    * Returns how many more voters can fail before the group loses its quorum. During joint
    * consensus, this is the smaller of the margins of the two configurations.
    *
-   * @return the margin, negative if no majority has responded recently; empty unless this node is
-   *     the leader
+   * @return the margin, negative if no majority {@linkplain MemberStatus#storesEntries stores
+   *     entries}; empty unless this node is the leader
    */
   public OptionalInt mayFail() {
     return members.isEmpty()
@@ -71,7 +71,8 @@ public record NodeStatus(
   private int spareVoters(Predicate<Member.Role> votes) {
     List<MemberStatus> voters =
         members.stream().filter(one -> votes.test(one.member().role())).toList();
-    return (int) voters.stream().filter(MemberStatus::alive).count() - (voters.size() / 2 + 1);
+    return (int) voters.stream().filter(MemberStatus::storesEntries).count()
+        - (voters.size() / 2 + 1);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.bowline.raft;
 
 import io.bowline.raft.MemberStatus.Replication;
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeRole;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link NodeStatus} from the state of the core and the runtime. */
 record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
@@ -78,7 +80,8 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
         0,
         Replication.LEADER,
         Optional.empty(),
-        Optional.empty());
+        trouble(core.leaderProblem()),
+        storesEntries(core.leaderProblem()));
   }
 
   private MemberStatus follower(Member member, CoreStatus.Replication peer) {
@@ -101,17 +104,27 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
             .filter(
                 work -> work.kind() == SnapshotWork.Kind.SENDING && member.id().equals(work.peer()))
             .findFirst(),
-        alive ? condition.flatMap(NodeStatusAssembler::trouble) : unresponsiveReason(member, peer));
+        alive ? condition.flatMap(last -> trouble(last, peer)) : unresponsiveReason(member, peer),
+        alive && storesEntries(peer.problem()));
   }
 
-  private static Optional<String> trouble(CoreStatus.Condition condition) {
+  private static Optional<String> trouble(
+      CoreStatus.Condition condition, CoreStatus.Replication peer) {
     if (condition.stateLost()) {
       return Optional.of(
           "the member's snapshots are corrupt; it is waiting for one from the leader");
     }
-    return condition.full()
-        ? Optional.of("the member's disk is full, so it accepts no entries")
-        : Optional.empty();
+    return trouble(peer.problem());
+  }
+
+  private static Optional<String> trouble(@Nullable ServingProblem problem) {
+    return problem == null || problem == ServingProblem.CATCHING_UP
+        ? Optional.empty()
+        : Optional.of("the member " + problem.description());
+  }
+
+  private static boolean storesEntries(@Nullable ServingProblem problem) {
+    return problem == null || problem.storesEntries();
   }
 
   private Optional<String> unresponsiveReason(Member member, CoreStatus.Replication peer) {

@@ -43,6 +43,7 @@ final class CoreState {
   final LeaseGrant leaseGrant = new LeaseGrant(this);
   final LeadershipTransfer transfer = new LeadershipTransfer(this);
   final ElectionBackoff backoff = new ElectionBackoff(this);
+  final StartupCatchUpTracker startupCatchUp = new StartupCatchUpTracker(this);
   private final Peer self;
   private final RandomGenerator random;
 
@@ -207,6 +208,7 @@ final class CoreState {
     long counted = log.termAt(index);
     Invariant.COMMIT_OF_OWN_TERM.require(counted == term(), counted, term());
     commitTo(index);
+    startupCatchUp.onLeaderCommit(index, /* isCapped= */ false);
   }
 
   /**
@@ -231,7 +233,7 @@ final class CoreState {
 
   // ---- log
 
-  /** Appends the no-op entry with which a leader starts its term. */
+  /** Appends a no-op entry, such as the one with which a leader starts its term. */
   void appendNoOp(long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
     long write = nextLogWrite(id.index(), id.index());

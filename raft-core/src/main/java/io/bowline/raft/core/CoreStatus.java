@@ -11,7 +11,10 @@ import io.bowline.raft.model.Peer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable copy of a core's state, for metrics, simulator checks and operators. */
+/**
+ * An immutable copy of a core's state, for metrics, simulator checks and operators. {@code
+ * leaderProblem} is set only on a leader that is not able to serve.
+ */
 public record CoreStatus(
     NodeId self,
     NodeRole role,
@@ -25,7 +28,8 @@ public record CoreStatus(
     long membershipIndex,
     Membership effective,
     MembershipAt committed,
-    List<Replication> peers) {
+    List<Replication> peers,
+    @Nullable ServingProblem leaderProblem) {
   /**
    * Returns the status of a replica that has no core yet because bootstrap is incomplete
    * (identity.md rule 6).
@@ -44,7 +48,8 @@ public record CoreStatus(
         0,
         list,
         new MembershipAt(EntryId.ZERO, list),
-        List.of());
+        List.of(),
+        null);
   }
 
   /**
@@ -54,6 +59,7 @@ public record CoreStatus(
    * @param condition the follower's latest report, or null if it has not replied to this leader
    * @param unexpectedIncarnation a different incarnation that is connected under the follower's
    *     node ID, or null
+   * @param problem why the follower is not able to serve, or null if it is
    */
   public record Replication(
       Peer to,
@@ -63,7 +69,8 @@ public record CoreStatus(
       long matchIndex,
       long inflightBytes,
       @Nullable Condition condition,
-      @Nullable Incarnation unexpectedIncarnation) {}
+      @Nullable Incarnation unexpectedIncarnation,
+      @Nullable ServingProblem problem) {}
 
   /**
    * A follower's latest report on its own health.

@@ -142,6 +142,11 @@ public sealed interface Effect {
   record Reset(Peer peer, String reason, boolean isSilent) implements Effect {}
 
   /**
+   * Warns that a follower has not acknowledged one large entry within about an election timeout.
+   */
+  record SlowEntry(Peer to, long bytes) implements Effect {}
+
+  /**
    * Reports why this replica is unhealthy, or that it has recovered if the reason is null
    * (durability.md rule P4).
    */

@@ -7,6 +7,9 @@ package io.bowline.raft.core;
  * <p>With pre-vote, an election starts only if a quorum is reachable. Repeated elections therefore
  * suggest that the nodes are overloaded and reply late, and more elections would add to that load.
  * The backoff affects only the timers of followers and candidates.
+ *
+ * <p>In any group, the timeout is also longer on a node that recently failed to replicate as
+ * leader.
  */
 final class ElectionBackoff {
   /** The backoff resets after this many election timeouts without an election. */
@@ -14,8 +17,12 @@ final class ElectionBackoff {
 
   private static final int MAX_DOUBLINGS = 3;
 
+  /** The election timeouts that a leader which could not replicate adds to its election timer. */
+  private static final int DEFERRAL_TIMEOUTS = 4;
+
   private final CoreState state;
   private long resetAt = Long.MIN_VALUE;
+  private long deferUntil = Long.MIN_VALUE;
   private int doublings;
   private long extraNanos;
 
@@ -34,9 +41,16 @@ final class ElectionBackoff {
     extraNanos = doublings == 0 ? 0 : state.randomBelow(((2 * timeout) << doublings) - 2 * timeout);
   }
 
+  /** Delays this node's campaigns for a while, so that any other electable voter wins first. */
+  void deferToOtherVoters() {
+    deferUntil = state.now() + RESET_AFTER_TIMEOUTS * state.config.electionTimeoutNanos();
+  }
+
   /** Returns the backoff to add to an election timer that starts at {@code since}. */
   long extraNanos(long since) {
-    return since < resetAt ? extraNanos : 0;
+    long deferral =
+        since < deferUntil ? DEFERRAL_TIMEOUTS * state.config.electionTimeoutNanos() : 0;
+    return deferral + (since < resetAt ? extraNanos : 0);
   }
 
   /**

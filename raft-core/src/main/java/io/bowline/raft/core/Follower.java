@@ -138,6 +138,7 @@ final class Follower implements Role {
     state.termState().recordVerifiedIndex(message.replication(), last);
     commitUpTo(message.commit());
     commitUpTo(confirmedReadIndex);
+    state.startupCatchUp.onLeaderCommit(message.commit(), /* isCapped= */ false);
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
   }
 
@@ -257,6 +258,7 @@ final class Follower implements Role {
   void onHeartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.termState().verifiedStreamId()) {
       commitUpTo(beat.commit());
+      state.startupCatchUp.onLeaderCommit(beat.commit(), /* isCapped= */ true);
     }
     state.sendAfterTermAndVote(
         sender,
@@ -429,9 +431,12 @@ final class Follower implements Role {
         timerExpiresAt() >= grantExpiresAt ? timerExpiresAt() : grantExpiresAt + jitter);
   }
 
-  /** Returns when the election timer expires (§5.2). A sole voter need not wait. */
+  /**
+   * Returns when the election timer expires (§5.2). A sole voter need not wait, unless a departing
+   * leader has yet to commit the change that made it the sole voter.
+   */
   private long timerExpiresAt() {
-    return state.members.selfIsOnlyVoter() && mayCampaign()
+    return leader == null && state.members.selfIsOnlyVoter() && mayCampaign()
         ? timerStartedAt
         : Math.min(
             deadlineCap,

@@ -59,6 +59,11 @@ final class FollowerProgress {
   private SendWindow window = new SendWindow();
   private long windowMovedAt;
 
+  /** When the oldest in-flight batch became the oldest. Probes do not restart this time. */
+  private long oldestInflightSince;
+
+  private boolean reportedSlowEntry;
+
   /**
    * The retransmission backoff. It grows each time in-flight batches time out, and resets when the
    * follower accepts an append.
@@ -75,16 +80,8 @@ final class FollowerProgress {
 
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
-  /**
-   * The index that the follower must reach to finish its current round of catching up. It is the
-   * leader's last index when the round began (thesis §4.2.1).
-   */
-  private long catchUpTarget;
-
-  private long catchUpStartedAt;
-
-  /** Duration of the previous catch-up round, or {@code Long.MAX_VALUE} before one has finished. */
-  private long lastCatchUpNanos = Long.MAX_VALUE;
+  /** The leader's last index when the current replication stream started. */
+  private long streamStartIndex;
 
   /**
    * The sequence number of the latest heartbeat that the follower has acknowledged since
@@ -110,19 +107,23 @@ final class FollowerProgress {
   private boolean isDiskFull;
   private long sentBytes;
 
-  /**
-   * The time since which the follower has been connected and healthy without interruption. A
-   * follower with a higher priority must stay healthy for a while before it is given the leadership
-   * (protocol.md rule 29).
-   */
-  private long healthySince;
+  /** The time since which the follower has been able to serve without interruption. */
+  private long ableSince;
+
+  /** When the follower was last seen without an apply backlog. */
+  private long noApplyLagAt;
+
+  /** How long the follower's most recent apply backlog lasted. */
+  private long lastApplyLagNanos;
 
   FollowerProgress(Peer peer, int replication, long nextIndex, long now) {
     this.peer = peer;
     this.replication = replication;
     this.nextIndex = nextIndex;
     this.lastContact = now;
-    this.healthySince = now;
+    this.ableSince = now;
+    this.noApplyLagAt = now;
+    this.streamStartIndex = nextIndex - 1;
     this.silentSince = now;
   }
 
@@ -137,7 +138,8 @@ final class FollowerProgress {
     hasReplied = false;
     backoff.reset();
     round = 0;
-    healthySince = now;
+    ableSince = now;
+    streamStartIndex = leaderNextIndex - 1;
     window = new SendWindow();
     silentSince = now;
     requestedIndex = 0;
@@ -243,6 +245,7 @@ final class FollowerProgress {
   private void addInflight(long lastIndex, long bytes, long now) {
     if (inflight.isEmpty()) {
       windowMovedAt = now;
+      oldestInflightSince = now;
     }
     inflight.add(lastIndex, bytes);
   }
@@ -281,6 +284,20 @@ final class FollowerProgress {
     windowMovedAt = now;
   }
 
+  /**
+   * Returns the size of a batch that exceeds the send window and has been in flight since the given
+   * time, or 0. Such a batch is normally one entry. At most one is reported per term.
+   */
+  long takeSlowEntryBytes(long since) {
+    if (reportedSlowEntry
+        || inflight.oldestBytes() <= window.bytes()
+        || oldestInflightSince > since) {
+      return 0;
+    }
+    reportedSlowEntry = true;
+    return inflight.oldestBytes();
+  }
+
   void onWindowLost() {
     backoff.onTimeout();
     becomeProbe();
@@ -295,6 +312,7 @@ final class FollowerProgress {
     backoff.reset();
     if (inflight.acknowledgeUpTo(index)) {
       windowMovedAt = now;
+      oldestInflightSince = now;
     }
     if (state != State.REPLICATE) {
       inflight.clear();
@@ -325,16 +343,8 @@ final class FollowerProgress {
     inflight.clear();
   }
 
-  /**
-   * Starts a new catch-up round, up to {@code lastIndex}, if the follower has finished the current
-   * one.
-   */
-  void advanceCatchUpRound(long lastIndex, long now) {
-    if (caughtUpIndex() >= catchUpTarget) {
-      lastCatchUpNanos = catchUpTarget == 0 ? Long.MAX_VALUE : now - catchUpStartedAt;
-      catchUpTarget = lastIndex;
-      catchUpStartedAt = now;
-    }
+  long streamStartIndex() {
+    return streamStartIndex;
   }
 
   /**
@@ -343,18 +353,6 @@ final class FollowerProgress {
    */
   long caughtUpIndex() {
     return Math.min(matchIndex, applied);
-  }
-
-  /**
-   * Returns whether the follower is close enough to the leader. It must have applied the entire
-   * log, or need at most {@code within} nanoseconds per round, where a round means reaching the
-   * index that was the leader's last when the round began.
-   */
-  boolean isCaughtUp(long lastIndex, long now, long within) {
-    return state == State.REPLICATE
-        && !isDiskFull
-        && (caughtUpIndex() >= lastIndex
-            || (lastCatchUpNanos <= within && now - catchUpStartedAt <= within));
   }
 
   /** Returns the entry and snapshot bytes that this leader has sent to the follower. */
@@ -372,15 +370,28 @@ final class FollowerProgress {
     return applied;
   }
 
-  /** Returns whether the follower could campaign: it has disk space and needs no snapshot. */
-  boolean canLead(long now) {
-    return !isDiskFull && !needsSnapshot(now);
+  boolean isDiskFull() {
+    return isDiskFull;
   }
 
-  /** Records a health check and returns how long the follower has been continuously healthy. */
-  long trackHealthyNanos(boolean isHealthy, long now) {
-    healthySince = isHealthy ? healthySince : now;
-    return now - healthySince;
+  /** Records the periodic verdict of {@link ServingMonitor}; null means able to serve. */
+  void recordProblem(@Nullable ServingProblem problem, long now) {
+    if (problem != null) {
+      ableSince = now;
+    }
+    if (problem == ServingProblem.APPLY_LAGGING) {
+      lastApplyLagNanos = now - noApplyLagAt;
+    } else {
+      noApplyLagAt = now;
+    }
+  }
+
+  long ableSince() {
+    return ableSince;
+  }
+
+  long lastApplyLagNanos() {
+    return lastApplyLagNanos;
   }
 
   /** Returns whether the follower was known to be alive in the last {@code within} nanoseconds. */

@@ -99,6 +99,11 @@ public sealed interface Input {
   record Applied(long index) implements Input {}
 
   /**
+   * A call of the state machine has not returned for an election timeout. Reported once per call.
+   */
+  record StateMachineBlocked() implements Input {}
+
+  /**
    * Writes 1 to {@code write} are all durable, whichever files they went to (durability.md rule
    * O1).
    */

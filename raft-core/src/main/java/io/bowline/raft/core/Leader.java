@@ -16,13 +16,12 @@ import java.util.List;
  * resetting. State that must outlive the role belongs in {@link CoreState}.
  */
 final class Leader implements Role {
-  /**
-   * The number of heartbeat rounds whose send times are kept. Replies to older rounds do not count.
-   */
+  /** The number of recent heartbeat rounds whose exact send times are kept. */
   private static final int ROUNDS_KEPT = 256;
 
   final LeadershipTransferDriver transfers;
   final AppliedIndexWatches watches;
+  final ServingMonitor serving;
 
   private final CoreState state;
   private final Replicator replicator;
@@ -36,6 +35,13 @@ final class Leader implements Role {
   private final long termStartIndex;
 
   private final long[] roundSentAt = new long[ROUNDS_KEPT];
+
+  /**
+   * Send times of older rounds. Reads can start thousands of rounds before a distant member
+   * replies.
+   */
+  private final CounterHistory roundHistory;
+
   private long round;
   private long nextHeartbeatAt;
 
@@ -51,16 +57,18 @@ final class Leader implements Role {
   Leader(CoreState state) {
     this.state = state;
     this.replicator = new Replicator(state);
+    this.termStartIndex = state.log.lastIndex() + 1;
+    this.serving = new ServingMonitor(state, replicator, termStartIndex);
+    this.roundHistory = new CounterHistory(state.config.electionTimeoutNanos() / 32);
     this.reads = new ReadQueue(state);
     this.lease = new LeaderLease(state);
-    this.quiescence = new Quiescence(state, replicator);
-    this.transfers = new LeadershipTransferDriver(state, replicator, lease);
+    this.quiescence = new Quiescence(state, replicator, serving);
+    this.transfers = new LeadershipTransferDriver(state, replicator, serving, lease);
     this.watches = new AppliedIndexWatches(state, replicator);
     this.electedAt = state.now();
     this.lastPeriodicCheckAt = state.now();
     this.timeAtElection = state.replicatedTime();
-    this.termStartIndex = state.log.lastIndex() + 1;
-    this.changes = new MembershipChangeDriver(state, replicator, termStartIndex);
+    this.changes = new MembershipChangeDriver(state, replicator, serving, termStartIndex);
   }
 
   /**
@@ -116,6 +124,20 @@ final class Leader implements Role {
     }
   }
 
+  /**
+   * Appends a no-op if the state machine is blocked with nothing to apply, as in a query. The
+   * applied indexes then show whether another voter can do better.
+   */
+  void onStateMachineBlocked() {
+    if (state.applied() == state.log.lastIndex()
+        && state.disk.hasSpace()
+        && !state.transfer.isInProgress()
+        && !state.members.selfIsOnlyVoter()) {
+      state.appendNoOp(replicatedTime());
+      replicator.sendToAll();
+    }
+  }
+
   // ---- membership
 
   void changeMembership(Input.ChangeMembers change) {
@@ -146,15 +168,14 @@ final class Leader implements Role {
   }
 
   /**
-   * Steps down once a membership in which this node does not vote has committed. The most
-   * up-to-date voter is asked to campaign at once, which saves an election timeout (protocol.md
-   * rule 26).
+   * Steps down once a membership in which this node does not vote has committed. The best voter is
+   * asked to campaign at once, which saves an election timeout (protocol.md rule 26).
    */
   private Role stepDownIfNotVoter() {
     if (!changes.leaderMustStepDown()) {
       return this;
     }
-    Peer successor = replicator.successor();
+    Peer successor = transfers.immediateSuccessor();
     if (successor != null) {
       state.sendAfterTermAndVote(successor, new Message.TimeoutNow(state.self(), state.term()));
     }
@@ -266,6 +287,7 @@ final class Leader implements Role {
   private void broadcastHeartbeat() {
     round++;
     roundSentAt[(int) (round % ROUNDS_KEPT)] = state.now();
+    roundHistory.record(round, state.now());
     nextHeartbeatAt = quiescence.nextHeartbeatAt();
     reads.onRoundStarted(round);
     replicator.resetSilentConnections();
@@ -274,12 +296,21 @@ final class Leader implements Role {
   }
 
   private void onHeartbeatReply(FollowerProgress peer, Message.HeartbeatReply reply) {
-    if (reply.round() <= round && reply.round() > Math.max(0, round - ROUNDS_KEPT)) {
-      long sentAt = roundSentAt[(int) (reply.round() % ROUNDS_KEPT)];
+    boolean isRecent = reply.round() > Math.max(0, round - ROUNDS_KEPT);
+    // The time of an older round errs on the early side, so it never overstates the last contact.
+    long sentAt =
+        isRecent
+            ? roundSentAt[(int) (reply.round() % ROUNDS_KEPT)]
+            : roundHistory.lastTimeAtMost(reply.round());
+    if (reply.round() <= round && sentAt != CounterHistory.UNKNOWN) {
       peer.onHeartbeatReply(reply.round(), reply.replication(), sentAt, state.now());
       peer.updateCondition(reply.applied(), reply.full());
-      peer.window().onRoundTrip(sentAt, state.now(), state.config);
-      lease.onGrant(peer.peer(), reply, sentAt);
+      if (isRecent || roundHistory.hasSample(reply.round())) {
+        peer.window().onRoundTrip(sentAt, state.now(), state.config);
+      }
+      if (isRecent) {
+        lease.onGrant(peer.peer(), reply, sentAt);
+      }
       watches.completeSatisfied();
       reads.onRoundConfirmed(replicator.quorumRound());
       confirmPendingReads();
@@ -295,6 +326,8 @@ final class Leader implements Role {
 
   private void runPeriodicChecks() {
     lastPeriodicCheckAt = state.now();
+    serving.sample();
+    replicator.reportSlowEntries();
     changes.checkDeadlines();
     watches.checkDeadlines();
     transfers.advance();
@@ -391,6 +424,13 @@ final class Leader implements Role {
       return this;
     } else if (mustStepDown()) {
       return new Follower(state, null);
+    } else if (serving.cannotReplicate()
+        && serving.othersMightServe()
+        && !serving.commitAwaitsSnapshot()) {
+      // A transfer is impossible, because no successor can get the entire log. This node has the
+      // longest log and would win again, so it lets the others campaign first.
+      state.backoff.deferToOtherVoters();
+      return new Follower(state, null);
     }
     if (state.now() < nextHeartbeatAt) {
       return this;
@@ -424,13 +464,16 @@ final class Leader implements Role {
    */
   private boolean mustStepDown() {
     boolean quorumIsGone = state.config.checkQuorum() && state.now() >= quorumDeadline();
+    // Writes also stall on a full disk, but the leader can still serve reads then.
     return quorumIsGone
-        || state.disk.isStalled(state.now())
-        || state.disk.isFullTooLong(state.now());
+        || (state.disk.hasSpace()
+            ? state.disk.isStalled(state.now())
+            : state.disk.isFullTooLong(state.now()) && serving.othersMightServe());
   }
 
   @Override
   public void end() {
+    replicator.reportSlowEntries();
     quiescence.end(false);
     reads.refuseAll();
     watches.refuseAll();
@@ -438,6 +481,6 @@ final class Leader implements Role {
   }
 
   List<CoreStatus.Replication> peers() {
-    return replicator.status();
+    return replicator.status(serving::problem);
   }
 }

@@ -14,23 +14,28 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the leader's steps of a {@link LeadershipTransfer} (thesis §3.10). A transfer starts on
- * request, when a voter has a higher priority, or when the local disk is failing. The leader waits
- * until a successor has its entire log, releases its lease, and sends TimeoutNow (protocol.md rules
- * 28, 29).
+ * request, when a voter has a higher priority, or when the local disk or state machine is failing.
+ * The leader waits until a successor has its entire log, releases its lease, and sends TimeoutNow
+ * (protocol.md rules 28, 29).
  */
 final class LeadershipTransferDriver {
 
   /**
-   * The number of election timeouts for which a higher-priority voter must stay healthy before
-   * leadership is transferred to it.
+   * The number of election timeouts for which a higher-priority voter must stay able to serve
+   * before leadership is transferred to it.
    */
   private static final int PROBATION_TIMEOUTS = 10;
 
-  /** A follower is unhealthy after this many heartbeat intervals without a reply. */
-  private static final int MISSED_HEARTBEATS = 4;
+  /**
+   * The election timeouts for which a voter must be able to serve before it relieves a slow leader.
+   */
+  private static final int MIN_RELIEF_TIMEOUTS = 2;
+
+  private static final int MAX_RELIEF_TIMEOUTS = 30;
 
   private final CoreState state;
   private final Replicator replicator;
+  private final ServingMonitor serving;
   private final LeaderLease lease;
   private final LeadershipTransfer currentTransfer;
 
@@ -41,9 +46,11 @@ final class LeadershipTransferDriver {
   private long retryReleaseAt;
   private long nextPriorityTransferAt;
 
-  LeadershipTransferDriver(CoreState state, Replicator replicator, LeaderLease lease) {
+  LeadershipTransferDriver(
+      CoreState state, Replicator replicator, ServingMonitor serving, LeaderLease lease) {
     this.state = state;
     this.replicator = replicator;
+    this.serving = serving;
     this.lease = lease;
     this.currentTransfer = state.transfer;
     this.nextPriorityTransferAt = state.now() + probation();
@@ -85,12 +92,12 @@ final class LeadershipTransferDriver {
   private @Nullable Refused checkElectable(@Nullable NodeId to) {
     String who = to == null ? "every other voter" : "'" + to + "'";
     List<FollowerProgress> reachable =
-        voters(to).stream().filter(peer -> isReachable(peer.peer())).toList();
+        voters(to).stream().filter(peer -> serving.isReachable(peer.peer())).toList();
     if (reachable.isEmpty()) {
       return refused(Reason.NOT_REACHED, who + " is unresponsive: check that it is running");
-    } else if (reachable.stream().noneMatch(peer -> peer.canLead(state.now()))) {
-      return refused(Reason.NOT_CAUGHT_UP, who + " has a full disk or is waiting for a snapshot");
-    } else if (!Quorum.isReached(state.members.effective(), this::isReachable)) {
+    } else if (reachable.stream().noneMatch(peer -> serving.mayTakeOver(peer.peer()))) {
+      return refused(Reason.NOT_CAUGHT_UP, serving.describe(reachable.get(0).peer()));
+    } else if (!Quorum.isReached(state.members.effective(), serving::isReachable)) {
       return refused(
           Reason.NOT_REACHED, "no majority has responded recently, so an election would fail");
     }
@@ -99,10 +106,6 @@ final class LeadershipTransferDriver {
 
   private Refused refused(Reason reason, String message) {
     return new Refused(reason, message, state.self());
-  }
-
-  private boolean isReachable(Peer replica) {
-    return replicator.isAlive(replica) && !state.connections.isLost(replica.id());
   }
 
   /**
@@ -138,15 +141,19 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * Starts a leadership transfer if the local disk is failing, or if a voter with a higher priority
-   * has been healthy for long enough. Called once per heartbeat interval. During a membership
-   * change, {@code mayYield} is false, which rules out the second reason.
+   * Starts a leadership transfer if the local disk or state machine is failing and another voter
+   * can do better, or if a voter has a higher priority. Called once per heartbeat interval. During
+   * a membership change, {@code mayYield} is false, which rules out the last reason.
    */
   void maybeStartTransfer(boolean mayYield) {
     Peer preferred = preferredLeader();
-    if (state.disk.isFailing(state.now()) && validate(null) == null) {
+    if (state.disk.isFailing(state.now())
+        && (state.disk.hasSpace() || serving.othersMightServe())
+        && validate(null) == null) {
       begin(LeadershipTransfer.NO_TICKET, null, "the leader's disk is stalled or full");
-    } else if (preferred != null && mayYield && validate(preferred.id()) == null) {
+    } else if (serving.cannotApply() && hasFasterVoter() && canCommit() && validate(null) == null) {
+      begin(LeadershipTransfer.NO_TICKET, null, "the leader's state machine is not keeping up");
+    } else if (preferred != null && mayYield && canCommit() && validate(preferred.id()) == null) {
       begin(
           LeadershipTransfer.NO_TICKET,
           preferred.id(),
@@ -155,16 +162,15 @@ final class LeadershipTransferDriver {
   }
 
   /**
-   * Returns the highest-priority voter that outranks this node and has been healthy for {@code
-   * PROBATION_TIMEOUTS} election timeouts, or null. The wait keeps leadership from moving
+   * Returns the highest-priority voter that outranks this node and has been able to serve for
+   * {@code PROBATION_TIMEOUTS} election timeouts, or null. The wait keeps leadership from moving
    * repeatedly to a node that keeps crashing (protocol.md rule 29).
    */
   private @Nullable Peer preferredLeader() {
     Peer preferred = null;
     int highest = priority(state.selfPeer());
     for (FollowerProgress peer : voters(null)) {
-      long healthyNanos = peer.trackHealthyNanos(isHealthy(peer), state.now());
-      if (healthyNanos >= probation() && priority(peer.peer()) > highest) {
+      if (state.now() - peer.ableSince() >= probation() && priority(peer.peer()) > highest) {
         preferred = peer.peer();
         highest = priority(preferred);
       }
@@ -172,10 +178,25 @@ final class LeadershipTransferDriver {
     return state.now() >= nextPriorityTransferAt ? preferred : null;
   }
 
-  private boolean isHealthy(FollowerProgress peer) {
-    return peer.isAlive(state.now(), MISSED_HEARTBEATS * state.config.heartbeatNanos())
-        && peer.canLead(state.now())
-        && replicator.isCaughtUp(peer.peer());
+  /** Returns whether a successor could commit the first entry of its term, which reads wait for. */
+  private boolean canCommit() {
+    return Quorum.isReached(state.members.effective(), serving::storesEntries);
+  }
+
+  /**
+   * Returns whether some voter applies entries promptly. Equally slow replicas finish their batches
+   * at different times, so each looks caught up now and then. A voter that has lagged must
+   * therefore keep up for twice as long as it lagged.
+   */
+  private boolean hasFasterVoter() {
+    long timeout = state.config.electionTimeoutNanos();
+    for (FollowerProgress peer : voters(null)) {
+      long required = MIN_RELIEF_TIMEOUTS * timeout + 2 * peer.lastApplyLagNanos();
+      if (state.now() - peer.ableSince() >= Math.min(required, MAX_RELIEF_TIMEOUTS * timeout)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   // ---- performing a transfer
@@ -204,16 +225,40 @@ final class LeadershipTransferDriver {
   /** Returns the eligible successors that have the entire log, best first. */
   private List<FollowerProgress> readySuccessors() {
     List<FollowerProgress> ready = voters(currentTransfer.target());
-    ready.removeIf(
-        peer ->
-            peer.matchIndex() < state.log.lastIndex()
-                || !isReachable(peer.peer())
-                || !peer.canLead(state.now()));
+    ready.removeIf(peer -> peer.matchIndex() < state.log.lastIndex() || !isEligible(peer.peer()));
     ready.sort(
         Comparator.comparing((FollowerProgress peer) -> triedSuccessors.contains(peer.peer()))
-            .thenComparing(peer -> !isHealthy(peer))
+            .thenComparing(peer -> !serving.isAble(peer.peer()))
             .thenComparing(peer -> priority(peer.peer()), Comparator.reverseOrder()));
     return ready;
+  }
+
+  /**
+   * Returns whether a voter may succeed this leader. A voter with an apply backlog may do so only
+   * if the alternative is no better: this leader if the transfer names its target, and otherwise
+   * the other voters.
+   */
+  private boolean isEligible(Peer voter) {
+    if (serving.problem(voter) != ServingProblem.APPLY_LAGGING) {
+      return serving.mayTakeOver(voter);
+    }
+    return currentTransfer.target() == null
+        ? voters(null).stream().noneMatch(other -> serving.isAble(other.peer()))
+        : !serving.isAble(state.selfPeer());
+  }
+
+  /**
+   * Returns the best successor for a leader that cannot wait for one, or null if there is no voter.
+   */
+  @Nullable Peer immediateSuccessor() {
+    return voters(null).stream()
+        .max(
+            Comparator.comparing((FollowerProgress peer) -> serving.mayTakeOver(peer.peer()))
+                .thenComparing(peer -> serving.isAble(peer.peer()))
+                .thenComparingLong(FollowerProgress::matchIndex)
+                .thenComparingInt(peer -> priority(peer.peer())))
+        .map(FollowerProgress::peer)
+        .orElse(null);
   }
 
   /**

@@ -24,14 +24,17 @@ import org.jspecify.annotations.Nullable;
 final class MembershipChangeDriver {
   private final CoreState state;
   private final Replicator replicator;
+  private final ServingMonitor serving;
   private final long termStartIndex;
 
   /** The change for which callers are waiting, or null. */
   private @Nullable PendingMembershipChange pendingChange;
 
-  MembershipChangeDriver(CoreState state, Replicator replicator, long termStartIndex) {
+  MembershipChangeDriver(
+      CoreState state, Replicator replicator, ServingMonitor serving, long termStartIndex) {
     this.state = state;
     this.replicator = replicator;
+    this.serving = serving;
     this.termStartIndex = termStartIndex;
   }
 
@@ -293,14 +296,14 @@ final class MembershipChangeDriver {
 
   /**
    * Returns whether the group would stay available: the promoted learners must have caught up, and
-   * a majority of the new voters must be responsive (thesis §4.2.1).
+   * a majority of the new voters must be working (thesis §4.2.1).
    */
   private boolean keepsGroupAvailable(
       PendingMembershipChange pending, ReconfigurationPlanner next) {
     List<FollowerProgress> lagging = new ArrayList<>();
     for (Peer promoted : next.promoted()) {
       FollowerProgress learner = replicator.peer(promoted);
-      if (learner != null && !replicator.isCaughtUp(promoted)) {
+      if (learner != null && !serving.isAble(promoted)) {
         lagging.add(learner);
       }
     }
@@ -333,24 +336,37 @@ final class MembershipChangeDriver {
       pending.markBlocked(
           new Refused(Reason.NOT_CAUGHT_UP, lags + ": allow more time, or force the change"));
     }
-    return lagging.isEmpty() && passesTentativeCheck(pending, checkNewQuorum(next.voters()));
+    return lagging.isEmpty() && passesTentativeCheck(pending, checkNewQuorum(next));
   }
 
   /**
-   * Returns a refusal if the responsive new voters are not a majority, otherwise null (thesis
-   * §4.2.2).
+   * Returns a refusal unless a majority of the new voters stores entries and one of them can lead
+   * (thesis §4.2.2). A membership takes effect when it is appended, so one that cannot commit
+   * cannot be taken back either.
    */
-  private @Nullable Refused checkNewQuorum(List<Peer> voters) {
-    List<NodeId> silent =
-        voters.stream().filter(peer -> !replicator.isAlive(peer)).map(Peer::id).toList();
-    return voters.size() - silent.size() > voters.size() / 2
+  private @Nullable Refused checkNewQuorum(ReconfigurationPlanner next) {
+    List<Peer> voters = next.voters();
+    boolean lacksLeader =
+        !voters.contains(state.selfPeer())
+            && serving.isAble(state.selfPeer())
+            && voters.stream().noneMatch(serving::isAble);
+    List<String> problems = new ArrayList<>();
+    for (Peer voter : voters) {
+      if (lacksLeader || !serving.storesEntries(voter)) {
+        problems.add(serving.describe(voter));
+      } else if (next.changesAddressOf(voter) && !voters.equals(List.of(state.selfPeer()))) {
+        problems.add("'" + voter.id() + "' would be cut off if its new address were wrong");
+      }
+    }
+    return voters.size() - problems.size() > voters.size() / 2
         ? null
         : new Refused(
             Reason.NO_QUORUM,
-            silent
-                + " of the "
+            "no working majority of the "
                 + voters.size()
-                + " new voters have not responded recently: start them, or force the change");
+                + " new voters would remain ("
+                + String.join(", ", problems)
+                + "): restore the voters first, or force the change");
   }
 
   private long nextIndex() {

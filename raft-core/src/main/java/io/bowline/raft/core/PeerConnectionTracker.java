@@ -53,7 +53,7 @@ final class PeerConnectionTracker {
   }
 
   boolean isConnected(Peer peer) {
-    return connected.contains(peer);
+    return connected.contains(peer) && !isLost(peer.id());
   }
 
   /**

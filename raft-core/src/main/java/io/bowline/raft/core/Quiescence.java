@@ -20,6 +20,7 @@ import java.util.Set;
 final class Quiescence {
   private final CoreState state;
   private final Replicator replicator;
+  private final ServingMonitor serving;
 
   /**
    * The followers that have not yet accepted the leader's offer to stop heartbeats while the group
@@ -45,9 +46,10 @@ final class Quiescence {
    */
   private long notBefore = Long.MIN_VALUE;
 
-  Quiescence(CoreState state, Replicator replicator) {
+  Quiescence(CoreState state, Replicator replicator, ServingMonitor serving) {
     this.state = state;
     this.replicator = replicator;
+    this.serving = serving;
   }
 
   /**
@@ -154,9 +156,7 @@ final class Quiescence {
    * of an unreachable follower, because they resume when that follower reconnects.
    */
   private boolean isReachable(FollowerProgress peer) {
-    return replicator.isAlive(peer.peer())
-        || (state.connections.isConnected(peer.peer())
-            && !state.connections.isLost(peer.peer().id()));
+    return replicator.isAlive(peer.peer()) || state.connections.isConnected(peer.peer());
   }
 
   /**
@@ -171,8 +171,7 @@ final class Quiescence {
         other != null && self != null && other.role().votes() && other.priority() > self.priority();
     return !isPreferred
         && peer.round() > lastOfferRound
-        && replicator.isAlive(peer.peer())
-        && peer.canLead(state.now())
+        && serving.storesEntries(peer.peer())
         && peer.caughtUpIndex() >= state.log.lastIndex();
   }
 

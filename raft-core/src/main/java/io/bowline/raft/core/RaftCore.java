@@ -165,6 +165,10 @@ public final class RaftCore {
       role.unquiesce(false);
     } else if (input instanceof Input.StartupElection in) {
       maybeCampaignAtStartup(in.lot());
+    } else if (input instanceof Input.StateMachineBlocked) {
+      if (role instanceof Leader leader) {
+        leader.onStateMachineBlocked();
+      }
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.ReplicaIdentified in) {
@@ -208,7 +212,21 @@ public final class RaftCore {
         state.members.effectiveIndex(),
         state.members.effective(),
         state.members.committed(),
-        role instanceof Leader leader ? leader.peers() : List.of());
+        role instanceof Leader leader ? leader.peers() : List.of(),
+        role instanceof Leader leader ? leader.serving.problem(state.selfPeer()) : null);
+  }
+
+  /**
+   * Returns the index that this replica must apply after startup before it serves, or {@code
+   * Long.MAX_VALUE} until it has learned the group's commit index.
+   */
+  public long startupCatchUpIndex() {
+    return state.startupCatchUp.target();
+  }
+
+  /** Returns whether this node leads and has the problem {@link ServingProblem#COMMIT_STALLED}. */
+  public boolean isCommitStalled() {
+    return role instanceof Leader leader && leader.serving.isCommitStalled();
   }
 
   // ---- messages

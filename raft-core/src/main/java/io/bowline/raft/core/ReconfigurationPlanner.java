@@ -107,6 +107,14 @@ final class ReconfigurationPlanner {
     return voters().stream().filter(peer -> !votesNow(peer)).toList();
   }
 
+  /** Returns whether the change gives a current member another address. */
+  boolean changesAddressOf(Peer peer) {
+    Member before = current.member(peer);
+    return before != null
+        && target.members().stream()
+            .anyMatch(after -> after.is(peer) && !after.address().equals(before.address()));
+  }
+
   private boolean votesNow(Peer peer) {
     Member member = current.member(peer);
     return member != null && member.role() == Role.VOTER;

@@ -11,6 +11,7 @@ import io.bowline.raft.model.TermRun;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,6 +124,21 @@ final class Replicator {
             peer.peer(),
             new Message.Heartbeat(
                 state.self(), state.term(), peer.replication(), round, commit, requestedLease));
+      }
+    }
+  }
+
+  /** Reports entries that take about an election timeout to send (protocol.md rule 35). */
+  void reportSlowEntries() {
+    // Such an entry delays the heartbeats, so check-quorum can end the leadership one heartbeat
+    // interval before a whole timeout has passed.
+    long since = state.now() - state.config.electionTimeoutNanos() + state.config.heartbeatNanos();
+    for (FollowerProgress peer : slots) {
+      if (peer != null && !peer.isDiskFull() && !state.connections.isLost(peer.peer().id())) {
+        long bytes = peer.takeSlowEntryBytes(since);
+        if (bytes > 0) {
+          state.emit(new Effect.SlowEntry(peer.peer(), bytes));
+        }
       }
     }
   }
@@ -280,7 +296,6 @@ final class Replicator {
       onWindowStalled(peer);
     }
     peer.snapshot().onFollowerAlive(state.now(), timeout);
-    peer.advanceCatchUpRound(state.log.lastIndex(), state.now());
     sendTo(peer);
   }
 
@@ -308,39 +323,6 @@ final class Replicator {
     return peer == null
         ? replica.equals(state.selfPeer())
         : peer.isAlive(state.now(), state.config.electionTimeoutNanos());
-  }
-
-  /**
-   * Returns whether a follower is current enough to vote without delaying commits (thesis §4.2.1).
-   */
-  boolean isCaughtUp(Peer replica) {
-    FollowerProgress peer = peer(replica);
-    return peer != null
-        && isAlive(replica)
-        && peer.isCaughtUp(state.log.lastIndex(), state.now(), state.config.electionTimeoutNanos());
-  }
-
-  /**
-   * Returns the voter with the highest match index, breaking ties by priority, or null if there is
-   * none.
-   */
-  @Nullable Peer successor() {
-    List<Member> members = state.members.effective().members();
-    FollowerProgress best = null;
-    int preference = 0;
-    for (int i = 0; i < slots.length; i++) {
-      FollowerProgress peer = slots[i];
-      int priority = members.get(i).priority();
-      if (peer != null
-          && members.get(i).role().votes()
-          && (best == null
-              || peer.matchIndex() > best.matchIndex()
-              || (peer.matchIndex() == best.matchIndex() && priority > preference))) {
-        best = peer;
-        preference = priority;
-      }
-    }
-    return best == null ? null : best.peer();
   }
 
   // ---- quorum progress; the leader counts only its own durable entries
@@ -381,7 +363,7 @@ final class Replicator {
         : connected.incarnation();
   }
 
-  List<CoreStatus.Replication> status() {
+  List<CoreStatus.Replication> status(Function<Peer, @Nullable ServingProblem> problems) {
     List<CoreStatus.Replication> peers = new ArrayList<>();
     for (FollowerProgress peer : slots) {
       if (peer != null) {
@@ -394,7 +376,8 @@ final class Replicator {
                 peer.matchIndex(),
                 peer.inflightBytes(),
                 peer.condition(state.now()),
-                unexpectedIncarnation(peer.peer())));
+                unexpectedIncarnation(peer.peer()),
+                problems.apply(peer.peer())));
       }
     }
     return peers;

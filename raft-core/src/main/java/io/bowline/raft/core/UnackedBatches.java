@@ -19,6 +19,10 @@ final class UnackedBatches {
     return bytes;
   }
 
+  long oldestBytes() {
+    return batches.isEmpty() ? 0 : batches.second();
+  }
+
   void add(long lastIndex, long batchBytes) {
     batches.add(lastIndex, batchBytes);
     bytes += batchBytes;

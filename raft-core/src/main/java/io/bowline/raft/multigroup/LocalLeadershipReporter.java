@@ -139,20 +139,11 @@ final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
       if (other != null
           && other.role().votes()
           && other.priority() >= leader.priority()
-          && isHealthy(node, peer)) {
+          && peer.problem() == null) {
         successors.add(other.id());
       }
     }
     return successors;
-  }
-
-  private boolean isHealthy(Replica node, CoreStatus.Replication peer) {
-    CoreStatus.Condition condition = peer.condition();
-    return condition != null
-        && !condition.full()
-        && !condition.stateLost()
-        && peer.state().equals("replicate")
-        && environment.nanoTime() - condition.heardNanos() < node.electionTimeoutNanos();
   }
 
   @Override

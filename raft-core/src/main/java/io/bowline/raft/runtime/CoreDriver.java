@@ -38,6 +38,14 @@ final class CoreDriver {
     return runner;
   }
 
+  long startupCatchUpIndex() {
+    return core.startupCatchUpIndex();
+  }
+
+  boolean isCommitStalled() {
+    return core.isCommitStalled();
+  }
+
   CoreStatus status() {
     reportPeerContacts(Long.MIN_VALUE);
     return core.status();

@@ -8,6 +8,7 @@ import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.observe.NoLeaderWarningTimer;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
+import io.bowline.raft.runtime.request.ApplyDelayEstimator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -21,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the Raft stage.
  */
 final class HealthMonitor {
+  private final long electionTimeoutNanos;
   private final HealthState health;
   private final ApplyPipeline apply;
+  private final ApplyDelayEstimator delayEstimator;
   private final LogWriter writer;
   private final DeadlineTimer timer;
   private final NodeObserver observer;
@@ -30,6 +33,9 @@ final class HealthMonitor {
   private final NoLeaderWarningTimer leaderless;
   private HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
   private volatile boolean awaitsApply;
+
+  /** When the last state machine call that was reported as blocked began. */
+  private long blockedCallStart = ApplyDelayEstimator.NOT_BUSY;
 
   /**
    * Creates a monitor for a node that is not serving yet.
@@ -41,13 +47,16 @@ final class HealthMonitor {
       long electionTimeoutNanos,
       NodeEnvironment environment,
       ApplyPipeline apply,
+      ApplyDelayEstimator delayEstimator,
       LogWriter writer,
       Consumer<Runnable> raftStage,
       NodeObserver observer,
       PeerAddresses peers,
       Supplier<List<String>> describeVoters) {
     this.health = new HealthState(electionTimeoutNanos);
+    this.electionTimeoutNanos = electionTimeoutNanos;
     this.apply = apply;
+    this.delayEstimator = delayEstimator;
     this.writer = writer;
     // The timer needs no action: firing it runs a loop iteration, and every iteration checks
     // health.
@@ -80,12 +89,14 @@ final class HealthMonitor {
   }
 
   /** Re-evaluates health. Called after each loop iteration. */
-  void check(long nowNanos, long applicable) {
+  void check(long nowNanos, CoreDriver core) {
     // Ask to be woken before reading the applied index. Otherwise progress just after the read
     // could go unnoticed.
     awaitsApply = true;
     health.recordWriteProgress(writer.isWriting(), writer.lastCallSequence(), nowNanos);
-    health.recordApplyProgress(apply.lastApplied(), applicable, apply.hasWork(), nowNanos);
+    health.recordApplyProgress(
+        apply.lastApplied(), core.startupCatchUpIndex(), apply.hasWork(), nowNanos);
+    health.setCommitStalled(core.isCommitStalled());
     HealthState.Problem problem = health.problem(nowNanos);
     awaitsApply =
         problem == HealthState.Problem.APPLY_STUCK || problem == HealthState.Problem.BEHIND;
@@ -96,6 +107,18 @@ final class HealthMonitor {
         && !peers.isVoter()) { // a voter needs no extra timer: its election timer wakes the loop
       timer.fireBy(nextWarning);
     }
+  }
+
+  /** Returns true, once per call, if a state machine call has lasted for an election timeout. */
+  boolean detectBlockedCall(long nowNanos) {
+    long start = delayEstimator.busySince();
+    if (start == ApplyDelayEstimator.NOT_BUSY
+        || start == blockedCallStart
+        || nowNanos - start < electionTimeoutNanos) {
+      return false;
+    }
+    blockedCallStart = start;
+    return true;
   }
 
   private void reportIfChanged(HealthState.@Nullable Problem problem) {

@@ -140,9 +140,13 @@ final class NodeLoop extends Actor {
     submitProposals();
     submitReads();
     if (core != null && stoppedBecause == null) {
+      if (health.detectBlockedCall(now)) {
+        core.reportAppliedIndex(now);
+        step(new Input.StateMachineBlocked());
+      }
       long applicable = core.finishIteration(now);
       reads.releaseUpTo(applicable);
-      health.check(now, applicable);
+      health.check(now, core);
       lifecycle.checkGracefulClose(now);
     }
     mailbox.releaseHandledBytes(stoppedBecause != null);

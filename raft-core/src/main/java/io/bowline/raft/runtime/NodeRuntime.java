@@ -247,6 +247,7 @@ public final class NodeRuntime {
             setup.core().electionTimeoutNanos(),
             environment,
             apply,
+            admission.delayEstimator(),
             writer,
             mailbox::execute,
             observer,

@@ -68,6 +68,8 @@ final class StateChangeHandler {
       if (transfer.why() != null) {
         observer.onTransferStarted(transfer.why());
       }
+    } else if (effect instanceof Effect.SlowEntry slow) {
+      observer.onSlowEntry(slow);
     } else if (effect instanceof Effect.Reset reset) {
       observer.resetStreams(reset);
     } else if (effect instanceof Effect.Unhealthy unhealthy) {

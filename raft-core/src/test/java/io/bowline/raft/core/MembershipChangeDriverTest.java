@@ -165,7 +165,7 @@ class MembershipChangeDriverTest {
     runHeartbeats(9);
     assertStillWaiting();
     runHeartbeats(1);
-    assertThat(assertRefused(Reason.NO_QUORUM)).contains("[n3]");
+    assertThat(assertRefused(Reason.NO_QUORUM)).contains("'n3' has not responded");
 
     step(REQUEST + "[Demote{id=n3}]");
     assertAppended();

@@ -106,7 +106,8 @@ class RecordTextTest {
             0,
             members,
             new EntryBatch.MembershipAt(EntryId.ZERO, members),
-            List.of());
+            List.of(),
+            null);
 
     String line = RecordText.write(status);
 

@@ -20,6 +20,7 @@ public final class HealthState {
     DISK_FULL("the disk has no space for another log segment"),
     DISK_STALLED("a log write has not completed within an election timeout"),
     APPLY_STUCK("the state machine has pending work but made no progress for an election timeout"),
+    COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started");
 
     private final String description;
@@ -60,9 +61,8 @@ public final class HealthState {
   private boolean knowsLeader;
   private boolean contradicted;
   private boolean full;
-  private boolean catchUpIndexKnown;
-  private long catchUpIndex;
-  private long lastApplied;
+  private boolean commitStalled;
+  private boolean caughtUp;
 
   /**
    * Creates the health state. A log write or the state machine counts as stalled after {@code
@@ -114,18 +114,17 @@ public final class HealthState {
   }
 
   /**
-   * Records the applied index, the highest index that may be applied, and whether the apply stage
-   * has work.
+   * Records the applied index, the index to reach after startup, and whether the apply stage has
+   * work.
    */
-  public void recordApplyProgress(long applied, long applicable, boolean hasWork, long nowNanos) {
-    lastApplied = applied;
+  public void recordApplyProgress(long applied, long catchUpIndex, boolean hasWork, long nowNanos) {
     apply.update(hasWork, applied, nowNanos);
-    // The first commit index learned since startup must be applied before the node counts as
-    // serving.
-    if (!catchUpIndexKnown && knowsLeader && applicable > 0) {
-      catchUpIndexKnown = true;
-      catchUpIndex = applicable;
-    }
+    caughtUp = applied >= catchUpIndex;
+  }
+
+  /** Records whether this node is a leader whose entries do not commit. */
+  public void setCommitStalled(boolean stalled) {
+    commitStalled = stalled;
   }
 
   /** Why the node is not serving, or null if it is. */
@@ -151,7 +150,10 @@ public final class HealthState {
     if (apply.isStuck(nowNanos, stallTimeoutNanos)) {
       return Problem.APPLY_STUCK;
     }
-    return catchUpIndexKnown && lastApplied >= catchUpIndex ? null : Problem.BEHIND;
+    if (commitStalled) {
+      return Problem.COMMIT_STALLED;
+    }
+    return caughtUp ? null : Problem.BEHIND;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */

@@ -311,9 +311,21 @@ public final class NodeObserver {
             + "from the leader");
   }
 
+  /** Warns that a link may be too slow for the largest commands. */
+  public void onSlowEntry(Effect.SlowEntry slow) {
+    warn(
+        slow.to().id()
+            + " has not acknowledged an entry of "
+            + slow.bytes()
+            + " bytes within an election timeout: if the link is slow, lower maxCommandBytes"
+            + " or raise electionTimeout");
+  }
+
   /** Reports why the node is not serving, or with null that it is serving. */
   public void onHealthChanged(HealthState.@Nullable Problem current) {
-    if (current == HealthState.Problem.DISK_STALLED || current == HealthState.Problem.APPLY_STUCK) {
+    if (current == HealthState.Problem.DISK_STALLED
+        || current == HealthState.Problem.APPLY_STUCK
+        || current == HealthState.Problem.COMMIT_STALLED) {
       warn("not serving: " + current.description());
     }
     boolean diskProblem =

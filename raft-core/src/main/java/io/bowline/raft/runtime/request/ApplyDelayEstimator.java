@@ -19,7 +19,7 @@ public final class ApplyDelayEstimator {
   private static final int MIN_ADMITTED_REQUESTS = 8;
 
   private static final long TIME_SLICE_NANOS = 50_000_000L;
-  private static final long NOT_BUSY = Long.MIN_VALUE;
+  public static final long NOT_BUSY = Long.MIN_VALUE;
 
   /** A decaying average of the time per entry or query. */
   private final class AverageCost {
@@ -63,6 +63,11 @@ public final class ApplyDelayEstimator {
   /** Sets the index that the apply stage must reach. */
   public void setTargetIndex(long index) {
     target = index;
+  }
+
+  /** Returns when the running state machine call began, or {@link #NOT_BUSY}. */
+  public long busySince() {
+    return busySince;
   }
 
   /** Records the start of a state machine call. */

@@ -105,7 +105,7 @@ class HealthStateTest {
     health.recordApplyProgress(7, 7, false, now);
     advance(5 * TIMEOUT);
 
-    health.recordApplyProgress(7, 8, true, now);
+    health.recordApplyProgress(7, 7, true, now);
 
     assertThat(health.problem(now)).isNull();
     assertThat(health.nextCheckNanos(now)).isEqualTo(now + TIMEOUT);
@@ -123,16 +123,16 @@ class HealthStateTest {
 
   @Test
   void reportsStuckStateMachineAfterElectionTimeout() {
-    health.recordApplyProgress(7, 9, true, now);
+    health.recordApplyProgress(7, 7, true, now);
     advance(TIMEOUT);
-    health.recordApplyProgress(7, 9, true, now);
+    health.recordApplyProgress(7, 7, true, now);
     assertThat(health.problem(now)).isEqualTo(Problem.APPLY_STUCK);
 
-    health.recordApplyProgress(8, 9, true, now);
+    health.recordApplyProgress(8, 7, true, now);
     assertThat(health.problem(now)).as("apply made progress").isNull();
 
     advance(TIMEOUT);
-    health.recordApplyProgress(9, 9, false, now);
+    health.recordApplyProgress(9, 7, false, now);
     assertThat(health.problem(now)).as("no work is pending").isNull();
   }
 
@@ -140,17 +140,17 @@ class HealthStateTest {
   void servesOnlyAfterStartupBacklogIsApplied() {
     HealthState started = new HealthState(TIMEOUT);
     started.setLeaderKnown(true);
-    started.recordApplyProgress(0, 0, false, now);
+    started.recordApplyProgress(0, Long.MAX_VALUE, false, now);
     assertThat(started.problem(now))
         .as("the commit index is not known yet")
         .isEqualTo(Problem.BEHIND);
 
     started.recordApplyProgress(100, 900, true, now);
     assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
-    started.recordApplyProgress(899, 2_000, true, now);
+    started.recordApplyProgress(899, 900, true, now);
     assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
 
-    started.recordApplyProgress(900, 2_000, true, now);
+    started.recordApplyProgress(900, 900, true, now);
     assertThat(started.problem(now)).isNull();
   }
 
@@ -162,5 +162,14 @@ class HealthStateTest {
     assertThat(rows.stream().map(row -> row.replaceFirst("\\| `([a-z_]+)` .*", "$1")))
         .containsExactlyElementsOf(
             Stream.of(Problem.values()).map(t -> t.name().toLowerCase(Locale.ROOT)).toList());
+  }
+
+  @Test
+  void reportsStalledCommitUntilItIsCleared() {
+    health.setCommitStalled(true);
+    assertThat(health.problem(now)).isEqualTo(Problem.COMMIT_STALLED);
+
+    health.setCommitStalled(false);
+    assertThat(health.problem(now)).isNull();
   }
 }

@@ -58,14 +58,15 @@ class PeerMetricsSamplerTest {
         0,
         members,
         new EntryBatch.MembershipAt(EntryId.ZERO, members),
-        peers);
+        peers,
+        null);
   }
 
   private static CoreStatus leaderStatus(String state, long matchIndex) {
     return core(
         List.of(
             new CoreStatus.Replication(
-                PEER, state, 1, matchIndex + 1, matchIndex, 80, null, null)));
+                PEER, state, 1, matchIndex + 1, matchIndex, 80, null, null, null)));
   }
 
   @Test

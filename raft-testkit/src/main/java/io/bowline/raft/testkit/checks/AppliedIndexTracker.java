@@ -17,14 +17,22 @@ import java.util.function.Predicate;
 public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   private final ProtocolChecks protocol;
   private final long[] highest;
+  private final long[] latest;
 
   AppliedIndexTracker(ProtocolChecks protocol, int nodes) {
     this.protocol = protocol;
     this.highest = new long[nodes];
+    this.latest = new long[nodes];
   }
 
   void applied(int slot, long index) {
     highest[slot] = Math.max(highest[slot], index);
+    latest[slot] = index;
+  }
+
+  /** Returns the index that the node applied most recently, which a restart can lower. */
+  long latest(int slot) {
+    return latest[slot];
   }
 
   @Override

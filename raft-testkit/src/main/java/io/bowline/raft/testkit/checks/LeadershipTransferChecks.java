@@ -12,7 +12,9 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
@@ -21,9 +23,9 @@ import java.util.function.Predicate;
  * entire log (Raft thesis, section 3.10). With leader leases, a quorum must first be released from
  * its promise not to vote for another node.
  *
- * <p>Valid reasons are a request, shutdown, a stalled leader, a slow or full disk, and a target
- * with a higher configured priority. Transfers because of priority must be ten election timeouts
- * apart, and their target must not have restarted in that time.
+ * <p>Valid reasons are a request, shutdown, a stalled leader, a long apply backlog, a slow or full
+ * disk, and a target with a higher configured priority. Transfers because of priority must be ten
+ * election timeouts apart, and their target must not have restarted in that time.
  */
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
   /**
@@ -31,6 +33,11 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
    * ten; one is subtracted to allow for a fast clock and scheduling delay.
    */
   private static final int YIELD_TIMEOUTS = 9;
+
+  /**
+   * Minimum age of an apply backlog that justifies a transfer: five timeouts, less one of slack.
+   */
+  private static final int BACKLOG_TIMEOUTS = 4;
 
   private static final long SLACK_NANOS = 100_000_000L;
   private static final long NEVER = Long.MIN_VALUE / 2;
@@ -47,6 +54,9 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
      * higher priority.
      */
     long steadySince;
+
+    /** When each commit index that this leader has not applied was first seen. */
+    final TreeMap<Long, Long> unapplied = new TreeMap<>();
 
     long yieldedAt = NEVER;
     long hadReasonAt = NEVER;
@@ -157,6 +167,12 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
 
   private void noteReasons(int slot, LeaderState lead) {
     long now = simulation.now();
+    lead.unapplied.putIfAbsent(protocol.commitIndex(), now);
+    lead.unapplied.headMap(protocol.applied().latest(slot), true).clear();
+    Map.Entry<Long, Long> oldest = lead.unapplied.firstEntry();
+    if (oldest != null && now - oldest.getValue() >= BACKLOG_TIMEOUTS * timeout(slot)) {
+      lead.hadReasonAt = now;
+    }
     WriteOrderChecks disk = protocol.node(slot).writes();
     if (disk.busySince() < now - timeout(slot) || disk.fullSince() != Long.MAX_VALUE) {
       lead.diskWasBadAt = now;

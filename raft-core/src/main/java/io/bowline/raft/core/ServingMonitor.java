@@ -1,0 +1,200 @@
+package io.bowline.raft.core;
+
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Peer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides on the leader whether each replica, including the leader itself, is <em>able to
+ * serve</em>: it is reachable, has disk space, and has stored and applied the entries that were
+ * committed an election timeout ago (protocol.md rule 18).
+ *
+ * <p>Lag is the age of the oldest committed entry that a replica lacks. It therefore means the same
+ * at any write rate, and the replicas of an idle or quiescent group have none.
+ *
+ * <p>The verdict guides transfers, membership changes and status reports. It never affects how
+ * votes, commits, reads or leases are counted.
+ */
+final class ServingMonitor {
+  /** A leader gives way after its pending work has waited for this many election timeouts. */
+  private static final int GIVE_WAY_TIMEOUTS = 5;
+
+  /** A leader reports that it cannot commit after this many election timeouts. */
+  private static final int REPORT_STALL_TIMEOUTS = 3;
+
+  private final CoreState state;
+  private final Replicator replicator;
+  private final long timeoutNanos;
+  private final long termStartIndex;
+  private final CounterHistory commits;
+
+  /** The highest index on a quorum at the last sample, or -1 if no entry was uncommitted. */
+  private long stalledIndex = -1;
+
+  private long stalledSince;
+
+  ServingMonitor(CoreState state, Replicator replicator, long termStartIndex) {
+    this.state = state;
+    this.replicator = replicator;
+    this.termStartIndex = termStartIndex;
+    this.timeoutNanos = state.config.electionTimeoutNanos();
+    this.commits = new CounterHistory(timeoutNanos / 8);
+  }
+
+  /** Records the group's progress. Called once per heartbeat interval, so writes cost nothing. */
+  void sample() {
+    commits.record(state.commitIndex(), state.now());
+    // The quorum's index also advances while a needed follower catches up and nothing commits.
+    long index = state.commitIndex() < state.log.lastIndex() ? replicator.quorumMatchIndex() : -1;
+    if (index != stalledIndex) {
+      stalledIndex = index;
+      stalledSince = state.now();
+    }
+    for (FollowerProgress peer : replicator.bySlot()) {
+      if (peer != null) {
+        peer.recordProblem(followerProblem(peer), state.now());
+      }
+    }
+  }
+
+  // ---- the definition
+
+  /** Returns why a replica is not able to serve, or null if it is. */
+  @Nullable ServingProblem problem(Peer replica) {
+    if (replica.equals(state.selfPeer())) {
+      return ownProblem();
+    }
+    FollowerProgress peer = replicator.peer(replica);
+    return peer == null ? ServingProblem.UNREACHABLE : followerProblem(peer);
+  }
+
+  private @Nullable ServingProblem followerProblem(FollowerProgress peer) {
+    // The commit history cannot tell the age of a backlog from before the replication stream.
+    long backlogEnd = Math.min(peer.streamStartIndex(), state.commitIndex());
+    if (!peer.isAlive(state.now(), timeoutNanos) || state.connections.isLost(peer.peer().id())) {
+      return ServingProblem.UNREACHABLE;
+    } else if (peer.isDiskFull()) {
+      return ServingProblem.DISK_FULL;
+    } else if (peer.needsSnapshot(state.now())) {
+      return ServingProblem.NEEDS_SNAPSHOT;
+    } else if (peer.state() != FollowerProgress.State.REPLICATE
+        || peer.matchIndex() < backlogEnd
+        || lagNanos(peer.matchIndex()) > timeoutNanos) {
+      return ServingProblem.LOG_LAGGING;
+    } else if (lagsInApplying(peer.applied())) {
+      return ServingProblem.APPLY_LAGGING;
+    }
+    return peer.applied() < Math.max(backlogEnd, Math.min(termStartIndex, state.commitIndex()))
+        ? ServingProblem.CATCHING_UP
+        : null;
+  }
+
+  private @Nullable ServingProblem ownProblem() {
+    if (!state.disk.hasSpace()) {
+      return ServingProblem.DISK_FULL;
+    } else if (state.disk.isStalled(state.now())) {
+      return ServingProblem.DISK_STALLED;
+    } else if (isCommitStalled()) {
+      return ServingProblem.COMMIT_STALLED;
+    }
+    return lagsInApplying(state.applied()) ? ServingProblem.APPLY_LAGGING : null;
+  }
+
+  private boolean lagsInApplying(long applied) {
+    // One heartbeat announces a commit, and the reply to the next reports that it was applied.
+    return lagNanos(applied) > timeoutNanos + 2 * state.config.heartbeatNanos();
+  }
+
+  private long lagNanos(long index) {
+    return commits.nanosAbove(index, state.now());
+  }
+
+  /** Returns a sentence on the replica's ability to serve, for refusal messages. */
+  String describe(Peer replica) {
+    ServingProblem problem = problem(replica);
+    return "'"
+        + replica.id()
+        + "' "
+        + (problem == null ? "is able to serve" : problem.description());
+  }
+
+  boolean isAble(Peer replica) {
+    return problem(replica) == null;
+  }
+
+  boolean isReachable(Peer replica) {
+    return problem(replica) != ServingProblem.UNREACHABLE;
+  }
+
+  boolean storesEntries(Peer replica) {
+    ServingProblem problem = problem(replica);
+    return problem == null || problem.storesEntries();
+  }
+
+  boolean mayTakeOver(Peer replica) {
+    ServingProblem problem = problem(replica);
+    return problem == null || problem.mayTakeOver();
+  }
+
+  // ---- the leader's own progress
+
+  boolean isCommitStalled() {
+    return isCommitStalledFor(REPORT_STALL_TIMEOUTS);
+  }
+
+  /** Returns whether replication has stood still for so long that the leader should give way. */
+  boolean cannotReplicate() {
+    return isCommitStalledFor(GIVE_WAY_TIMEOUTS);
+  }
+
+  private boolean isCommitStalledFor(int timeouts) {
+    return stalledIndex >= 0
+        && state.now() - stalledSince >= timeouts * timeoutNanos
+        && replicator.quorumMatchIndex() == stalledIndex;
+  }
+
+  /** Returns whether the leader's state machine lags so far that the leader should give way. */
+  boolean cannotApply() {
+    return lagNanos(state.applied()) >= GIVE_WAY_TIMEOUTS * timeoutNanos;
+  }
+
+  /**
+   * Returns whether the other voters might elect a leader and commit without this node. If not,
+   * giving way would only end the reads that this leader still serves. An unreachable voter gets
+   * the benefit of the doubt, because the fault may be in this node's own network.
+   */
+  boolean othersMightServe() {
+    return hasPossibleSuccessor()
+        && Quorum.isReached(
+            state.members.effective(),
+            voter -> !voter.equals(state.selfPeer()) && mightStoreEntries(voter));
+  }
+
+  private boolean mightStoreEntries(Peer voter) {
+    ServingProblem problem = problem(voter);
+    return problem != ServingProblem.DISK_FULL && problem != ServingProblem.DISK_STALLED;
+  }
+
+  private boolean hasPossibleSuccessor() {
+    for (Member member : state.members.effective().members()) {
+      Peer peer = member.peer();
+      if (peer != null
+          && member.role().votes()
+          && !peer.equals(state.selfPeer())
+          && mayTakeOver(peer)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns whether every reachable quorum includes a voter that needs a snapshot. Commits would
+   * then wait as long under any other leader.
+   */
+  boolean commitAwaitsSnapshot() {
+    return !Quorum.isReached(
+        state.members.effective(),
+        voter -> isReachable(voter) && problem(voter) != ServingProblem.NEEDS_SNAPSHOT);
+  }
+}

@@ -1,0 +1,228 @@
+package io.bowline.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeRole;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests how a leader judges replicas and when it gives way. An election timeout is ten heartbeats.
+ */
+class AbilityToServeTest {
+  private static final long HEARTBEAT_NANOS = 100_000_000;
+  private static final String CHANGE = "ChangeMembers withinNanos=5s changes=";
+  private static final String SILENT = "silent";
+  private static final String FULL = "applied=1 full=true";
+
+  private ScenarioCoreHarness world =
+      ScenarioSetup.world("n1 leader of n1 n2 n3, term 2, log 1@2, match n2=1 n3=1");
+  private final List<Effect> effects = new ArrayList<>();
+  private long round = 1;
+
+  private void step(String input) {
+    for (Effect effect : world.step(world.input(input))) {
+      effects.add(effect);
+      if (effect instanceof Effect.Send send && send.message() instanceof Message.Heartbeat beat) {
+        round = beat.round();
+      }
+    }
+  }
+
+  private <T> List<T> effects(Class<T> kind) {
+    return effects.stream().filter(kind::isInstance).map(kind::cast).toList();
+  }
+
+  private List<String> successors() {
+    return effects(Effect.Send.class).stream()
+        .filter(send -> send.message() instanceof Message.TimeoutNow)
+        .map(send -> send.to().id().value())
+        .distinct()
+        .toList();
+  }
+
+  private void reply(String peer, long toRound, String fields) {
+    if (!fields.equals(SILENT)) {
+      step(
+          "HeartbeatReply from=%s term=2 replication=1 round=%d %s"
+              .formatted(peer, toRound, fields));
+    }
+  }
+
+  private void runHeartbeats(int count, String replyOfN2, String replyOfN3) {
+    for (int i = 0; i < count; i++) {
+      world.advance(HEARTBEAT_NANOS);
+      step("Wake");
+      reply("n2", round, replyOfN2);
+      reply("n3", round, replyOfN3);
+    }
+  }
+
+  /** Appends entry 2, and makes it durable on the leader and the given followers. */
+  private void writeTo(String... followers) {
+    step("Applied index=1");
+    step("Propose ticket=1 count=1 bytes=9");
+    step("Durable write=1");
+    for (String peer : followers) {
+      step(
+          "AppendReply from="
+              + peer
+              + " term=2 replication=1 matched=true matchIndex=2 lastIndex=2");
+    }
+  }
+
+  private void assertChangeRefused(String change, String replyOfN2, String replyOfN3, String why) {
+    runHeartbeats(15, replyOfN2, replyOfN3);
+    step(CHANGE + change);
+    runHeartbeats(11, replyOfN2, replyOfN3);
+    assertThat(effects(Effect.AppendOwn.class)).isEmpty();
+    assertThat(effects(Effect.MembersAnswered.class))
+        .extracting("outcome.reason")
+        .containsExactly(Reason.NO_QUORUM);
+    assertThat(effects(Effect.MembersAnswered.class).toString()).contains(why);
+    step(CHANGE + change + " force=true");
+    assertThat(effects(Effect.AppendOwn.class)).hasSize(1);
+  }
+
+  @Test
+  void leaderWithHungStateMachineTransfersToTheVoterThatApplies() {
+    writeTo("n2", "n3");
+    runHeartbeats(49, "applied=1", "applied=2");
+    assertThat(successors()).isEmpty();
+    runHeartbeats(10, "applied=1", "applied=2");
+    assertThat(successors()).containsExactly("n3");
+  }
+
+  @Test
+  void equallySlowReplicasCauseNoTransferEvenIfTheFollowersFinishFirst() {
+    writeTo("n2", "n3");
+    runHeartbeats(80, "applied=1", "applied=1");
+    runHeartbeats(80, "applied=2", "applied=2");
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+    runHeartbeats(80, "applied=2", "applied=2");
+    assertThat(successors()).as("the leader has proved to be slower").isNotEmpty();
+  }
+
+  @Test
+  void requestedTransferWaitsUntilTheTargetHasAppliedItsBacklog() {
+    writeTo("n2", "n3");
+    step("Applied index=2");
+    runHeartbeats(15, "applied=2", "applied=1");
+    step("Transfer ticket=2 to=n3");
+    assertThat(successors()).isEmpty();
+    runHeartbeats(2, "applied=2", "applied=2");
+    assertThat(successors()).containsExactly("n3");
+  }
+
+  @Test
+  void followerIsAbleUntilItLacksAnEntryForAnElectionTimeout() {
+    step("Applied index=1");
+    runHeartbeats(100, "applied=1", "applied=1");
+    writeTo("n2");
+    runHeartbeats(10, "applied=1", "applied=1");
+    assertThat(world.status().peers()).extracting("problem").containsOnlyNulls();
+    runHeartbeats(4, "applied=1", "applied=1");
+    assertThat(world.status().peers())
+        .extracting("problem")
+        .map(String::valueOf)
+        .containsExactly("APPLY_LAGGING", "LOG_LAGGING");
+  }
+
+  @Test
+  void leaderThatCannotReplicateStepsDownAndCampaignsLate() {
+    writeTo();
+    runHeartbeats(50, "applied=1", "applied=1");
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+    assertThat(world.status()).extracting("leaderProblem").hasToString("COMMIT_STALLED");
+    runHeartbeats(45, "applied=1", "applied=1");
+    assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
+    runHeartbeats(20, SILENT, SILENT);
+    assertThat(effects(Effect.Send.class))
+        .anyMatch(send -> send.message() instanceof Message.PreVote);
+  }
+
+  @Test
+  void leaderServesReadsWhenAllDisksAreFull() {
+    step("Propose ticket=1 count=1 bytes=9");
+    step("DiskSpace available=false");
+    runHeartbeats(100, FULL, FULL);
+    step("Read ticket=2 count=1");
+    reply("n2", round, FULL);
+    step("Propose ticket=3 count=1 bytes=9");
+    assertThat(effects).contains(new Effect.ReadsReady(2, 1));
+    assertThat(effects(Effect.Refuse.class)).singleElement().asString().contains("DiskFull");
+  }
+
+  @Test
+  void fullLeaderStaysIfItsOnlySuccessorCouldNotCommit() {
+    step("DiskSpace available=false");
+    runHeartbeats(30, "applied=1", FULL);
+    assertThat(successors()).isEmpty();
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+  }
+
+  @Test
+  void removalIsRefusedIfANeededVoterIsFull() {
+    assertChangeRefused("[Remove{id=n2}]", "applied=1", FULL, "disk is full");
+  }
+
+  @Test
+  void removalIsRefusedIfANeededVoterStoresNoEntries() {
+    writeTo("n2");
+    assertChangeRefused("[Remove{id=n2}]", "applied=2", "applied=1", "'n3' is not keeping up");
+  }
+
+  @Test
+  void removalOfTheOnlyVoterThatAppliesIsRefused() {
+    writeTo("n2", "n3");
+    step("Applied index=2");
+    assertChangeRefused("[Remove{id=n1}]", "applied=1", "applied=1", "behind in applying");
+  }
+
+  @Test
+  void moveOfANeededVoterIsRefused() {
+    assertChangeRefused("[Move{id=n2 address=typo}]", "applied=1", SILENT, "new address");
+  }
+
+  @Test
+  void moveOfAnUnreachableVoterIsAccepted() {
+    runHeartbeats(15, "applied=1", SILENT);
+    step(CHANGE + "[Move{id=n3 address=elsewhere}]");
+    assertThat(effects(Effect.AppendOwn.class)).hasSize(1);
+  }
+
+  @Test
+  void distantMemberStaysReachableUnderAStreamOfReads() {
+    int roundsInFlight = 300;
+    for (int i = 0; i < 1_500; i++) {
+      world.advance(1_000_000);
+      step("Read ticket=1 count=1");
+      reply("n2", round, "applied=1");
+      reply("n3", round - roundsInFlight, round > roundsInFlight ? "applied=1" : SILENT);
+    }
+    step("Transfer ticket=2 to=n3");
+    assertThat(successors()).containsExactly("n3");
+  }
+
+  @Test
+  void disconnectedPeerIsNotReportedAsConnectedButSilent() {
+    step("Connected peer=n3");
+    step("ReplicaIdentified id=n3");
+    runHeartbeats(40, "applied=1", SILENT);
+    assertThat(effects(Effect.Reset.class)).isEmpty();
+  }
+
+  @Test
+  void soleVoterWaitsForItsDepartingLeader() {
+    world = ScenarioSetup.world("n1 follower of n1 n2:learner, term 2");
+    step("Heartbeat from=n2 term=9 replication=1 round=1");
+    step("Durable write=1");
+    runHeartbeats(5, SILENT, SILENT);
+    assertThat(world.status().term()).isEqualTo(9);
+    runHeartbeats(20, SILENT, SILENT);
+    assertThat(world.status().term()).isEqualTo(10);
+  }
+}
