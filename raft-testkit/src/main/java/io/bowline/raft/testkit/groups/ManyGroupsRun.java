@@ -191,13 +191,13 @@ public final class ManyGroupsRun {
 
   /**
    * Returns a failure message if an idle host has too many timers, and null otherwise. An idle host
-   * needs only one per peer and one for leader balancing. Timers for calls and snapshots must have
-   * expired.
+   * needs only one per peer, one for leader balancing and one for scrubbing. Timers for calls and
+   * snapshots must have expired.
    */
   private @Nullable String excessTimers() {
     for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
-      if (running != null && running.environment.timers() > cluster.hosts.size()) {
+      if (running != null && running.environment.timers() > cluster.hosts.size() + 1) {
         return Names.id(host.slot)
             + " has "
             + running.environment.timers()
