@@ -31,6 +31,13 @@ final class ConnectionRouter {
    */
   private static final int MEMBER_SEARCH_TIMEOUTS = 3;
 
+  /**
+   * The additional attempt timeouts for which the connection to an unresponsive node stays open
+   * while a call sent on it has no outcome. The node may be a slow leader, which would answer every
+   * retry just as late. The limit also bounds the number of such connections.
+   */
+  private static final int MAX_LINGER_EXTENSIONS = 8;
+
   private final ClientLimits limits;
   private final ClientTransport transport;
   private final ClientLoop loop;
@@ -307,6 +314,7 @@ final class ConnectionRouter {
    * while, because other nodes may not have noticed the failure and still name it as leader.
    */
   void abandon(NodeConnection link) {
+    link.lingerExtensions = link.handshakeComplete ? MAX_LINGER_EXTENSIONS : 0;
     leave(link);
     suspectAndRotate(link, limits.attemptTimeoutNanos());
   }
@@ -363,6 +371,10 @@ final class ConnectionRouter {
     Iterator<NodeConnection> links = lingering.iterator();
     while (links.hasNext()) {
       NodeConnection link = links.next();
+      if (link.lingerUntilNanos - now <= 0 && link.lingerExtensions > 0 && link.hasPendingCall()) {
+        link.lingerExtensions--;
+        link.lingerUntilNanos = now + limits.attemptTimeoutNanos();
+      }
       if (link.inFlight.isEmpty() || link.lingerUntilNanos - now <= 0) {
         links.remove();
         release(link);

@@ -71,6 +71,9 @@ final class NodeConnection implements ClientTransport.Listener {
    */
   long lingerUntilNanos;
 
+  /** How many more times {@link #lingerUntilNanos} may be postponed. */
+  int lingerExtensions;
+
   private final ClientLoop loop;
   private ClientTransport.@Nullable Connection connection;
 
@@ -158,5 +161,16 @@ final class NodeConnection implements ClientTransport.Listener {
   @Override
   public void credentialsRejected(String reason) {
     loop.post(all -> all.of(this).onCredentialsRejected(this, reason));
+  }
+
+  /** Whether an unanswered request on this connection belongs to a call without an outcome. */
+  boolean hasPendingCall() {
+    for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
+      PendingCall call = inFlight.get(id);
+      if (call != null && !call.isCompleted()) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -36,6 +36,43 @@ class RaftClientOutcomeTest extends RaftClientTestBase {
   }
 
   @Test
+  void replyThatTakesSeveralAttemptTimeoutsCompletesCall() {
+    ScriptedConnection slow = connected();
+    CompletableFuture<Outcome<String>> outcome = client.submit("x");
+    ClientRequest.Command asked = slow.lastCommand();
+
+    time.advance(ATTEMPT.multipliedBy(5));
+    assertThat(slow.closedByClient).isFalse();
+    slow.done(asked, 9, "late");
+    time.settle();
+
+    assertThat(outcome).isCompletedWithValueMatching(Outcome.Committed.class::isInstance);
+  }
+
+  @Test
+  void abandonedConnectionClosesAfterAnotherNodeAnswersItsCalls() {
+    ScriptedConnection silent = connected();
+    outcomes.add(client.submit("x"));
+    time.advance(ATTEMPT.plusMillis(10));
+    ScriptedConnection other = nodes.last().open();
+
+    other.done(other.lastCommand(), 9, "x");
+    time.advance(ATTEMPT);
+
+    assertThat(silent.closedByClient).isTrue();
+  }
+
+  @Test
+  void abandonedConnectionClosesEvenIfItsCallHasALongTimeout() {
+    outcomes.add(builder().timeout(Duration.ofHours(1)).open().query("x"));
+    ScriptedConnection silent = nodes.last().open();
+
+    time.advance(ATTEMPT.multipliedBy(12));
+
+    assertThat(silent.closedByClient).isTrue();
+  }
+
+  @Test
   void lateRefusalFromTimedOutNodeMakesTheOutcomeDefinite() {
     ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> outcome = client.submit("x");
