@@ -196,7 +196,10 @@ public final class LivenessRun {
         forPeerPaths(host, (from, to) -> network.dropLargerThan(from, to, maxBytes));
       }
       case BANDWIDTH_LIMIT -> {
-        long bytesPerSecond = random.logUniform(500, 50_000);
+        // A link must carry the largest entry of each group within an election timeout (protocol.md
+        // rule 35).
+        long minimum = (long) groups.size() * LivenessWorkload.MAX_COMMAND_BYTES;
+        long bytesPerSecond = random.logUniform(minimum, 4 * minimum);
         forPeerPaths(host, (from, to) -> network.limitBandwidth(from, to, bytesPerSecond));
       }
       case ALL_EQUALLY_SLOW, ALL_DISKS_FULL ->
@@ -248,7 +251,8 @@ public final class LivenessRun {
     int elections = firstGroup.elections();
     long batchNanos = random.nextInt(4) == 0 ? FOREVER_NANOS : drawBatchNanos();
     hosts.forEach(host -> host.slowDownStateMachines(batchNanos));
-    callCheck = null;
+    // A call can wait for up to three batches, and the client awaits a reply for ten timeouts.
+    callCheck = batchNanos <= timeouts(3) ? "GROUPS_SERVE" : null;
     callFor(timeouts(20));
     require(
         transfers == 0 && firstGroup.elections() == elections,
