@@ -2,6 +2,7 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
@@ -81,9 +82,18 @@ public record RunPlan(
    * fault categories are enabled.
    */
   boolean hasManyGroups() {
-    return nodes == 0
-        && areas.size() == FaultArea.values().length
-        && ManyGroupsRun.isSelectedFor(seed);
+    return allowsExtraRuns() && ManyGroupsRun.isSelectedFor(seed);
+  }
+
+  /**
+   * Returns whether this plan also checks liveness during a lasting fault, in a separate cluster.
+   */
+  boolean hasLivenessRun() {
+    return allowsExtraRuns() && LivenessRun.isSelectedFor(seed);
+  }
+
+  private boolean allowsExtraRuns() {
+    return nodes == 0 && areas.size() == FaultArea.values().length;
   }
 
   /** Returns a copy with the given seed. */

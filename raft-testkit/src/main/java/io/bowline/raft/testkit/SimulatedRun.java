@@ -19,6 +19,7 @@ import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
+import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.groups.RestoredHostRun;
 import io.bowline.raft.testkit.service.Ledger;
@@ -183,6 +184,9 @@ public final class SimulatedRun {
         runAlone("3s for 6s IsolatedWithoutState", 9);
         new RestoredHostRun(plan.seed()).run();
         long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
+      }
+      if (served instanceof Ledger && plan.hasLivenessRun()) {
+        long unused = new LivenessRun(plan.seed(), null).run(simulation.marks());
       }
     } catch (SimulationFailure seen) {
       failure = seen;

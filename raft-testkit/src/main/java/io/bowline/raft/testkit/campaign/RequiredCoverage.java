@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.NodeCoverage;
 import io.bowline.raft.testkit.disk.DiskCoverage;
 import io.bowline.raft.testkit.faults.FaultMark;
+import io.bowline.raft.testkit.groups.LivenessCoverage;
 import io.bowline.raft.testkit.groups.MultiGroupCoverage;
 import io.bowline.raft.testkit.network.NetworkCoverage;
 import io.bowline.raft.testkit.network.OverloadLimitCoverage;
@@ -42,6 +43,7 @@ final class RequiredCoverage {
               ReadCoverage.values(),
               LeadershipTransferCoverage.values(),
               FaultMark.values(),
+              LivenessCoverage.values(),
               MultiGroupCoverage.values())
           .flatMap(Stream::of)
           .toList();
@@ -57,7 +59,9 @@ final class RequiredCoverage {
     SortedSet<String> names = new TreeSet<>();
     boolean small = plan.nodes() == 1 || plan.nodes() == 2;
     for (Mark mark : ALL) {
-      boolean isLeftOut = mark instanceof MultiGroupCoverage && plan.nodes() != 0;
+      boolean isLeftOut =
+          (mark instanceof MultiGroupCoverage || mark instanceof LivenessCoverage)
+              && plan.nodes() != 0;
       if (!small
           && !isLeftOut
           && plan.schedule() == null
