@@ -4,7 +4,6 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
-import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.testkit.checks.AppliedIndexWatchChecks;
 import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.RecordedCall;
@@ -34,6 +33,7 @@ final class LocalNodeWorkload<C, R> {
   private final Prng random;
   private final Prng watchRandom;
   private final ForeignCode userCode;
+  private int pendingSnapshotCalls;
   private boolean ended;
   private boolean submitting;
 
@@ -61,6 +61,10 @@ final class LocalNodeWorkload<C, R> {
     if (meanNanos > 0) {
       scheduleCall(meanNanos);
     }
+  }
+
+  int pendingSnapshotCalls() {
+    return pendingSnapshotCalls;
   }
 
   /** Stops making calls because the node is closing. */
@@ -112,7 +116,8 @@ final class LocalNodeWorkload<C, R> {
                   // refused before being encoded, the padding would otherwise enlarge an unrelated
                   // one.
                   commands.pad(0);
-                  CompletableFuture<SnapshotOutcome> unused = node.snapshot();
+                  pendingSnapshotCalls++;
+                  var unused = node.snapshot().thenRun(() -> pendingSnapshotCalls--);
                 }));
   }
 

@@ -110,7 +110,9 @@ final class NodeProcess {
     if (environment != null && !life.isDead()) {
       boolean paused =
           environment.hasBlockedTask() || life.pausedUntil() > cluster.simulation().now();
-      int timers = environment.timers() / Math.max(1, groups.size());
+      // Each snapshot call has its own deadline until it completes.
+      int deadlines = groups.stream().mapToInt(ServedGroup::pendingSnapshotCalls).sum();
+      int timers = (environment.timers() - deadlines) / Math.max(1, groups.size());
       bounds.checkTimersAndQueue(machine.slot(), timers, environment.maxQueueLength(), paused);
       machine.checks().checkTailCache();
     }

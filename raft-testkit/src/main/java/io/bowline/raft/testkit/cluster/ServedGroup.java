@@ -128,6 +128,10 @@ public final class ServedGroup<C, R> {
     return stateMachine.lastIndex();
   }
 
+  int pendingSnapshotCalls() {
+    return localCaller.pendingSnapshotCalls();
+  }
+
   /** Stops the local workload and closes the node gracefully. */
   CompletableFuture<@Nullable Void> close() {
     localCaller.end();
