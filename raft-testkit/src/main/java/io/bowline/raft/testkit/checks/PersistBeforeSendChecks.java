@@ -29,6 +29,14 @@ public final class PersistBeforeSendChecks {
   private final long[] awakeSince;
   private final long[] clockRunningSince;
   private final long[] maxStallNanos;
+  private final long[] electionTimeoutNanos;
+  private final SuccessorQuorumTracker successors;
+
+  /** When each node last sent a message as a leader with a full disk. */
+  private final long[] ledWhileFullAt;
+
+  /** When each node last did so without evidence that the other voters could do better. */
+  private final long[] irreplaceableAt;
 
   PersistBeforeSendChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
@@ -37,6 +45,10 @@ public final class PersistBeforeSendChecks {
     this.awakeSince = new long[nodes];
     this.clockRunningSince = new long[nodes];
     this.maxStallNanos = new long[nodes];
+    this.electionTimeoutNanos = new long[nodes];
+    this.successors = new SuccessorQuorumTracker(simulation, protocol, nodes);
+    this.ledWhileFullAt = new long[nodes];
+    this.irreplaceableAt = new long[nodes];
   }
 
   /**
@@ -44,6 +56,7 @@ public final class PersistBeforeSendChecks {
    * them.
    */
   public void electionTimeout(int slot, long nanos) {
+    electionTimeoutNanos[slot] = nanos;
     // Add a margin, because the clock may run 5% slow and the leader may notice the stall only at
     // its next heartbeat.
     maxStallNanos[slot] = 2 * nanos + nanos / 5 + HAND_OFF_NANOS;
@@ -119,6 +132,10 @@ public final class PersistBeforeSendChecks {
     }
   }
 
+  void received(int from, int to, Message message) {
+    successors.received(from, to, message);
+  }
+
   private Ballot ballot(int slot) {
     return protocol.node(slot).durable().ballot();
   }
@@ -184,14 +201,33 @@ public final class PersistBeforeSendChecks {
     }
   }
 
-  /** Checks that a leader with a stalled or full disk steps down in time. */
+  /**
+   * Checks that a leader with a stalled disk steps down in time. A leader with a full disk still
+   * serves reads, so it must step down only if the other voters can replace it.
+   */
   private void requireWritable(int from, Message message) {
     WriteOrderChecks disk = protocol.node(from).writes();
-    requireTimelyStepDown(
-        from, disk.busySince(), maxStallNanos[from], message, "a write has been pending");
+    if (disk.fullSince() == Long.MAX_VALUE) {
+      long stalledSince = Math.max(disk.busySince(), ledWhileFullAt[from]);
+      requireTimelyStepDown(
+          from, stalledSince, maxStallNanos[from], message, "a write has been pending");
+      return;
+    }
+    long now = simulation.now();
+    ledWhileFullAt[from] = now;
+    if (message instanceof Message.Heartbeat beat) {
+      successors.sent(beat);
+    }
+    if (!successors.othersCanServe(from, message.term(), now - electionTimeoutNanos[from] / 2)) {
+      irreplaceableAt[from] = now;
+    }
     long maxDiskFullNanos = (maxStallNanos[from] + HAND_OFF_NANOS) / 2 + HAND_OFF_NANOS;
     requireTimelyStepDown(
-        from, disk.fullSince(), maxDiskFullNanos, message, "its disk has been full");
+        from,
+        Math.max(disk.fullSince(), irreplaceableAt[from]),
+        maxDiskFullNanos,
+        message,
+        "its disk is full and others could serve");
   }
 
   private void requireTimelyStepDown(

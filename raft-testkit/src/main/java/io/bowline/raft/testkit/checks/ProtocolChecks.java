@@ -249,6 +249,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
+    persistence.received(from, to, message);
     if (!fromTheDead) {
       peerBootIds.onDelivered(from, to);
     }
