@@ -68,7 +68,7 @@ final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
         CALLS * (calls.currentLatencyBound() + heartbeat)
             + (draw.newcomers().isEmpty() ? 0 : HANDSHAKE_NANOS);
     OperatorRequest request =
-        cluster.operators().submit(draw.changes(), Duration.ofNanos(limitNanos));
+        cluster.operators().submitValid(draw.changes(), Duration.ofNanos(limitNanos));
     if (request != null) {
       simulation.world(
           now + limitNanos,

@@ -211,12 +211,25 @@ public final class MembershipOperators {
    * Requests changes to the latest committed membership. Returns null if they are not allowed now.
    */
   public @Nullable OperatorRequest submit(List<MemberChange> changes, Duration within) {
+    return submit(changes, within, /* force= */ false);
+  }
+
+  /**
+   * Submits a generated change that has to succeed. A move is forced, because the leader refuses to
+   * move a voter that the quorum needs, and generated addresses are known to be right.
+   */
+  @Nullable OperatorRequest submitValid(List<MemberChange> changes, Duration within) {
+    return submit(changes, within, changes.stream().anyMatch(MemberChange.Move.class::isInstance));
+  }
+
+  private @Nullable OperatorRequest submit(
+      List<MemberChange> changes, Duration within, boolean force) {
     ReferenceMembershipHistory.Committed read = readMembership();
     RequestedMembershipChange change =
         read == null || changes.isEmpty()
             ? null
             : new RequestedMembershipChange(
-                changes, read.membership(), read.index(), false, cluster.simulation().now());
+                changes, read.membership(), read.index(), force, cluster.simulation().now());
     return change != null && maySubmit(change) ? submit(change, within) : null;
   }
 
@@ -235,7 +248,7 @@ public final class MembershipOperators {
         new MembershipChangeGenerator(cluster, read.membership(), random)
             .draw(kinds.get(random.nextInt(kinds.size())));
     draw.newcomers().forEach(cluster::restart);
-    OperatorRequest request = submit(draw.changes(), Duration.ofSeconds(5));
+    OperatorRequest request = submitValid(draw.changes(), Duration.ofSeconds(5));
     return request == null ? null : request.retryUntilReady();
   }
 }
