@@ -144,13 +144,14 @@ final class ClusterDiagnosis {
     reportIf(
         best.hasMayFail() && best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
-            + "any unreachable voters, or add a voter",
+            + "any unreachable or lagging voters, or add a voter",
         id,
         voters);
     best.getMembersList().stream()
         .filter(MemberView::hasReplication)
         .forEach(member -> checkReplication(id, member));
     all.forEach(seen -> checkReplica(id, seen.host().getNode(), seen.group(), best));
+    all.forEach(seen -> checkStoredAddress(id, seen, all));
     reportIfDifferent(
         "the bootstrap IDs of group " + id,
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
@@ -172,6 +173,31 @@ final class ClusterDiagnosis {
           seen -> seen.group().getConfigOrDefault(setting, "none"),
           "use one value on all nodes unless the difference is intended");
     }
+  }
+
+  /**
+   * Reports a node that is cut off from its leader and answers at another address than a replica
+   * has stored. A node that knows a leader is exempt, because one node can have several names.
+   */
+  private void checkStoredAddress(String group, Survey.Seen node, List<Survey.Seen> all) {
+    String id = node.host().getNode();
+    all.stream()
+        .flatMap(seen -> seen.group().getMembersList().stream())
+        .filter(member -> member.getId().equals(id))
+        .map(MemberView::getAddress)
+        .distinct()
+        .forEach(
+            stored ->
+                reportIf(
+                    node.group().getLeader().isEmpty()
+                        && !stored.isEmpty()
+                        && !stored.equals(node.address()),
+                    "%s of group %s answers at %s but is stored as %s: if its peers cannot "
+                        + "reach the stored address, see docs/operations/no-leader.md",
+                    id,
+                    group,
+                    node.address(),
+                    stored));
   }
 
   private void checkReplication(String group, MemberView member) {

@@ -107,4 +107,20 @@ class ClusterDiagnosisTest {
         "n3 of group g is running but is not a member",
         group -> group.getMembersBuilder(2).setIncarnation("a lost one"));
   }
+
+  @Test
+  void reportsWrongStoredAddressOfALeaderlessNode() {
+    assertGroupFinding(
+        "n2 of group g answers at b:1 but is stored as b:9",
+        group -> group.getMembersBuilder(1).setAddress("b:9"));
+    assertThat(
+            findings(
+                0,
+                host ->
+                    host.getGroupsBuilder(0)
+                        .setLeader("n1")
+                        .getMembersBuilder(0)
+                        .setAddress("alias:1")))
+        .isEmpty();
+  }
 }
