@@ -284,7 +284,9 @@ public final class RaftAdmin {
   }
 
   /**
-   * Changes a member's address.
+   * Changes a member's address. The address is not verified, so an unforced move of a voter is
+   * refused with {@code NO_QUORUM} unless the other voters form a working quorum. A sole voter may
+   * always move.
    *
    * @param id the member
    * @param address the {@code host:port} on which its transport now listens
