@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
@@ -57,7 +58,9 @@ final class SuccessorQuorumTracker {
           int slot = Names.slot(member.id());
           return slot != leader && unableInTerm[slot] < term && caughtUpAt[leader][slot] > since;
         };
-    return !protocol.holdsForRecentMembership(
-        leader, since, members -> !ReferenceQuorum.hasMajority(members, canServe));
+    Membership members = protocol.node(leader).effectiveMembership();
+    return members != null
+        && protocol.members().isStable()
+        && ReferenceQuorum.hasMajority(members, canServe);
   }
 }
