@@ -11,11 +11,13 @@ import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +49,8 @@ public final class Scrubber extends Actor {
   private final Deque<FileCursor> remainingFiles = new ArrayDeque<>();
 
   /** Files in which a read has failed, at most one element each. Any thread may add to the map. */
-  private final ConcurrentSkipListMap<Path, FileCursor> suspects = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Path, FileCursor> suspects =
+      Collections.synchronizedNavigableMap(new TreeMap<>());
 
   private record ReadError(String text, long pass) {}
 
