@@ -103,7 +103,7 @@ final class ClientRequestBatch<C, R> {
     FoundingId pinned = greet.pinned();
     if (pinned == null || pinned.equals(bootstrapId)) {
       greetings.tell(greet.group(), bootstrapId);
-      replies.add(new ClientReply.Founded(greet.id(), bootstrapId));
+      replies.add(new ClientReply.Founded(greet.id(), bootstrapId, config.maxCommandBytes()));
       runtime.membershipPublisher().subscribe(greetings, replies);
     } else {
       greetings.forget(greet.group());

@@ -85,7 +85,7 @@ class ClientRequestBatchTest {
     client.send(query(1), new ClientRequest.Greet(2, GROUP, TIMEOUT, null), query(3));
 
     assertThat(client.awaitReply(1)).isInstanceOf(ClientReply.Refused.class);
-    assertThat(client.awaitReply(2)).isEqualTo(new ClientReply.Founded(2, bootstrapId()));
+    assertThat(client.awaitReply(2)).isEqualTo(new ClientReply.Founded(2, bootstrapId(), 4 << 20));
     assertThat(client.awaitReply(3)).isInstanceOf(ClientReply.Done.class);
   }
 

@@ -52,6 +52,9 @@ final class NodeConnection implements ClientTransport.Listener {
   /** The bootstrap ID that the node reported in its handshake reply; null before that. */
   @Nullable FoundingId reportedId;
 
+  /** The command size limit that the node reported in its handshake reply; 0 if unknown. */
+  int maxCommandBytes;
+
   boolean open;
   boolean closed;
 

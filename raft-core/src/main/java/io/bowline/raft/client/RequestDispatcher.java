@@ -58,7 +58,7 @@ final class RequestDispatcher {
     this.pinned = pinned;
     this.pending = new PendingCallTracker(limits.timeoutNanos(), budget);
     this.counters = counters;
-    this.queue = new SendQueue(limits, counters);
+    this.queue = new SendQueue(limits, counters, pending);
   }
 
   void beginIteration(long nowNanos) {
@@ -263,6 +263,7 @@ final class RequestDispatcher {
     Refusal refusal = null;
     if (reply instanceof ClientReply.Founded founded) {
       link.reportedId = founded.founding();
+      link.maxCommandBytes = founded.maxCommandBytes();
       refusal = pinned.verify(founded.founding());
       link.handshakeComplete = refusal == null;
     } else if (reply instanceof ClientReply.Refused refused) {

@@ -4,6 +4,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ final class SendQueue {
 
   private final ClientLimits limits;
   private final ClientCounters counters;
+  private final PendingCallTracker pending;
 
   /** Requests ready for the leader: queries, session opens, and commands with a sequence number. */
   private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
@@ -51,7 +53,8 @@ final class SendQueue {
 
   private long now;
 
-  SendQueue(ClientLimits limits, ClientCounters counters) {
+  SendQueue(ClientLimits limits, ClientCounters counters, PendingCallTracker pending) {
+    this.pending = pending;
     this.limits = limits;
     this.counters = counters;
   }
@@ -157,7 +160,7 @@ final class SendQueue {
       // Skip a command whose session expired while it was queued here. It has also been added to
       // the queue of commands that need a new sequence number, and will be sent from there.
       boolean renumbered = call.kind == PendingCall.Kind.COMMAND && call.session == null;
-      if (!call.isCompleted() && !renumbered) {
+      if (!call.isCompleted() && !renumbered && !refuseIfOversized(call, link)) {
         sending.add(call);
         bytes += call.payload.length();
       }
@@ -172,6 +175,32 @@ final class SendQueue {
       }
     }
     return !sending.isEmpty();
+  }
+
+  /**
+   * Refuses a command that exceeds the node's limit, and returns whether it did. The node would
+   * have to buffer the whole command in order to refuse it, and might run out of memory.
+   */
+  private boolean refuseIfOversized(PendingCall call, NodeConnection link) {
+    int bytes = call.payload.length();
+    int limit = link.maxCommandBytes;
+    if (call.kind != PendingCall.Kind.COMMAND || limit <= 0 || bytes <= limit) {
+      return false;
+    }
+    pending.refuse(
+        call,
+        new Refusal.Invalid(
+            "a command of "
+                + bytes
+                + " bytes exceeds maxCommandBytes="
+                + limit
+                + " of the node at "
+                + link.address
+                + ": split the command, or raise that limit on every node"),
+        null);
+    // Ask for the limit again, because the group can be reopened with a higher one.
+    link.handshakeComplete = false;
+    return true;
   }
 
   private void sendBatch(NodeConnection link) {

@@ -11,8 +11,15 @@ public sealed interface ClientReply {
   /**
    * The reply to the client's handshake, {@link ClientRequest.Greet}. It carries the bootstrap ID,
    * which tells this group apart from any other that was created under the same name.
+   *
+   * @param maxCommandBytes the largest command that the node accepts, or 0 if it did not say
    */
-  record Founded(long id, FoundingId founding) implements ClientReply {}
+  record Founded(long id, FoundingId founding, int maxCommandBytes) implements ClientReply {
+    /** Creates a reply that announces no command size limit. */
+    public Founded(long id, FoundingId founding) {
+      this(id, founding, 0);
+    }
+  }
 
   /**
    * An unsolicited update, sent after the handshake, with the member addresses in the committed

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.grpc.internal.admin.RestoreBackupUploader;
+import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
@@ -61,6 +62,7 @@ public final class GrpcAdmin implements AutoCloseable {
   private final Context.CancellableContext rootContext = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
+    DependencyCheck.requireShadedNetty(GrpcAdmin.class.getClassLoader());
     this.accessControl = new AccessControl(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
     accessControl.open();
   }

@@ -3,6 +3,7 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.internal.client.ClientChannelPool;
 import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
+import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
@@ -64,6 +65,7 @@ public final class GrpcClientTransport implements ClientTransport {
    * in plaintext with a warning and dials only loopback addresses.
    */
   public static Builder builder() {
+    DependencyCheck.requireShadedNetty(GrpcClientTransport.class.getClassLoader());
     return new Builder();
   }
 

@@ -156,6 +156,23 @@ class LargeCommandTest {
     }
   }
 
+  @Test
+  void commandAboveTheNodesLimitIsRefusedWithoutBeingSent() throws Exception {
+    RaftNode<String, Long> leader = open(Set.of("n1", "n2", "n3"));
+    try (RaftClient<String, Long> client = leader.clientBuilder().maxCommandBytes(LARGE).open()) {
+      assertThat(client.submitAndWait("x").orElseThrow()).isEqualTo(1);
+      long attempts = client.stats().attempts();
+
+      assertThat(client.submitAndWait("x".repeat(LARGE)))
+          .isInstanceOf(Outcome.NotCommitted.class)
+          .asString()
+          .contains("exceeds maxCommandBytes=32768");
+
+      assertThat(client.stats().attempts()).isEqualTo(attempts);
+      assertThat(client.submitAndWait("x".repeat(32 << 10)).orElseThrow()).isEqualTo(32 << 10);
+    }
+  }
+
   private static Outcome<Long> propose(RaftNode<String, Long> node, int length) {
     return node.propose("x".repeat(length)).orTimeout(30, TimeUnit.SECONDS).join();
   }

@@ -292,6 +292,17 @@ class PeerReachabilityTest {
   }
 
   @Test
+  void peerWhoseHandshakeTakesLongerThanTheFirstTimeoutIsReached() throws IOException {
+    TestHost n1 = start("n1");
+    TestHost n2 = start("n2");
+    try (TcpProxy slow =
+        new TcpProxy(n2.transport.address(), Duration.ofMillis(2_200), socket -> {})) {
+      dial(n1, n2, slow.address());
+      await().atMost(Duration.ofSeconds(20)).until(() -> n1.send(n2, vote(n1)));
+    }
+  }
+
+  @Test
   void dialTimeoutIsLogged() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");

@@ -5,6 +5,10 @@ import io.bowline.raft.grpc.internal.net.HostPort;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Forwards TCP connections to a target, and exposes each one so that a test can close it. */
@@ -12,10 +16,20 @@ public final class TcpProxy implements AutoCloseable {
   private final ServerSocket listening =
       new ServerSocket(0, 50, InetAddresses.forString("127.0.0.1"));
   private final HostPort target;
+  private final Executor afterDelay;
   private final Consumer<Socket> accepted;
 
   /** {@code accepted} receives each client-side socket. Closing it also closes the target side. */
   public TcpProxy(String target, Consumer<Socket> accepted) throws IOException {
+    this(target, Duration.ZERO, accepted);
+  }
+
+  /** Creates a proxy that holds back the target's first bytes on each connection. */
+  public TcpProxy(String target, Duration firstReplyDelay, Consumer<Socket> accepted)
+      throws IOException {
+    this.afterDelay =
+        CompletableFuture.delayedExecutor(
+            firstReplyDelay.toNanos(), TimeUnit.NANOSECONDS, TcpProxy::run);
     this.target = HostPort.parse("target", target);
     this.accepted = accepted;
     run(this::accept);
@@ -38,7 +52,7 @@ public final class TcpProxy implements AutoCloseable {
         accepted.accept(client);
         Socket upstream = new Socket(target.host(), target.port());
         run(() -> pump(client, upstream));
-        run(() -> pump(upstream, client));
+        afterDelay.execute(() -> pump(upstream, client));
       }
     } catch (IOException closed) {
       // The proxy or its target has closed.

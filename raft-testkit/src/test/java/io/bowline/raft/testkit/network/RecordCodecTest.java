@@ -97,7 +97,7 @@ class RecordCodecTest {
     }
     for (ClientReply sample :
         List.of(
-            new ClientReply.Founded(5, new FoundingId(-3, 4)),
+            new ClientReply.Founded(5, new FoundingId(-3, 4), 4096),
             new ClientReply.Members(new FoundingId(-3, 4), 9, List.of("n1:7", "n2:7")),
             new ClientReply.Done(1, 77, payload),
             new ClientReply.Refused(2, new Refusal.NotLeader(), null, null),

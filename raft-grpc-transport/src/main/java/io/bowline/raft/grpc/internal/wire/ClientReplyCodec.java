@@ -46,6 +46,8 @@ public final class ClientReplyCodec {
 
   private static final int FOUNDED = io.bowline.raft.grpc.proto.ClientReply.FOUNDED_FIELD_NUMBER;
   private static final int MEMBERS = io.bowline.raft.grpc.proto.ClientReply.MEMBERS_FIELD_NUMBER;
+  private static final int MAX_COMMAND_BYTES =
+      io.bowline.raft.grpc.proto.ClientReply.MAX_COMMAND_BYTES_FIELD_NUMBER;
 
   /**
    * A decoded batch of replies. {@code hello} is the server's handshake message, or null if the
@@ -91,7 +93,10 @@ public final class ClientReplyCodec {
     }
     if (reply instanceof ClientReply.Founded founded) {
       return id
-          + CodedOutputStream.computeMessageSize(FOUNDED, convertBootstrapId(founded.founding()));
+          + CodedOutputStream.computeMessageSize(FOUNDED, convertBootstrapId(founded.founding()))
+          + (founded.maxCommandBytes() == 0
+              ? 0
+              : CodedOutputStream.computeUInt32Size(MAX_COMMAND_BYTES, founded.maxCommandBytes()));
     }
     if (reply instanceof ClientReply.Members members) {
       return id + CodedOutputStream.computeMessageSize(MEMBERS, members(members));
@@ -138,6 +143,9 @@ public final class ClientReplyCodec {
       out.writeMessage(REFUSED, refused(refused));
     } else if (reply instanceof ClientReply.Founded founded) {
       out.writeMessage(FOUNDED, convertBootstrapId(founded.founding()));
+      if (founded.maxCommandBytes() != 0) {
+        out.writeUInt32(MAX_COMMAND_BYTES, founded.maxCommandBytes());
+      }
     } else if (reply instanceof ClientReply.Members members) {
       out.writeMessage(MEMBERS, members(members));
     }
@@ -220,6 +228,7 @@ public final class ClientReplyCodec {
     int limit = in.pushLimit(in.readRawVarint32());
     long id = 0;
     long index = 0;
+    int maxCommandBytes = 0;
     Payload done = null;
     String unknown = "the reply type is unknown to this client version";
     ClientRefused refused = null;
@@ -234,6 +243,7 @@ public final class ClientReplyCodec {
         case FOUNDED ->
             founded = io.bowline.raft.grpc.proto.FoundingId.parseFrom(in.readByteArray());
         case REFUSED -> refused = ClientRefused.parseFrom(in.readByteArray());
+        case MAX_COMMAND_BYTES -> maxCommandBytes = in.readUInt32();
         case MEMBERS -> members = MemberAddresses.parseFrom(in.readByteArray());
         default -> in.skipField(tag);
       }
@@ -246,7 +256,7 @@ public final class ClientReplyCodec {
       return members(members);
     }
     if (founded != null) {
-      return new ClientReply.Founded(id, convertBootstrapId(founded));
+      return new ClientReply.Founded(id, convertBootstrapId(founded), maxCommandBytes);
     }
     return refused == null ? new ClientReply.Unknown(id, unknown) : refused(id, refused);
   }
