@@ -18,6 +18,14 @@ groups:
         annotations:
           summary: 'A member of group {{ $labels.group }} is down, halted or unhealthy'
           runbook: docs/operations/health.md
+      - alert: BowlineCorruptFile
+        expr: bowline_scrub_corrupt_files > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A host has a corrupt file that it has not repaired; do not restart it yet'
+          runbook: docs/operations/damaged-log.md
       - alert: BowlineLeaderFlaps
         expr: max by (job, group) (increase(bowline_elections_total[5m])) > 4
         labels:

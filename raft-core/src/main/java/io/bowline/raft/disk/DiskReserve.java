@@ -3,7 +3,6 @@ package io.bowline.raft.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.SplittableRandom;
 
 /**
  * Holds disk space for the writes that must succeed on a full disk, such as those of a restart or
@@ -66,9 +65,15 @@ public final class DiskReserve {
   }
 
   private static ByteBuffer incompressibleBytes() {
-    byte[] bytes = new byte[STEP_BYTES];
-    new SplittableRandom(0).nextBytes(bytes);
-    return DiskFile.memory(STEP_BYTES).put(0, bytes).asReadOnlyBuffer();
+    ByteBuffer bytes = DiskFile.memory(STEP_BYTES);
+    long state = 0x9E3779B97F4A7C15L;
+    for (int offset = 0; offset < STEP_BYTES; offset += Long.BYTES) { // An xorshift generator.
+      state ^= state << 13;
+      state ^= state >>> 7;
+      state ^= state << 17;
+      bytes.putLong(offset, state);
+    }
+    return bytes.asReadOnlyBuffer();
   }
 
   /** Returns whether the error is retryable and concerns disk space, not file descriptors. */
