@@ -5,6 +5,7 @@ import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.time.Duration;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -30,6 +31,9 @@ final class CounterMain extends ClientCommands {
     Counters counters = new Counters();
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address(id)).build();
     RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("counter"));
+    if (child) { // so that the demo does not wait 10 s for its corruption to be found
+      builder.scrubPause(Duration.ofMillis(500));
+    }
     try (RaftHost host = builder.node(NodeId.of(id)).transport(transport).open()) {
       transport.serveAdmin(host);
       var group = host.group(GROUP, counters).directory(data);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
@@ -27,13 +28,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Counts words on a three-process cluster while killing the leader and changing the membership,
- * then checks the result against a local count.
+ * Counts words on a three-process cluster while killing the leader, corrupting a log and changing
+ * the membership, then checks the result against a local count.
  */
 @picocli.CommandLine.Command(
     name = "demo",
     description =
-        "Counts the words of files on three nodes, kills the leader, adds and replaces a node.")
+        "Counts the words of files on three nodes, kills the leader, corrupts a log, adds and replaces a node.")
 final class Demo implements Callable<Integer> {
   private static final Path DEFAULT_DIRECTORY = Path.of("target", "demo");
   private static final String MARKER_FILE = ".bowline-demo";
@@ -134,7 +135,9 @@ final class Demo implements Callable<Integer> {
 
   private int run(LocalCluster cluster, WordCorpus words, WordCountWorkload load) throws Exception {
     int killed;
+    int follower;
     long killedNanos;
+    String repair;
     List<String> changes = new ArrayList<>();
     try (ProgressBar bar = progress(words.words().size())) {
       load.start();
@@ -147,10 +150,17 @@ final class Demo implements Callable<Integer> {
       load.throttle();
       bar.setExtraMessage("killed leader " + cluster.name(killed));
       // Wait for the other nodes to elect a leader before restarting the killed one.
-      cluster.awaitLeader(TIMEOUT);
+      int leader = cluster.awaitLeader(TIMEOUT);
       cluster.start(killed);
-      bar.setExtraMessage("restarted " + cluster.name(killed));
-      for (String adminCommand : membershipCommands(cluster, killed)) {
+      follower =
+          IntStream.range(0, INITIAL_MEMBERS)
+              .filter(n -> n != killed && n != leader)
+              .findFirst()
+              .orElseThrow();
+      bar.setExtraMessage(
+          "restarted " + cluster.name(killed) + ", corrupted " + cluster.name(follower));
+      repair = corruptAndAwaitRepair(cluster, follower);
+      for (String adminCommand : membershipCommands(cluster, leader)) {
         String answer = AdminCommandRunner.runOnLeader(cluster, adminCommand, TIMEOUT);
         changes.add(
             String.format(
@@ -161,17 +171,37 @@ final class Demo implements Callable<Integer> {
       showProgressUntil(load, words.words().size(), bar);
     }
     Report nodeReport = awaitCaughtUp(cluster, killed);
+    awaitCaughtUp(cluster, follower);
     awaitCaughtUp(cluster, ADDED_NODE);
     awaitCaughtUp(cluster, REPLACEMENT_NODE);
     Map<String, Long> counted = countsOf(cluster);
     print(load, killedNanos, cluster.name(killed), nodeReport);
+    print("self-healing", "%s", repair);
     changes.forEach(change -> print("members", "%s", change));
     return verifyCounts(words, counted, load);
   }
 
+  /** Corrupts a running node's log, waits for the node to repair it, and describes the repair. */
+  private static String corruptAndAwaitRepair(LocalCluster cluster, int node) throws IOException {
+    Path segment = LogCorruptor.flipBit(cluster.data(node));
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < TIMEOUT.toNanos()) {
+      if (cluster.report(node).filter(report -> report.number("repaired") > 0).isPresent()) {
+        return String.format(
+            Locale.ROOT,
+            "flipped a bit in %s of follower %s; it repaired its log in %d ms",
+            segment.getFileName(),
+            cluster.name(node),
+            ms(Duration.ofNanos(System.nanoTime() - start)));
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    throw new IOException(segment + " was not repaired: see " + cluster.log(node));
+  }
+
   /** Returns console commands that add a fourth member and replace one of the surviving nodes. */
-  private static List<String> membershipCommands(LocalCluster cluster, int killed) {
-    String old = cluster.name((killed + 1) % INITIAL_MEMBERS);
+  private static List<String> membershipCommands(LocalCluster cluster, int replaced) {
+    String old = cluster.name(replaced);
     return List.of(
         "add " + idAndAddress(cluster, ADDED_NODE),
         "replace " + old + " " + idAndAddress(cluster, REPLACEMENT_NODE));

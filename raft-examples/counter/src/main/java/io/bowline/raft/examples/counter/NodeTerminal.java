@@ -26,7 +26,8 @@ final class NodeTerminal {
       ParentLink.serve(
           request ->
               switch (request) {
-                case "status" -> report(node, counters);
+                case "status" ->
+                    report(node, counters) + " repaired=" + host.scrubStatus().repairedFiles();
                 case "snapshot" -> node.snapshot().join().toString();
                 default -> console.execute(request).join().replace("\n", " | ");
               });
