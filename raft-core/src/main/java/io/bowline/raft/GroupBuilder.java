@@ -414,6 +414,7 @@ public final class GroupBuilder<C, R> {
         throw new RaftException(refusal);
       }
       node.runtime().repairer().attachTo(host.scrubber);
+      host.drainer.onOpening(node.runtime());
       node.runtime().start();
       if (list != null) {
         list.logDifferences(

@@ -1,25 +1,19 @@
 package io.bowline.raft;
 
-import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.multigroup.ReplicaReplacer;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Validates and starts {@link RaftHost#replaceLostReplicas}, and calls back the application. */
 final class HostReplacementCall {
-  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
-
   private HostReplacementCall() {}
 
   static CompletableFuture<HostReplacement> start(
@@ -46,7 +40,7 @@ final class HostReplacementCall {
         "the transport must support host messages, as GrpcTransport does");
     problems.throwIfAny();
 
-    CompletableFuture<HostReplacement> result = new CompletableFuture<>();
+    HostCallbacks callbacks = new HostCallbacks(host, "replaceLostReplicas");
     Map<GroupId, Boolean> selected = new TreeMap<>();
     ReplicaReplacer replacer =
         host.services.replacements.replace(
@@ -55,27 +49,7 @@ final class HostReplacementCall {
             peers,
             new StoredReplicas(host.groups, host.directories),
             timeout.toNanos(),
-            now -> callBack(host, () -> progress.accept(now)));
-    CompletableFuture<?> unused =
-        replacer.result().thenAccept(last -> callBack(host, () -> result.complete(last)));
-    unused = result.whenComplete((last, cancelled) -> replacer.stop());
-    return result;
-  }
-
-  private static void callBack(RaftHost host, Runnable callback) {
-    Runnable guarded =
-        () -> {
-          Throwable failure = UserCodeGuard.attempt(callback);
-          if (failure != null) {
-            LOG.withContext(host.node(), null)
-                .warn(failure, "the progress listener of replaceLostReplicas threw");
-          }
-        };
-    Executor callbacks = host.environment().executor(NodeEnvironment.Stage.CALLBACK);
-    // A closed host has no threads, and the application's executor may reject the task.
-    if (host.services.replacements.isStopped()
-        || UserCodeGuard.attempt(() -> callbacks.execute(guarded)) != null) {
-      guarded.run();
-    }
+            now -> callbacks.run(() -> progress.accept(now)));
+    return callbacks.deliver(replacer.result(), replacer::stop);
   }
 }

@@ -6,12 +6,14 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostDrain;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.Tracer;
+import io.bowline.raft.multigroup.HostDrainer;
 import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -59,6 +61,7 @@ public final class RaftHost implements AutoCloseable {
   final MultiGroupServices services;
   final DirectoryRebuilder rebuilder;
   final Scrubber scrubber;
+  final HostDrainer drainer;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
@@ -77,6 +80,7 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = builder.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
+    this.drainer = new HostDrainer(node, environment, nodes);
     this.scrubber =
         new Scrubber(
             environment,
@@ -229,6 +233,52 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
+   * Moves all leaderships to other hosts, and declines new ones until {@link #undrain}. The host
+   * keeps voting, replicating and serving follower reads. It still leads a group for as long as no
+   * other voter can.
+   *
+   * <p>The drain covers groups that open later, and is not stored: a restarted host is not drained.
+   * To start drained, call this method before opening any group. The call does not block and is
+   * safe to repeat.
+   *
+   * @param timeout how long to wait, 1 ms to 365 days. The host stays drained and keeps trying
+   *     after the timeout, or after the future is cancelled
+   * @param progress called on the callback executor when the count of drained groups changes; its
+   *     exceptions are logged
+   * @return a future that completes on the callback executor, never exceptionally. It completes
+   *     early if the host is undrained or closed, or if 64 calls are waiting already
+   * @throws io.bowline.raft.model.ConfigException if an argument is invalid
+   */
+  public CompletableFuture<HostDrain> drain(Duration timeout, Consumer<HostDrain> progress) {
+    Problems problems = new Problems("drain");
+    problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
+    problems.given("progress", progress, "pass a listener, which may do nothing");
+    problems.throwIfAny();
+    HostCallbacks callbacks = new HostCallbacks(this, "drain");
+    CompletableFuture<HostDrain> call =
+        drainer.drain(timeout.toNanos(), now -> callbacks.run(() -> progress.accept(now)));
+    return callbacks.deliver(call, () -> call.cancel(false));
+  }
+
+  /**
+   * Lets this host lead again, also in groups where it declines after failing to replicate as
+   * leader. Leaderships return only through priorities, the balancer, transfers or elections. The
+   * groups are told in the background, about 300 per second. Safe to repeat.
+   */
+  public void undrain() {
+    drainer.undrain();
+  }
+
+  /**
+   * Returns whether a {@link #drain} is in effect.
+   *
+   * @return true from the call of {@code drain}, even if some leaderships have not moved yet
+   */
+  public boolean isDrained() {
+    return drainer.isDrained();
+  }
+
+  /**
    * Returns the address at which other nodes and clients reach this host.
    *
    * @return {@code host:port}
@@ -314,6 +364,7 @@ public final class RaftHost implements AutoCloseable {
   public boolean close(Duration timeout) {
     scrubber.stop();
     services.stop();
+    drainer.stop();
     boolean all = nodes.close(timeout, () -> directories.forEach(HostDirectory::close));
     try {
       transport.close();

@@ -43,6 +43,7 @@ final class CoreState {
   final LeaseGrant leaseGrant = new LeaseGrant(this);
   final LeadershipTransfer transfer = new LeadershipTransfer(this);
   final ElectionBackoff backoff = new ElectionBackoff(this);
+  final LeadershipWillingness willingness = new LeadershipWillingness(this);
   final StartupCatchUpTracker startupCatchUp = new StartupCatchUpTracker(this);
   private final Peer self;
   private final RandomGenerator random;

@@ -9,7 +9,7 @@ package io.bowline.raft.core;
  * The backoff affects only the timers of followers and candidates.
  *
  * <p>In any group, the timeout is also longer on a node that recently failed to replicate as
- * leader.
+ * leader, or whose host is drained.
  */
 final class ElectionBackoff {
   /** The backoff resets after this many election timeouts without an election. */
@@ -19,6 +19,9 @@ final class ElectionBackoff {
 
   /** The election timeouts that a leader which could not replicate adds to its election timer. */
   private static final int DEFERRAL_TIMEOUTS = 4;
+
+  /** The election timeouts that a drained replica adds, so that the other timers expire first. */
+  private static final int DRAINED_TIMEOUTS = 2;
 
   private final CoreState state;
   private long resetAt = Long.MIN_VALUE;
@@ -50,6 +53,9 @@ final class ElectionBackoff {
   long extraNanos(long since) {
     long deferral =
         since < deferUntil ? DEFERRAL_TIMEOUTS * state.config.electionTimeoutNanos() : 0;
+    if (state.willingness.isDrained()) {
+      deferral += DRAINED_TIMEOUTS * state.config.electionTimeoutNanos();
+    }
     return deferral + (since < resetAt ? extraNanos : 0);
   }
 

@@ -269,7 +269,8 @@ final class Follower implements Role {
             beat.round(),
             state.applied(),
             !state.disk.hasSpace(),
-            state.leaseGrant.grant(beat.leaseNanos())));
+            state.leaseGrant.grant(beat.leaseNanos()),
+            state.willingness.reportInHeartbeatReply()));
     if (state.hasLostState()) {
       state.sendAfterTermAndVote(
           sender,
@@ -309,6 +310,10 @@ final class Follower implements Role {
 
   /** Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10). */
   Role onTimeoutNow() {
+    // A leader that knows of the drain chooses this replica only as a last resort.
+    if (state.willingness.wasJustDrained()) {
+      return this;
+    }
     if (state.leaseGrant.isActive()) {
       return this;
     }
@@ -372,6 +377,9 @@ final class Follower implements Role {
           Math.max(state.now(), state.leaseGrant.expiresAt())
               + wait
               + state.members.failoverRank(hint.leader()) * config.failoverStaggerNanos();
+      if (state.willingness.isDrained()) {
+        fastFailoverAt += config.electionTimeoutNanos();
+      }
     }
   }
 

@@ -105,6 +105,7 @@ final class FollowerProgress {
 
   private long applied;
   private boolean isDiskFull;
+  private boolean declinesLeadership;
   private long sentBytes;
 
   /** The time since which the follower has been able to serve without interruption. */
@@ -372,6 +373,14 @@ final class FollowerProgress {
 
   boolean isDiskFull() {
     return isDiskFull;
+  }
+
+  void setDeclinesLeadership(boolean declines) {
+    declinesLeadership = declines;
+  }
+
+  boolean declinesLeadership() {
+    return declinesLeadership;
   }
 
   /** Records the periodic verdict of {@link ServingMonitor}; null means able to serve. */

@@ -175,6 +175,9 @@ public sealed interface Input {
    */
   record StartupElection(int lot) implements Input {}
 
+  /** Reports whether the host is drained, so that the replica should avoid leading. */
+  record Drain(boolean drained) implements Input {}
+
   /** The deadline of the last {@link Effect.WakeAt} has passed. */
   record Wake() implements Input {}
 }

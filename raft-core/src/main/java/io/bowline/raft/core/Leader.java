@@ -305,6 +305,7 @@ final class Leader implements Role {
     if (reply.round() <= round && sentAt != CounterHistory.UNKNOWN) {
       peer.onHeartbeatReply(reply.round(), reply.replication(), sentAt, state.now());
       peer.updateCondition(reply.applied(), reply.full());
+      peer.setDeclinesLeadership(reply.declinesLeadership());
       if (isRecent || roundHistory.hasSample(reply.round())) {
         peer.window().onRoundTrip(sentAt, state.now(), state.config);
       }
@@ -430,6 +431,7 @@ final class Leader implements Role {
       // A transfer is impossible, because no successor can get the entire log. This node has the
       // longest log and would win again, so it lets the others campaign first.
       state.backoff.deferToOtherVoters();
+      state.willingness.onReplicationFailed();
       return new Follower(state, null);
     }
     if (state.now() < nextHeartbeatAt) {
@@ -481,6 +483,6 @@ final class Leader implements Role {
   }
 
   List<CoreStatus.Replication> peers() {
-    return replicator.status(serving::problem);
+    return replicator.status(serving::reportedProblem);
   }
 }

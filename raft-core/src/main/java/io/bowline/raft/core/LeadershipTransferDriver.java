@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the leader's steps of a {@link LeadershipTransfer} (thesis §3.10). A transfer starts on
- * request, when a voter has a higher priority, or when the local disk or state machine is failing.
- * The leader waits until a successor has its entire log, releases its lease, and sends TimeoutNow
- * (protocol.md rules 28, 29).
+ * request, when the host is drained, when a voter has a higher priority, or when the local disk or
+ * state machine is failing. The leader waits until a successor has its entire log, releases its
+ * lease, and sends TimeoutNow (protocol.md rules 28, 29).
  */
 final class LeadershipTransferDriver {
 
@@ -33,6 +33,9 @@ final class LeadershipTransferDriver {
 
   private static final int MAX_RELIEF_TIMEOUTS = 30;
 
+  /** The election timeouts between a drained leader's attempts, each of which delays proposals. */
+  private static final int DRAIN_RETRY_TIMEOUTS = 4;
+
   private final CoreState state;
   private final Replicator replicator;
   private final ServingMonitor serving;
@@ -45,6 +48,14 @@ final class LeadershipTransferDriver {
   private long retryTimeoutNowAt;
   private long retryReleaseAt;
   private long nextPriorityTransferAt;
+  private long nextDrainTransferAt = Long.MIN_VALUE;
+  private int drainAttempts;
+
+  /**
+   * Whether this leader is failing or closing, so that the current transfer may fall back on a
+   * voter that declines leadership.
+   */
+  private boolean isUrgent;
 
   LeadershipTransferDriver(
       CoreState state, Replicator replicator, ServingMonitor serving, LeaderLease lease) {
@@ -64,6 +75,9 @@ final class LeadershipTransferDriver {
 
   void request(Input.Transfer transfer) {
     Refused refused = validate(transfer.to());
+    if (refused == null && !isUrgent(transfer.ticket(), transfer.to())) {
+      refused = checkWilling(transfer.to());
+    }
     if (refused == null) {
       begin(transfer.ticket(), transfer.to(), "requested");
     } else {
@@ -104,6 +118,23 @@ final class LeadershipTransferDriver {
     return null;
   }
 
+  /** Only a failing or closing leader starts a transfer with neither a caller nor a target. */
+  private static boolean isUrgent(long ticket, @Nullable NodeId to) {
+    return ticket == LeadershipTransfer.NO_TICKET && to == null;
+  }
+
+  /** Returns a refusal if the target (each possible successor, if null) declines leadership. */
+  private @Nullable Refused checkWilling(@Nullable NodeId to) {
+    if (voters(to).stream()
+        .anyMatch(peer -> !peer.declinesLeadership() && serving.mayTakeOver(peer.peer()))) {
+      return null;
+    }
+    String who = to == null ? "every available voter " : "'" + to + "' ";
+    return refused(
+        Reason.NOT_CAUGHT_UP,
+        who + ServingProblem.DECLINES_LEADERSHIP.description() + ": undrain its host first");
+  }
+
   private Refused refused(Reason reason, String message) {
     return new Refused(reason, message, state.self());
   }
@@ -133,6 +164,7 @@ final class LeadershipTransferDriver {
 
   private void begin(long ticket, @Nullable NodeId to, String why) {
     currentTransfer.begin(ticket, to, why);
+    isUrgent = isUrgent(ticket, to);
     triedSuccessors.clear();
     retryTimeoutNowAt = state.now();
     retryReleaseAt = state.now();
@@ -142,8 +174,9 @@ final class LeadershipTransferDriver {
 
   /**
    * Starts a leadership transfer if the local disk or state machine is failing and another voter
-   * can do better, or if a voter has a higher priority. Called once per heartbeat interval. During
-   * a membership change, {@code mayYield} is false, which rules out the last reason.
+   * can do better, if the host is drained, or if a voter has a higher priority. Called once per
+   * heartbeat interval. During a membership change, {@code mayYield} is false, which rules out the
+   * last two reasons.
    */
   void maybeStartTransfer(boolean mayYield) {
     Peer preferred = preferredLeader();
@@ -158,7 +191,28 @@ final class LeadershipTransferDriver {
           LeadershipTransfer.NO_TICKET,
           preferred.id(),
           "'" + preferred.id() + "' has a higher priority");
+    } else if (state.willingness.isDrained() && mayYield && state.now() >= nextDrainTransferAt) {
+      maybeTransferForDrain();
     }
+  }
+
+  /**
+   * Transfers to an able and willing voter of the highest priority. The replica's random
+   * incarnation breaks ties, which spreads a host's groups over the other hosts. A retry takes the
+   * next voter.
+   */
+  private void maybeTransferForDrain() {
+    List<FollowerProgress> best = voters(null);
+    best.removeIf(peer -> peer.declinesLeadership() || !serving.isAble(peer.peer()));
+    if (best.isEmpty() || !canCommit() || validate(null) != null) {
+      return;
+    }
+    int highest = best.stream().mapToInt(peer -> priority(peer.peer())).max().orElseThrow();
+    best.removeIf(peer -> priority(peer.peer()) < highest);
+    long turn = state.selfPeer().incarnation().low() + drainAttempts++;
+    Peer successor = best.get(Math.floorMod(turn, best.size())).peer();
+    nextDrainTransferAt = state.now() + DRAIN_RETRY_TIMEOUTS * state.config.electionTimeoutNanos();
+    begin(LeadershipTransfer.NO_TICKET, successor.id(), "the host is drained");
   }
 
   /**
@@ -170,6 +224,9 @@ final class LeadershipTransferDriver {
     Peer preferred = null;
     int highest = priority(state.selfPeer());
     for (FollowerProgress peer : voters(null)) {
+      if (peer.declinesLeadership()) {
+        continue;
+      }
       if (state.now() - peer.ableSince() >= probation() && priority(peer.peer()) > highest) {
         preferred = peer.peer();
         highest = priority(preferred);
@@ -236,15 +293,28 @@ final class LeadershipTransferDriver {
   /**
    * Returns whether a voter may succeed this leader. A voter with an apply backlog may do so only
    * if the alternative is no better: this leader if the transfer names its target, and otherwise
-   * the other voters.
+   * the other voters. A voter that declines leadership is the last resort of an urgent transfer.
    */
   private boolean isEligible(Peer voter) {
+    if (serving.declinesLeadership(voter) && (!isUrgent || hasWillingSuccessor())) {
+      return false;
+    }
     if (serving.problem(voter) != ServingProblem.APPLY_LAGGING) {
       return serving.mayTakeOver(voter);
     }
     return currentTransfer.target() == null
-        ? voters(null).stream().noneMatch(other -> serving.isAble(other.peer()))
+        ? voters(null).stream()
+            .noneMatch(
+                other -> serving.isAble(other.peer()) && (isUrgent || !other.declinesLeadership()))
         : !serving.isAble(state.selfPeer());
+  }
+
+  private boolean hasWillingSuccessor() {
+    return voters(null).stream()
+        .filter(peer -> !peer.declinesLeadership())
+        .map(FollowerProgress::peer)
+        .anyMatch(
+            peer -> serving.isAble(peer) || serving.problem(peer) == ServingProblem.CATCHING_UP);
   }
 
   /**
@@ -255,6 +325,7 @@ final class LeadershipTransferDriver {
         .max(
             Comparator.comparing((FollowerProgress peer) -> serving.mayTakeOver(peer.peer()))
                 .thenComparing(peer -> serving.isAble(peer.peer()))
+                .thenComparing(peer -> !peer.declinesLeadership())
                 .thenComparingLong(FollowerProgress::matchIndex)
                 .thenComparingInt(peer -> priority(peer.peer())))
         .map(FollowerProgress::peer)

@@ -83,6 +83,7 @@ final class Quiescence {
   static boolean tryAcceptOffer(CoreState state, Message.Rest offer, Peer leader) {
     boolean accepts =
         state.config.mayQuiesce()
+            && state.willingness.isLastReportFinal()
             && isHealthyAndCommittedTo(state, offer.commit())
             && offer.replication() == state.termState().verifiedStreamId();
     if (accepts) {
@@ -161,14 +162,19 @@ final class Quiescence {
 
   /**
    * Returns whether heartbeats to a follower may stop. It must be healthy and up to date, and must
-   * not be due to receive the leadership because of a higher priority (protocol.md rule 29).
+   * not be due to receive the leadership because of a drain or a higher priority (protocol.md rule
+   * 29).
    */
   private boolean isReadyToQuiesce(FollowerProgress peer) {
     Membership members = state.members.effective();
     Member other = members.member(peer.peer());
     Member self = members.member(state.selfPeer());
     boolean isPreferred =
-        other != null && self != null && other.role().votes() && other.priority() > self.priority();
+        other != null
+            && self != null
+            && other.role().votes()
+            && !peer.declinesLeadership()
+            && (state.willingness.isDrained() || other.priority() > self.priority());
     return !isPreferred
         && peer.round() > lastOfferRound
         && serving.storesEntries(peer.peer())

@@ -169,6 +169,8 @@ public final class RaftCore {
       if (role instanceof Leader leader) {
         leader.onStateMachineBlocked();
       }
+    } else if (input instanceof Input.Drain in) {
+      state.willingness.setDrained(in.drained());
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.ReplicaIdentified in) {
@@ -192,6 +194,7 @@ public final class RaftCore {
         && state.config.checkQuorum()
         && role instanceof Follower follower
         && follower.leader() == null
+        && !state.willingness.isDrained()
         && state.members.isStartupCandidate(groupHash)) {
       follower.expireElectionTimer();
     }

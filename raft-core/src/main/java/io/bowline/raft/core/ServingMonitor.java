@@ -118,6 +118,20 @@ final class ServingMonitor {
         + (problem == null ? "is able to serve" : problem.description());
   }
 
+  /** Returns why a follower should not be chosen to lead, for status reports and the balancer. */
+  @Nullable ServingProblem reportedProblem(Peer follower) {
+    ServingProblem problem = problem(follower);
+    return problem == null && declinesLeadership(follower)
+        ? ServingProblem.DECLINES_LEADERSHIP
+        : problem;
+  }
+
+  /** See {@link LeadershipWillingness}. Declining does not affect whether a follower is able. */
+  boolean declinesLeadership(Peer follower) {
+    FollowerProgress peer = replicator.peer(follower);
+    return peer != null && peer.declinesLeadership();
+  }
+
   boolean isAble(Peer replica) {
     return problem(replica) == null;
   }

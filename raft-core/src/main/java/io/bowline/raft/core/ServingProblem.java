@@ -15,7 +15,16 @@ public enum ServingProblem {
   APPLY_LAGGING("is more than an election timeout behind in applying entries", true, true),
 
   /** The normal state for a moment after an election or a reconnection. */
-  CATCHING_UP("has not yet reported that it has applied the log", true, true);
+  CATCHING_UP("has not yet reported that it has applied the log", true, true),
+
+  /**
+   * Appears only in {@link CoreStatus}, for a follower without another problem. Such a follower is
+   * able to serve, but should not be chosen to lead.
+   */
+  DECLINES_LEADERSHIP(
+      "declines leadership because it is drained or recently failed to replicate as leader",
+      true,
+      true);
 
   private final String description;
   private final boolean storesEntries;

@@ -157,6 +157,7 @@ public sealed interface Message {
    *     rule D-e)
    * @param promisedNanos the lease grant, during which the sender will not vote (protocol.md rule
    *     31); 0 for none
+   * @param declinesLeadership whether the sender asks not to be made leader (protocol.md rule 18)
    */
   record HeartbeatReply(
       NodeId from,
@@ -165,8 +166,21 @@ public sealed interface Message {
       long round,
       long applied,
       boolean full,
-      long promisedNanos)
+      long promisedNanos,
+      boolean declinesLeadership)
       implements Message {
+    /** Creates the reply of a sender that is willing to lead. */
+    public HeartbeatReply(
+        NodeId from,
+        long term,
+        int replication,
+        long round,
+        long applied,
+        boolean full,
+        long promisedNanos) {
+      this(from, term, replication, round, applied, full, promisedNanos, false);
+    }
+
     /**
      * Creates a reply that reports applied index 0 and a disk that is not full, and grants the
      * leader no lease.

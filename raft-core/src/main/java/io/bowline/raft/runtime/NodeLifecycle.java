@@ -262,7 +262,8 @@ public final class NodeLifecycle {
     }
   }
 
-  boolean isStopping() {
+  /** Whether the node has halted or is stopping its stages. Thread-safe. */
+  public boolean isStopping() {
     return stopReason.get() != null;
   }
 

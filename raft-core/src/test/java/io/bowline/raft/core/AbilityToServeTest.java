@@ -17,6 +17,7 @@ class AbilityToServeTest {
   private static final String CHANGE = "ChangeMembers withinNanos=5s changes=";
   private static final String SILENT = "silent";
   private static final String FULL = "applied=1 full=true";
+  private static final String DECLINING = "applied=2 declinesLeadership=true";
 
   private ScenarioCoreHarness world =
       ScenarioSetup.world("n1 leader of n1 n2 n3, term 2, log 1@2, match n2=1 n3=1");
@@ -142,6 +143,34 @@ class AbilityToServeTest {
     runHeartbeats(20, SILENT, SILENT);
     assertThat(effects(Effect.Send.class))
         .anyMatch(send -> send.message() instanceof Message.PreVote);
+  }
+
+  @Test
+  void leaderThatCouldNotReplicateDeclinesLeadershipForAWhile() {
+    writeTo();
+    runHeartbeats(55, "applied=1", "applied=1");
+    step("Heartbeat from=n2 term=3 replication=1 round=1");
+    step("Durable write=2");
+    world.advance(200 * HEARTBEAT_NANOS);
+    step("Heartbeat from=n2 term=3 replication=1 round=2");
+    assertThat(effects(Effect.Send.class))
+        .filteredOn(send -> send.message() instanceof Message.HeartbeatReply)
+        .extracting("message.declinesLeadership")
+        .containsExactly(true, false);
+  }
+
+  @Test
+  void hungLeaderPrefersAWillingVoter() {
+    writeTo("n2", "n3");
+    runHeartbeats(60, DECLINING, "applied=2");
+    assertThat(successors()).containsExactly("n3");
+  }
+
+  @Test
+  void hungLeaderFallsBackOnAVoterThatDeclines() {
+    writeTo("n2", "n3");
+    runHeartbeats(60, DECLINING, "applied=1");
+    assertThat(successors()).containsExactly("n2");
   }
 
   @Test

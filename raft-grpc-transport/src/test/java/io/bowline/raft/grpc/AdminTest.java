@@ -130,6 +130,22 @@ class AdminTest {
   }
 
   @Test
+  void drainRequiresAccessToAllGroupsOrTheNodesOwnCertificate() throws IOException {
+    group.serveAdmin();
+    var host = group.hosts.get(group.leader());
+    AdminRequest.Builder drain = AdminRequest.newBuilder().setDrain(true);
+
+    assertThat(outcome(adminAs("admin/intern"), drain).getReason()).isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(adminAs("node/n9"), drain).getReason()).isEqualTo("NOT_ALLOWED");
+    assertThat(outcome(adminAs("admin/ann"), request().setDrain(true)).getReason())
+        .isEqualTo("INVALID");
+    assertThat(host.isDrained()).isFalse();
+    assertThat(outcome(adminAs("node/" + host.node()), drain).getKind())
+        .isEqualTo(AdminOutcome.Kind.DONE);
+    assertThat(host.isDrained()).isTrue();
+  }
+
+  @Test
   void statusAndEventsReflectGroupActivity() throws Exception {
     group.serveAdmin();
     GrpcAdmin admin = adminAs("admin/ann");

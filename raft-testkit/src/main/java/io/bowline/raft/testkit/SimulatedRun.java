@@ -63,6 +63,9 @@ public final class SimulatedRun {
    */
   private static final int MAX_TRANSFER_ATTEMPTS = 5;
 
+  /** The longest that a node declines leadership: 640 election timeouts, on a slow clock. */
+  private static final int MAX_DECLINE_TIMEOUTS = 720;
+
   /**
    * In one run out of this many, the client history is also checked for linearizability by a search
    * that relies only on what clients observed.
@@ -347,10 +350,28 @@ public final class SimulatedRun {
     if (broken.isEmpty() && plan.areas().contains(FaultArea.OPERATOR)) {
       checkFinalTransfer(simulation.random("last transfer"));
     }
+    awaitWillingnessToLead();
     await(
         "transfer leadership to the preferred node",
         () -> !cluster.operators().transfers().leaderWouldYieldTo(healthySlots()) && isSettled());
     healthySlots().forEach(slot -> cluster.node(slot).requireCommittedOnDisk());
+  }
+
+  /**
+   * Waits for the nodes that failed to replicate as leader to accept leadership again. They decline
+   * for 20 election timeouts at first, doubling each time (protocol.md rule 18).
+   */
+  private void awaitWillingnessToLead() {
+    long timeout = cluster.faultFreePhases().maxElectionTimeoutNanos();
+    for (int waited = 0;
+        cluster.operators().transfers().anyDeclinesLeadership(healthySlots());
+        waited++) {
+      if (waited > MAX_DECLINE_TIMEOUTS) {
+        throw simulation.failure(
+            "LIVENESS", "a node still declines leadership after " + waited + " election timeouts");
+      }
+      simulation.runUntil(simulation.now() + timeout);
+    }
   }
 
   /**
@@ -377,6 +398,7 @@ public final class SimulatedRun {
     for (int attempt = 0;
         attempt < MAX_TRANSFER_ATTEMPTS && cluster.leaderSlot() != successor;
         attempt++) {
+      awaitWillingnessToLead();
       LeadershipTransferOperator.Transfer asked =
           cluster.operators().transfers().request(cluster.leaderSlot(), cluster.id(successor));
       await("answer " + asked, () -> asked == null || asked.isEnded());

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -131,9 +132,26 @@ final class AdminCommand extends MembershipChangeCommands {
       description =
           "Brings host ID back into all its groups after it lost its disk. It must be running at its former address. Safe to repeat.")
   int replaceHost(@Parameters(paramLabel = "ID") String id) {
+    return runOnHost(requests -> requests.replace(id));
+  }
+
+  @Command(
+      description =
+          "Moves all leaderships away from host ID, which declines new ones until it is undrained or restarted. Safe to repeat.")
+  int drain(@Parameters(paramLabel = "ID") String id) {
+    return runOnHost(requests -> requests.setDrained(id, true));
+  }
+
+  @Command(description = "Lets host ID lead groups again. Safe to repeat.")
+  int undrain(@Parameters(paramLabel = "ID") String id) {
+    return runOnHost(requests -> requests.setDrained(id, false));
+  }
+
+  private int runOnHost(Function<HostOperationRequests, AdminOutcome> operation) {
+    Duration timeout = Duration.ofSeconds(withinSeconds);
     try (GrpcAdmin admin = remote.connect()) {
       return remote.printOutcome(
-          new HostReplacementRequest(remote, admin).run(id, Duration.ofSeconds(withinSeconds)));
+          operation.apply(new HostOperationRequests(remote, admin, timeout)));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.cli;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
@@ -29,6 +30,7 @@ final class ClusterDiagnosis {
       Pattern.compile("the certificate of .* is refused");
 
   private final List<String> findings = new ArrayList<>();
+  private final Set<String> drainedHosts = new TreeSet<>();
 
   private ClusterDiagnosis() {}
 
@@ -76,6 +78,12 @@ final class ClusterDiagnosis {
       if (host != null) {
         host.getTlsProblemsList().forEach(problem -> findings.add(host.getNode() + ": " + problem));
         checkFiles(host.getNode(), host.getScrub());
+        if (host.getDrained() && drainedHosts.add(host.getNode())) {
+          findings.add(
+              StatusTables.formatDrain(host)
+                  + ": after its maintenance, run admin undrain "
+                  + host.getNode());
+        }
         long ahead = answer.clockAheadMillis();
         reportIf(
             Math.abs(ahead) > MAX_CLOCK_SKEW_MILLIS,
@@ -210,7 +218,15 @@ final class ClusterDiagnosis {
         seen.getTrouble().isEmpty()
             ? "check its log output and the network between the two nodes"
             : seen.getTrouble());
-    reportIf(seen.getAlive() && !seen.getTrouble().isEmpty(), "%s: %s", label, seen.getTrouble());
+    // A drain is reported once for the host, not for each of its groups.
+    boolean isOnlyDrained =
+        drainedHosts.contains(member.getId())
+            && seen.getTrouble().contains(ServingProblem.DECLINES_LEADERSHIP.description());
+    reportIf(
+        seen.getAlive() && !seen.getTrouble().isEmpty() && !isOnlyDrained,
+        "%s: %s",
+        label,
+        seen.getTrouble());
     reportIf(
         seen.getAlive() && seen.getLagBytes() > MAX_LAG_BYTES,
         "%s lags by %d entries (%s): if the lag does not shrink, check its disk and" + " network",

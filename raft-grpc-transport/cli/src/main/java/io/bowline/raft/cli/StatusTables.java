@@ -4,6 +4,7 @@ import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminEvent;
 import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.SnapshotWorkView;
@@ -67,6 +68,9 @@ final class StatusTables {
     survey.answers().stream()
         .filter(answer -> answer.host() == null)
         .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
+    survey.hosts().stream()
+        .filter(HostView::getDrained)
+        .forEach(host -> notes.add(formatDrain(host)));
     nodes.print();
     notes.forEach(EscapingPrinter::println);
     return ConnectionOptions.DONE;
@@ -115,6 +119,13 @@ final class StatusTables {
         known ? seen.getApplied() : "",
         known ? seen.getLagEntries() + " (" + Table.formatBytes(seen.getLagBytes()) + ")" : "",
         seen.hasTransfer() ? formatSnapshotProgress(seen.getTransfer()) : seen.getTrouble());
+  }
+
+  static String formatDrain(HostView host) {
+    long led = host.getGroupsList().stream().filter(GroupView::hasMayFail).count();
+    return host.getNode()
+        + " is drained"
+        + (led == 0 ? "" : " but still leads " + led + " of its groups");
   }
 
   static String formatSnapshotProgress(SnapshotWorkView work) {

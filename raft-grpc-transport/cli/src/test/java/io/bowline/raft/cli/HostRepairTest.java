@@ -83,10 +83,30 @@ class HostRepairTest {
     awaitFirstHostServes();
   }
 
+  @Test
+  void drainedHostAppearsInStatusAndDoctorUntilItIsUndrained() {
+    assertThat(run("admin drain n0", 1)).contains("NOT_REACHED");
+    assertThat(run("admin drain n1 --group a", 2)).contains("whole host");
+
+    assertThat(run("admin drain n1", 0)).contains("groups drained", "2 of its 2 groups");
+    await().atMost(TIMEOUT).until(() -> run("admin members", 0).contains("declines leadership"));
+    assertThat(run("admin status", 0)).contains("n1 is drained");
+    assertThat(run("doctor", 1)).containsOnlyOnce("is drained").contains("admin undrain n1");
+    assertThat(run("admin drain n2 --within 1", 3)).contains("no other voter has taken over");
+    assertThat(run("admin status", 0)).contains("n2 is drained but still leads 2");
+
+    assertThat(run("admin undrain n1", 0)).contains("accepts leadership");
+    assertThat(run("admin drain n2", 0)).contains("2 of its 2 groups");
+    assertThat(run("admin status", 0)).doesNotContain("n1 is drained");
+  }
+
   private String replaceHost(String id, int exitCode) {
+    return run("admin replace-host " + id, exitCode);
+  }
+
+  private String run(String command, int exitCode) {
     CommandOutput output =
-        CommandOutput.of(
-            "admin", "replace-host", id, "--plaintext", "--nodes", member(1).address());
+        CommandOutput.of((command + " --plaintext --nodes " + member(1).address()).split(" "));
     assertThat(output.exit()).as("%s", output).isEqualTo(exitCode);
     return output.err() + output.out();
   }

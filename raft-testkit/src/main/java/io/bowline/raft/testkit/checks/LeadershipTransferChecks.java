@@ -78,6 +78,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   private final IntPredicate hasReason;
   private final LeaderState[] leads;
   private final int[][] timeoutNowCount;
+  private final long[] declinedAt;
 
   /**
    * Creates the checker.
@@ -96,6 +97,8 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     this.hasReason = hasReason;
     this.leads = new LeaderState[settings.length];
     this.timeoutNowCount = new int[settings.length][settings.length];
+    this.declinedAt = new long[settings.length];
+    Arrays.fill(declinedAt, NEVER);
     Arrays.setAll(leads, slot -> new LeaderState(0, settings.length, 0));
   }
 
@@ -107,8 +110,16 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     return timeoutNowCount[leader][successor];
   }
 
+  /** Returns whether a recent heartbeat reply of the node declined leadership. */
+  public boolean declinesLeadership(int slot) {
+    return declinedAt[slot] > simulation.now() - 2 * timeout(slot);
+  }
+
   @Override
   public void sent(int from, int to, Message message) {
+    if (message instanceof Message.HeartbeatReply reply && reply.declinesLeadership()) {
+      declinedAt[from] = simulation.now();
+    }
     boolean isTransfer =
         message instanceof Message.Release || message instanceof Message.TimeoutNow;
     if (!isTransfer

@@ -133,6 +133,11 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     return transferMessageCount;
   }
 
+  /** Returns whether a node in one of the slots has recently declined leadership. */
+  public boolean anyDeclinesLeadership(List<Integer> slots) {
+    return slots.stream().anyMatch(checks::declinesLeadership);
+  }
+
   /** Returns whether a voter in one of the slots has a higher priority than the leader. */
   public boolean leaderWouldYieldTo(List<Integer> slots) {
     Membership members = cluster.protocol().members().committed();

@@ -125,7 +125,10 @@ public final class AdminService {
     void begin() {
       try {
         boolean allowsAllGroups =
-            request.hasStatus() || request.hasEvents() || request.hasReplaceHost();
+            request.hasStatus()
+                || request.hasEvents()
+                || request.hasReplaceHost()
+                || request.hasDrain();
         GroupId named =
             allowsAllGroups && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
         String denialReason = denialReason(named);
@@ -140,11 +143,13 @@ public final class AdminService {
           sendStatus(groups);
         } else if (request.hasReplaceHost()) {
           logRequest(named);
-          HostReplacementRunner.start(
+          HostOperationRunner.replace(
               served,
               request,
               group -> named == null ? denialReason(group) == null : group.equals(named),
               stream);
+        } else if (request.hasDrain()) {
+          setDrained(named);
         } else if (request.hasRestore()) {
           logRequest(named);
           restores.begin(context.local.cluster(), served, request, stream);
@@ -169,6 +174,21 @@ public final class AdminService {
       }
     }
 
+    private void setDrained(@Nullable GroupId named) {
+      if (named != null) {
+        throw new IllegalArgumentException(
+            "group=" + named + ": a drain covers the whole host, so name no group");
+      }
+      if (served.groups().keySet().stream().anyMatch(group -> denialReason(group) != null)) {
+        String reason = caller + " needs access to every group of a host to drain or undrain it";
+        context.warnings.warnUntrusted("refused an operator", reason);
+        stream.finish(AdminCodec.refused("NOT_ALLOWED", reason));
+        return;
+      }
+      logRequest(null);
+      HostOperationRunner.setDrained(served, request, stream);
+    }
+
     private void logRequest(@Nullable GroupId group) {
       String summary =
           NetworkInputChecks.sanitize(request.toString().strip().replaceAll("\\s+", " "));
@@ -181,15 +201,15 @@ public final class AdminService {
 
     /**
      * Returns why the request is denied, or null if it is allowed. A caller with a node's
-     * certificate may only request status and leadership transfer from that same node. This lets a
-     * shutdown script move leadership away without an admin certificate.
+     * certificate may only request status, leadership transfer and draining from that same node.
+     * This lets a shutdown script move leadership away without an admin certificate.
      */
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
           && !(caller.name().equals(served.node().value())
-              && (request.hasStatus() || request.hasTransfer()))) {
+              && (request.hasStatus() || request.hasTransfer() || request.hasDrain()))) {
         return caller
-            + " may only request status and leadership transfer from its own node: use a "
+            + " may only request status and leadership transfer from its own node, or drain it: use a "
             + "certificate for bowline://CLUSTER/admin/NAME";
       }
       return group == null ? null : context.accessControl.denialReason(caller, group);
@@ -286,6 +306,7 @@ public final class AdminService {
               .setNode(served.node().value())
               .setAddress(served.address())
               .setVersion(VERSION)
+              .setDrained(served.isDrained())
               .setScrub(StatusCodec.toProto(served.scrubStatus()))
               .setFeatureLevel(context.local.featureLevel())
               .setClockMillis(System.currentTimeMillis())

@@ -86,6 +86,7 @@ public final class PacketCodec {
               .setRound(reply.round())
               .setApplied(reply.applied())
               .setFull(reply.full())
+              .setDeclinesLeadership(reply.declinesLeadership())
               .setPromisedNanos(reply.promisedNanos()));
     } else if (message instanceof Message.PreVote request) {
       out.setPreVote(
@@ -216,7 +217,8 @@ public final class PacketCodec {
               number("round", in.getHeartbeatReply().getRound()),
               number("applied", in.getHeartbeatReply().getApplied()),
               in.getHeartbeatReply().getFull(),
-              number("promised_nanos", in.getHeartbeatReply().getPromisedNanos()));
+              number("promised_nanos", in.getHeartbeatReply().getPromisedNanos()),
+              in.getHeartbeatReply().getDeclinesLeadership());
       case READ_INDEX ->
           new Message.ReadIndex(from, term, number("question", in.getReadIndex().getQuestion()));
       case READ_INDEX_REPLY ->

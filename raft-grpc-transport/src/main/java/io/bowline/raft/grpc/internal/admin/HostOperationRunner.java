@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.proto.AdminReply;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.HostProgress;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostDrain;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import java.time.Duration;
@@ -15,33 +16,49 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/**
- * Runs {@link RaftHost#replaceLostReplicas} for an operator, until it ends or the operator leaves.
- */
-final class HostReplacementRunner {
+/** Replaces, drains or undrains a host for an operator, and streams the progress. */
+final class HostOperationRunner {
   private static final int MAX_LISTED_PROBLEMS = 10;
 
-  private HostReplacementRunner() {}
+  private HostOperationRunner() {}
 
-  static void start(
+  static void replace(
       RaftHost host, AdminRequest request, Predicate<GroupId> allowed, AdminReplyStream stream) {
     Map<NodeId, String> peers = new TreeMap<>();
     request.getReplaceHost().getPeersMap().forEach((id, at) -> peers.put(NodeId.of(id), at));
-    Duration timeout =
-        request.getWithinMillis() == 0
-            ? Duration.ofMinutes(1)
-            : Duration.ofMillis(request.getWithinMillis());
     CompletableFuture<HostReplacement> call =
-        host.replaceLostReplicas(peers, allowed, timeout, now -> stream.offer(progress(now)));
+        host.replaceLostReplicas(
+            peers,
+            allowed,
+            timeout(request),
+            now -> stream.offer(progress(now.replaced(), now.groups())));
     stream.onEnd(() -> call.cancel(false));
     CompletableFuture<?> unused =
         call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
   }
 
-  private static AdminReply.Builder progress(HostReplacement now) {
+  static void setDrained(RaftHost host, AdminRequest request, AdminReplyStream stream) {
+    if (!request.getDrain()) {
+      host.undrain();
+      stream.finish(AdminCodec.done(host.node() + " accepts leadership"));
+      return;
+    }
+    CompletableFuture<HostDrain> call =
+        host.drain(timeout(request), now -> stream.offer(progress(now.drained(), now.groups())));
+    stream.onEnd(() -> call.cancel(false));
+    CompletableFuture<?> unused =
+        call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
+  }
+
+  private static Duration timeout(AdminRequest request) {
+    return request.getWithinMillis() == 0
+        ? Duration.ofMinutes(1)
+        : Duration.ofMillis(request.getWithinMillis());
+  }
+
+  private static AdminReply.Builder progress(int groupsDone, int groups) {
     return AdminReply.newBuilder()
-        .setHostProgress(
-            HostProgress.newBuilder().setGroupsDone(now.replaced()).setGroups(now.groups()));
+        .setHostProgress(HostProgress.newBuilder().setGroupsDone(groupsDone).setGroups(groups));
   }
 
   private static AdminOutcome.Builder outcome(NodeId host, HostReplacement result) {
@@ -54,11 +71,18 @@ final class HostReplacementRunner {
     }
     String summary =
         host + " is a member of " + result.replaced() + " of its " + result.groups() + " groups";
-    if (result.isDone()) {
-      return AdminCodec.done(summary);
-    }
+    return result.isDone() ? AdminCodec.done(summary) : unfinished(summary, result.problems());
+  }
+
+  private static AdminOutcome.Builder outcome(NodeId host, HostDrain result) {
+    String summary =
+        host + " has drained " + result.drained() + " of its " + result.groups() + " groups";
+    return result.isDone() ? AdminCodec.done(summary) : unfinished(summary, result.problems());
+  }
+
+  private static AdminOutcome.Builder unfinished(String summary, Map<GroupId, String> remaining) {
     String problems =
-        result.problems().entrySet().stream()
+        remaining.entrySet().stream()
             .limit(MAX_LISTED_PROBLEMS)
             .map(problem -> "; " + problem.getKey() + ": " + problem.getValue())
             .collect(Collectors.joining());
