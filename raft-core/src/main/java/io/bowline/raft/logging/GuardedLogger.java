@@ -6,14 +6,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import org.slf4j.spi.DefaultLoggingEventBuilder;
+import org.slf4j.spi.LoggingEventAware;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * An slf4j wrapper that swallows failures of the logging backend, so that logging cannot stop a
  * node's event loop or leave a request unanswered.
  *
- * <p>The node, group, term and key-value fields are repeated in the message text, because most log
- * patterns do not print key-value pairs.
+ * <p>The node, group, term and key-value fields are part of the message text, because most log
+ * patterns do not print key-value pairs. Backends that keep pairs apart from the message also
+ * receive them as pairs, for structured output.
  *
  * <p>Control characters in the message, the values and the exception are escaped here, so callers
  * may pass untrusted text.
@@ -121,7 +124,11 @@ public final class GuardedLogger {
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       if (logger.isEnabledForLevel(level)) {
-        with(with(logger.atLevel(level), contextFields), fields)
+        LoggingEventBuilder event = logger.atLevel(level);
+        if (supportsKeyValuePairs(event)) {
+          event = with(with(event, contextFields), fields);
+        }
+        event
             .setCause(EscapedException.ifNeeded(cause))
             .log(ControlCharacters.escape(text(contextFields, message, fields)));
       }
@@ -130,6 +137,14 @@ public final class GuardedLogger {
       return;
     }
     clearNewInterrupt(interrupted);
+  }
+
+  /**
+   * Returns false for backends such as slf4j-simple and java.util.logging, for which slf4j prepends
+   * the pairs to the message. Logback accepts whole events, and Log4j 2 has its own builder.
+   */
+  private boolean supportsKeyValuePairs(LoggingEventBuilder event) {
+    return logger instanceof LoggingEventAware || !(event instanceof DefaultLoggingEventBuilder);
   }
 
   private static LoggingEventBuilder with(LoggingEventBuilder event, @Nullable Object[] fields) {

@@ -2,6 +2,9 @@ package io.bowline.raft.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayDeque;
@@ -25,8 +28,28 @@ class LogEscapingTest {
   void escapesMessageAndValues() {
     log.info(RAW, "reason", RAW);
 
-    assertThat(events.remove().getMessage())
-        .isEqualTo("reason=%s %s (reason=%s)", ESCAPED, ESCAPED, ESCAPED);
+    assertThat(events.remove().getMessage()).isEqualTo("%s (reason=%s)", ESCAPED, ESCAPED);
+  }
+
+  @Test
+  void escapesKeyValuePairsForStructuredBackends() {
+    LoggerContext logback = new LoggerContext();
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.start();
+    logback.getLogger("test").addAppender(appender);
+
+    GuardedLogger.wrap(logback.getLogger("test")).info("halted", "reason", RAW);
+
+    assertThat(appender.list.get(0).getKeyValuePairs())
+        .extracting(pair -> pair.value)
+        .containsExactly(ESCAPED);
+  }
+
+  @Test
+  void plainBackendReceivesEachFieldOnce() {
+    log.withContext("n1", null).info("listening", "address", "host:7101");
+
+    assertThat(events.remove().getMessage()).isEqualTo("node n1: listening (address=host:7101)");
   }
 
   @Test
