@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes a host's metrics to Micrometer, which must be on the class path: {@code
@@ -52,11 +53,38 @@ public final class MicrometerMetrics implements RaftMetrics {
   private record Node(GroupId group, NodeId node) {}
 
   private final MeterRegistry registry;
+  private final boolean unitNeutral;
   private final Map<Node, Meters> nodes = new HashMap<>();
 
   /** Creates a binder that registers its meters in {@code registry}. */
   public MicrometerMetrics(MeterRegistry registry) {
+    this(registry, false);
+  }
+
+  private MicrometerMetrics(MeterRegistry registry, boolean unitNeutral) {
     this.registry = registry;
+    this.unitNeutral = unitNeutral;
+  }
+
+  /**
+   * Creates a binder for registries that choose their own time unit, such as OTLP's, which defaults
+   * to milliseconds. Timer names omit {@code .seconds}, counter names omit {@code .total}, and
+   * sizes declare the base unit {@code bytes}. A Prometheus registry exports the same names either
+   * way.
+   */
+  public static MicrometerMetrics withUnitNeutralNames(MeterRegistry registry) {
+    return new MicrometerMetrics(registry, true);
+  }
+
+  /**
+   * Sizes keep their suffix: no registry rescales them, and snapshots have both a size and a timer.
+   */
+  private String meterName(String name) {
+    return unitNeutral ? name.replaceFirst("\\.(seconds|total)$", "") : name;
+  }
+
+  private @Nullable String baseUnit(String name) {
+    return unitNeutral && name.endsWith(".bytes") ? "bytes" : null;
   }
 
   /**
@@ -74,7 +102,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     }
     Tags tags = Tags.of("group", group.value(), "node", node.value());
     Meters[] made = new Meters[1];
-    made[0] = new Meters(registry, tags, () -> closed(key, made[0]));
+    made[0] = new Meters(tags, () -> closed(key, made[0]));
     nodes.put(key, made[0]);
     return made[0];
   }
@@ -87,12 +115,11 @@ public final class MicrometerMetrics implements RaftMetrics {
    * One node's meters, each registered on first use. Uses the meter builders, because older
    * Micrometer versions lack the registry overloads for {@code Tags}.
    */
-  private static final class Meters implements Sink {
+  private final class Meters implements Sink {
     private record PeerGauge(String name, NodeId peer) {}
 
     private record Tagged(String name, String value) {}
 
-    private final MeterRegistry registry;
     private final Tags tags;
     private final Runnable onClose;
     private final Map<String, AtomicLong> gauges = new ConcurrentHashMap<>();
@@ -103,8 +130,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     private final Set<Meter> registered = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    Meters(MeterRegistry registry, Tags tags, Runnable onClose) {
-      this.registry = registry;
+    Meters(Tags tags, Runnable onClose) {
       this.tags = tags;
       this.onClose = onClose;
     }
@@ -129,7 +155,8 @@ public final class MicrometerMetrics implements RaftMetrics {
     private AtomicLong gauge(String name, Tags meterTags) {
       AtomicLong value = new AtomicLong();
       track(
-          Gauge.builder(name, value, AtomicLong::get)
+          Gauge.builder(meterName(name), value, AtomicLong::get)
+              .baseUnit(baseUnit(name))
               .description(MetricDescriptions.of(name))
               .tags(meterTags)
               .strongReference(true)
@@ -155,7 +182,8 @@ public final class MicrometerMetrics implements RaftMetrics {
 
     private Counter counter(String name, Tags meterTags) {
       return track(
-          Counter.builder(name)
+          Counter.builder(meterName(name))
+              .baseUnit(baseUnit(name))
               .description(MetricDescriptions.of(name))
               .tags(meterTags)
               .register(registry));
@@ -170,7 +198,7 @@ public final class MicrometerMetrics implements RaftMetrics {
 
     private Timer timer(String name) {
       return track(
-          Timer.builder(name)
+          Timer.builder(meterName(name))
               .description(MetricDescriptions.of(name))
               .serviceLevelObjectives(BUCKETS)
               .tags(tags)

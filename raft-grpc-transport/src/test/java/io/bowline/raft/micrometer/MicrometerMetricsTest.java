@@ -56,6 +56,34 @@ class MicrometerMetricsTest {
   }
 
   @Test
+  void unitNeutralNamesLeaveTheTimeUnitToTheRegistry() {
+    RaftMetrics.Sink neutral = openUnitNeutral();
+    neutral.time("bowline.log.fsync.seconds", 5_000_000);
+    neutral.add("bowline.elections.total", 1);
+    neutral.set("bowline.log.bytes", 4096);
+    sink.set("bowline.waiting.bytes", 1);
+
+    assertThat(registry.get("bowline.log.fsync").timer().totalTime(TimeUnit.MILLISECONDS))
+        .isEqualTo(5);
+    assertThat(registry.get("bowline.elections").counter().count()).isEqualTo(1);
+    assertThat(registry.get("bowline.log.bytes").gauge().getId().getBaseUnit()).isEqualTo("bytes");
+    assertThat(registry.get("bowline.waiting.bytes").gauge().getId().getBaseUnit()).isNull();
+  }
+
+  @Test
+  void unitNeutralNamesAreDistinct() {
+    RaftMetrics.Sink neutral = openUnitNeutral();
+    MetricDescriptions.BY_NAME.keySet().forEach(name -> neutral.add(name, 1));
+
+    assertThat(registry.getMeters()).hasSize(MetricDescriptions.BY_NAME.size());
+  }
+
+  private RaftMetrics.Sink openUnitNeutral() {
+    return MicrometerMetrics.withUnitNeutralNames(registry)
+        .node(GroupId.of("main"), NodeId.of("n2"));
+  }
+
+  @Test
   void reopenedGroupGetsFreshMeters() {
     sink.set("bowline.commit.index", 5);
     sink.set("bowline.peer.lag.entries", NodeId.of("n2"), 3);
