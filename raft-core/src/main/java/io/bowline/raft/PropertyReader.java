@@ -1,0 +1,181 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Units;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Reads typed values from the {@code bowline.*} keys of a {@link Properties} object. A missing,
+ * blank or invalid value reads as empty, and {@link #throwIfInvalid} then reports all invalid ones
+ * together. The keys that were asked for are the known keys. Not thread-safe.
+ */
+final class PropertyReader {
+  private static final String PREFIX = "bowline.";
+  private static final int MAX_SUGGESTION_EDITS = 3;
+
+  private record Property(String key, String value) {}
+
+  private final Map<String, Property> byNormalizedKey = new TreeMap<>();
+  private final List<String> knownKeys = new ArrayList<>();
+  private final Problems problems;
+
+  PropertyReader(Properties properties, String sourceName) {
+    problems = new Problems(sourceName);
+    // stringPropertyNames includes inherited defaults, but omits values such as put(key, 64).
+    Map<String, String> all = new TreeMap<>();
+    properties.stringPropertyNames().forEach(key -> all.put(key, properties.getProperty(key)));
+    properties.forEach((key, value) -> all.put(key.toString(), value.toString()));
+    all.forEach(this::add);
+  }
+
+  private void add(String key, String rawValue) {
+    if (!normalize(key).startsWith("bowline")) {
+      return;
+    }
+    String value = clean(rawValue);
+    Property other = byNormalizedKey.put(normalize(key), new Property(key, value));
+    if (other != null) {
+      problems.unless(
+          other.value().equals(value),
+          "%s and %s are the same setting with different values: remove one",
+          other.key(),
+          key);
+    }
+  }
+
+  /**
+   * Matches keys as Spring does, ignoring case, dashes and underscores. This also drops a byte
+   * order mark, which {@link Properties#load} leaves in the first key.
+   */
+  private static String normalize(String key) {
+    // After a byte order mark, load() reads a comment as a key. Keeping # and ! leaves it inactive.
+    return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.#!]", "");
+  }
+
+  /** Removes a trailing comment, padding and quotes, which no valid value contains. */
+  private static String clean(String value) {
+    return value
+        .replaceAll("\\h", " ")
+        .replaceFirst("(^| )#.*", "")
+        .strip()
+        .replaceFirst("^([\"'])(.*)\\1$", "$2");
+  }
+
+  /** Reads {@code bowline.NAME} with a parser that throws {@link IllegalArgumentException}. */
+  <T> Optional<T> read(String name, Function<String, T> parser) {
+    knownKeys.add(PREFIX + name);
+    Property property = byNormalizedKey.get(normalize(PREFIX + name));
+    if (property == null || property.value().isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(parser.apply(property.value()));
+    } catch (IllegalArgumentException e) {
+      problems.unless(false, "%s: %s", property.key(), e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  Optional<Duration> duration(String name) {
+    return read(name, Units::parseDuration);
+  }
+
+  Optional<Long> bytes(String name) {
+    return read(name, Units::parseBytes);
+  }
+
+  Optional<Integer> intBytes(String name) {
+    return read(name, text -> toInt(Units.parseBytes(text), text));
+  }
+
+  Optional<Integer> count(String name) {
+    return read(name, text -> toInt(Units.parseCount(text), text));
+  }
+
+  Optional<Boolean> flag(String name) {
+    return read(name, PropertyReader::parseFlag);
+  }
+
+  private static boolean parseFlag(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "true", "on", "yes", "1" -> true;
+      case "false", "off", "no", "0" -> false;
+      default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
+    };
+  }
+
+  private static int toInt(long value, String text) {
+    if (value > Integer.MAX_VALUE) {
+      throw new IllegalArgumentException(
+          "'" + text + "' is too large: see the ranges in docs/operations/configuration.md");
+    }
+    return (int) value;
+  }
+
+  /** Calls a validating constructor. If it fails, records its problems and returns the fallback. */
+  <T> T validate(Supplier<T> constructor, T fallback) {
+    try {
+      return constructor.get();
+    } catch (ConfigException e) {
+      e.problems().forEach(problem -> problems.unless(false, "%s", problem));
+      return fallback;
+    }
+  }
+
+  void throwIfInvalid() {
+    problems.throwIfAny();
+  }
+
+  List<String> knownKeys() {
+    return List.copyOf(knownKeys);
+  }
+
+  /** Describes each key that is neither known nor listed. Omits values, which may be secrets. */
+  List<String> unknownKeyWarnings(Collection<String> otherKeys) {
+    List<String> valid = Stream.concat(knownKeys.stream(), otherKeys.stream()).toList();
+    Map<String, Property> unknown = new TreeMap<>(byNormalizedKey);
+    valid.forEach(key -> unknown.remove(normalize(key)));
+    return unknown.values().stream()
+        .map(Property::key)
+        .map(key -> "ignoring unknown property " + key + ": " + suggestion(key, valid))
+        .toList();
+  }
+
+  private static String suggestion(String key, List<String> valid) {
+    Function<String, Integer> distance = other -> editDistance(normalize(key), normalize(other));
+    return valid.stream()
+        .min(Comparator.comparing(distance))
+        .filter(nearest -> distance.apply(nearest) <= MAX_SUGGESTION_EDITS)
+        .map(nearest -> "did you mean " + nearest + "?")
+        .orElse("see docs/operations/configuration.md");
+  }
+
+  /** Returns the Levenshtein distance. */
+  private static int editDistance(String from, String to) {
+    int[] previous = IntStream.rangeClosed(0, to.length()).toArray();
+    for (int i = 0; i < from.length(); i++) {
+      int[] row = new int[previous.length];
+      row[0] = i + 1;
+      for (int j = 0; j < to.length(); j++) {
+        int substitution = previous[j] + (from.charAt(i) == to.charAt(j) ? 0 : 1);
+        row[j + 1] = Math.min(substitution, Math.min(row[j], previous[j + 1]) + 1);
+      }
+      previous = row;
+    }
+    return previous[to.length()];
+  }
+}

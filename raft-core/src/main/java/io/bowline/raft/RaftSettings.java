@@ -1,0 +1,231 @@
+package io.bowline.raft;
+
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.storage.StorageOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The node, snapshot, storage and host settings given by {@code bowline.*} properties, such as
+ * {@code bowline.election-timeout=2s}. The Spring Boot starter reads the same keys, which are
+ * listed in docs/operations/configuration.md.
+ *
+ * <p>Keys ignore case, dashes and underscores. Values use the formats of {@link
+ * io.bowline.raft.model.Units}, and a blank value means the default. An unknown {@code bowline.*}
+ * key is logged as a warning rather than refused, so that a file still loads after a rollback.
+ *
+ * <p>Immutable.
+ */
+public final class RaftSettings {
+  private static final GuardedLogger LOG = GuardedLogger.of(RaftSettings.class);
+  private static final Pattern DEFLATE = Pattern.compile("(?i)deflate(?:[- ]([1-9]))?");
+
+  private final RaftConfig config;
+  private final SnapshotConfig snapshots;
+  private final StorageOptions storageOptions;
+  private final List<Consumer<RaftHost.Builder>> hostSetters = new ArrayList<>();
+  private final List<String> keys;
+  private final List<String> warnings;
+
+  private RaftSettings(PropertyReader reader, Collection<String> otherKeys) {
+    config = reader.validate(() -> readConfig(reader), RaftConfig.defaults());
+    snapshots = reader.validate(() -> readSnapshots(reader), SnapshotConfig.defaults());
+    storageOptions = reader.validate(() -> readStorage(reader), StorageOptions.defaults());
+    readHost(reader);
+    keys = reader.knownKeys();
+    warnings = reader.unknownKeyWarnings(otherKeys);
+    warnings.forEach(warning -> LOG.warn(null, warning));
+    reader.throwIfInvalid();
+  }
+
+  /**
+   * Parses the {@code bowline.*} properties and ignores all others.
+   *
+   * @param properties the properties, which are not retained
+   * @return the settings
+   * @throws io.bowline.raft.model.ConfigException if values are invalid; it lists every problem
+   */
+  public static RaftSettings from(Properties properties) {
+    return from(properties, List.of());
+  }
+
+  /**
+   * Like {@link #from(Properties)}, for a caller that reads further {@code bowline.*} keys itself.
+   *
+   * @param properties the properties, which are not retained
+   * @param otherKeys the caller's own keys, which cause no warning
+   * @return the settings
+   */
+  public static RaftSettings from(Properties properties, Collection<String> otherKeys) {
+    return new RaftSettings(new PropertyReader(properties, "Bowline properties"), otherKeys);
+  }
+
+  /**
+   * Reads and parses a properties file.
+   *
+   * @param file at most 1 MiB of UTF-8, ISO 8859-1, or UTF-16 with a byte order mark
+   * @return the settings
+   * @throws IOException if the file cannot be read or is not a properties file
+   * @throws io.bowline.raft.model.ConfigException if values are invalid; it lists every problem
+   */
+  public static RaftSettings load(Path file) throws IOException {
+    return new RaftSettings(
+        new PropertyReader(PropertiesFile.read(file), file.toString()), List.of());
+  }
+
+  /**
+   * Lists the supported keys.
+   *
+   * @return keys such as {@code bowline.snapshot.every-log-bytes}
+   */
+  public static List<String> keys() {
+    return from(new Properties()).keys;
+  }
+
+  private static RaftConfig readConfig(PropertyReader reader) {
+    RaftConfig.Builder config = RaftConfig.builder();
+    reader.duration("heartbeat-interval").ifPresent(config::heartbeatInterval);
+    reader.duration("election-timeout").ifPresent(config::electionTimeout);
+    // The starter also applies "timeout" to its client. The more specific key takes precedence.
+    reader.duration("timeout").ifPresent(config::proposalTimeout);
+    reader.duration("proposal-timeout").ifPresent(config::proposalTimeout);
+    reader.intBytes("max-command-bytes").ifPresent(config::maxCommandBytes);
+    reader.bytes("max-uncommitted-bytes").ifPresent(config::maxUncommittedBytes);
+    reader.count("max-pending-proposals").ifPresent(config::maxPendingProposals);
+    reader.count("max-waiting-reads").ifPresent(config::maxWaitingReads);
+    reader.count("max-mailbox-items").ifPresent(config::maxMailboxItems);
+    reader.bytes("max-batch-bytes").ifPresent(config::maxBatchBytes);
+    reader.bytes("max-inflight-bytes").ifPresent(config::maxInflightBytes);
+    reader.count("max-inflight-messages").ifPresent(config::maxInflightMessages);
+    reader.bytes("tail-cache-bytes").ifPresent(config::tailCacheBytes);
+    reader.flag("pre-vote").ifPresent(config::preVote);
+    reader.flag("check-quorum").ifPresent(config::checkQuorum);
+    return config.build();
+  }
+
+  private static SnapshotConfig readSnapshots(PropertyReader reader) {
+    SnapshotConfig defaults = SnapshotConfig.defaults();
+    long everyLogBytes = reader.bytes("snapshot.every-log-bytes").orElse(defaults.everyLogBytes());
+    return new SnapshotConfig(
+        everyLogBytes,
+        reader.bytes("snapshot.bytes-per-second").orElse(defaults.bytesPerSecond()),
+        reader
+            .bytes("snapshot.max-pinned-log-bytes")
+            .orElse(Math.max(everyLogBytes, defaults.maxPinnedLogBytes())),
+        reader
+            .read("snapshot.compression", RaftSettings::parseCompression)
+            .orElse(defaults.compression()));
+  }
+
+  private static SnapshotCompression parseCompression(String text) {
+    if (text.equalsIgnoreCase("none")) {
+      return SnapshotCompression.NONE;
+    }
+    Matcher deflate = DEFLATE.matcher(text);
+    if (!deflate.matches()) {
+      throw new IllegalArgumentException(
+          "'"
+              + text
+              + "' is not a compression method: use none, deflate, or deflate-1 to deflate-9");
+    }
+    String level = deflate.group(1);
+    return SnapshotCompression.deflate(level == null ? 1 : Integer.parseInt(level));
+  }
+
+  private static StorageOptions readStorage(PropertyReader reader) {
+    StorageOptions defaults = StorageOptions.defaults();
+    return new StorageOptions(
+        reader.bytes("storage.segment-bytes").orElse(defaults.segmentBytes()),
+        reader.intBytes("storage.block-alignment").orElse(defaults.blockAlignment()));
+  }
+
+  private void readHost(PropertyReader reader) {
+    setOnHost(reader.intBytes("max-message-bytes"), RaftHost.Builder::maxMessageBytes);
+    setOnHost(reader.bytes("cache-bytes"), RaftHost.Builder::cacheBytes);
+    setOnHost(reader.duration("quiesce-after"), RaftHost.Builder::quiesceAfter);
+    setOnHost(reader.bytes("scrub.bytes-per-second"), RaftHost.Builder::scrubBytesPerSecond);
+    setOnHost(reader.duration("scrub.pause"), RaftHost.Builder::scrubPause);
+    if (reader.flag("balance-leaders").orElse(false)) {
+      hostSetters.add(RaftHost.Builder::balanceLeaders);
+    }
+    Optional<Duration> rebuildWait = reader.duration("rebuild-wait");
+    if (reader.flag("rebuild-from-peers").orElse(false)) {
+      hostSetters.add(
+          host -> rebuildWait.ifPresentOrElse(host::rebuildFromPeers, host::rebuildFromPeers));
+    }
+  }
+
+  private <T> void setOnHost(Optional<T> value, BiConsumer<RaftHost.Builder, T> setter) {
+    value.ifPresent(present -> hostSetters.add(host -> setter.accept(host, present)));
+  }
+
+  /**
+   * Applies the host settings that were given. Their ranges are checked when the host opens.
+   *
+   * @param host the builder to change
+   * @return the same builder
+   */
+  public RaftHost.Builder applyTo(RaftHost.Builder host) {
+    hostSetters.forEach(setter -> setter.accept(host));
+    return host;
+  }
+
+  /**
+   * Replaces a group's node, snapshot and storage settings with these.
+   *
+   * @param group the builder to change
+   * @param <C> the command and query type
+   * @param <R> the reply type
+   * @return the same builder
+   */
+  public <C, R> GroupBuilder<C, R> applyTo(GroupBuilder<C, R> group) {
+    return group.config(config).snapshots(snapshots).storageOptions(storageOptions);
+  }
+
+  /**
+   * Returns the node's timeouts and limits.
+   *
+   * @return the given values, and defaults for the rest
+   */
+  public RaftConfig config() {
+    return config;
+  }
+
+  /**
+   * Returns the {@code bowline.snapshot.*} settings.
+   *
+   * @return the given values, and defaults for the rest
+   */
+  public SnapshotConfig snapshots() {
+    return snapshots;
+  }
+
+  /**
+   * Returns the {@code bowline.storage.*} settings, for example for {@link RaftHost#directory}.
+   *
+   * @return the given values, and defaults for the rest
+   */
+  public StorageOptions storageOptions() {
+    return storageOptions;
+  }
+
+  /**
+   * Returns the logged warnings, for an application that prefers to treat them as errors.
+   *
+   * @return one message for each unknown key
+   */
+  public List<String> warnings() {
+    return warnings;
+  }
+}
