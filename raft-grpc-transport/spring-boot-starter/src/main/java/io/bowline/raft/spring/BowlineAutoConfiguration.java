@@ -6,22 +6,29 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.RaftSettings;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 
 /**
  * Opens a host, a node and a client for the application's {@link Replicated} bean. A host or client
@@ -41,6 +48,23 @@ import org.springframework.context.annotation.Import;
 public final class BowlineAutoConfiguration {
   BowlineAutoConfiguration() {}
 
+  /** A member must vote and replicate even if no bean or request ever asks for it. */
+  @Bean
+  static LazyInitializationExcludeFilter bowlineEagerNode() {
+    return (name, definition, type) -> name.equals("raftNode");
+  }
+
+  @Bean
+  static ConfigurationPropertiesBindHandlerAdvisor bowlineDurationFormats() {
+    return DurationBindHandler::new;
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  RaftSettings bowlineSettings(Environment environment, BowlineProperties properties) {
+    return SettingsBinder.bind(environment, properties);
+  }
+
   @Bean
   GroupHealth bowlineGroupHealth() {
     return new GroupHealth();
@@ -48,27 +72,33 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   SharedTls bowlineTrust(BowlineProperties properties) {
-    return new SharedTls(properties.tls().read());
+    return new SharedTls(TrainingRun.isActive() ? Optional.empty() : properties.tls().read());
   }
 
   @Bean
   @ConditionalOnMissingBean
   RaftHost raftHost(
-      BowlineProperties properties, SharedTls sharedTls, ObjectProvider<RaftMetrics> metrics)
+      BowlineProperties properties,
+      RaftSettings settings,
+      SharedTls sharedTls,
+      ObjectProvider<RaftMetrics> metrics)
       throws RaftException {
     String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
     GrpcTransport.Builder transport =
-        GrpcTransport.builder().listen(listen).advertise(properties.address());
+        TrainingRun.isActive()
+            ? GrpcTransport.builder().listen(TrainingRun.ADDRESS)
+            : GrpcTransport.builder().listen(listen).advertise(properties.address());
     sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     GrpcTransport grpc = transport.build();
     RaftHost.Builder host =
-        RaftHost.builder()
+        settings
+            .applyTo(RaftHost.builder())
             .cluster(ClusterId.of(properties.cluster()))
             .node(NodeId.of(properties.node()))
             .transport(grpc);
     metrics.ifAvailable(host::metrics);
     RaftHost open = host.open();
-    if (properties.admin()) {
+    if (properties.admin() && !TrainingRun.isActive()) {
       grpc.serveAdmin(open);
     }
     return open;
@@ -77,18 +107,23 @@ public final class BowlineAutoConfiguration {
   @Bean
   <C, R> RaftNode<C, R> raftNode(
       BowlineProperties properties,
+      RaftSettings settings,
       RaftHost host,
       Replicated<C, R> service,
       GroupHealth health,
       ObjectProvider<RaftListener> listeners,
       ObjectProvider<GroupCustomizer> customizers)
-      throws RaftException {
+      throws RaftException, IOException {
+    GroupId id = GroupId.of(properties.group());
+    if (TrainingRun.isActive()) {
+      return TrainingRun.closedNode(host, id, service);
+    }
     GroupBuilder<C, R> group =
-        host.group(GroupId.of(properties.group()), service.machine())
+        settings
+            .applyTo(host.group(id, service.machine()))
             .commands(service.commands())
             .replies(service.replies())
-            .directory(properties.path())
-            .config(properties.config());
+            .directory(properties.path());
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
     group.listener(health.listenerForwardingTo(listeners.orderedStream().toList()));
     return switch (properties.start()) {
@@ -127,18 +162,13 @@ public final class BowlineAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   <C, R> RaftClient<C, R> raftClient(
-      BowlineProperties properties,
-      Replicated<C, R> service,
-      ClientTransport transport,
-      RaftNode<C, R> node) {
-    return RaftClient.builder()
-        .group(node.group())
-        .commands(service.commands())
-        .replies(service.replies())
-        .addresses(List.copyOf(properties.members().values()))
-        .readFrom(properties.address())
-        .transport(transport)
-        .timeout(properties.timeout())
-        .open();
+      BowlineProperties properties, ClientTransport transport, RaftNode<C, R> node) {
+    RaftClientBuilder<C, R> client =
+        node.clientBuilder().transport(transport).timeout(properties.timeout());
+    if (!TrainingRun.isActive()) {
+      // A joining node knows no members yet, and the stored addresses may be outdated.
+      client.addresses(List.copyOf(properties.members().values())).readFrom(properties.address());
+    }
+    return client.open();
   }
 }

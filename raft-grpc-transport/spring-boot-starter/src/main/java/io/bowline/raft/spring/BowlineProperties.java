@@ -1,23 +1,25 @@
 package io.bowline.raft.spring;
 
-import io.bowline.raft.RaftConfig;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The configuration properties with the prefix {@code bowline}.
+ * The configuration properties with the prefix {@code bowline}. {@link
+ * io.bowline.raft.RaftSettings} reads the other tuning properties.
  *
  * @param cluster Cluster ID, the same on all nodes. Required.
  * @param group Group ID.
@@ -96,12 +98,21 @@ public record BowlineProperties(
 
   /** Validates the properties and reports all problems in one exception. */
   public BowlineProperties {
-    members = Map.copyOf(members);
+    // Properties files keep trailing spaces, which are invisible in an editor.
+    cluster = cluster.strip();
+    group = group.strip();
+    node = node.strip();
+    listen = listen.strip();
+    members =
+        members.entrySet().stream()
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    Map.Entry::getKey, member -> member.getValue().strip()));
     Problems problems = new Problems("Bowline properties");
     problems.unless(
         !cluster.isEmpty(), "bowline.cluster is not set: use the same cluster ID on all nodes");
     problems.unless(
-        !directory.isEmpty(),
+        !directory.isBlank(),
         "bowline.directory is not set: specify a directory for the log and snapshots");
     problems.unless(
         members.containsKey(node),
@@ -136,15 +147,13 @@ public record BowlineProperties(
     return Objects.requireNonNull(members.get(node));
   }
 
+  /**
+   * Returns the data directory without surrounding spaces, unless a directory with those spaces
+   * exists. Earlier releases created it, and ignoring it would look like a lost disk.
+   */
   Path path() {
-    return Path.of(directory);
-  }
-
-  RaftConfig config() {
-    return RaftConfig.builder()
-        .heartbeatInterval(heartbeatInterval)
-        .electionTimeout(electionTimeout)
-        .proposalTimeout(timeout)
-        .build();
+    // Windows does not allow a trailing space in a path.
+    boolean keepSpaces = File.separatorChar == '/' && new File(directory).isDirectory();
+    return Path.of(keepSpaces ? directory : directory.strip());
   }
 }

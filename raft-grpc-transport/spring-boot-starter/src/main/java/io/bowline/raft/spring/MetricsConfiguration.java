@@ -10,8 +10,10 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /**
  * Publishes the node's metrics to the application's registry, or to Micrometer's global registry if
@@ -22,8 +24,15 @@ import org.springframework.context.annotation.Configuration;
 class MetricsConfiguration {
   @Bean
   @ConditionalOnMissingBean
-  RaftMetrics raftMetrics(ObjectProvider<MeterRegistry> registry) {
-    return new MicrometerMetrics(registry.getIfAvailable(() -> Metrics.globalRegistry));
+  RaftMetrics raftMetrics(ObjectProvider<MeterRegistry> registries, Environment environment) {
+    MeterRegistry registry = registries.getIfAvailable(() -> Metrics.globalRegistry);
+    boolean unitNeutral =
+        Binder.get(environment)
+            .bind(SettingsBinder.UNIT_NEUTRAL_NAMES, Boolean.class)
+            .orElse(false);
+    return unitNeutral
+        ? MicrometerMetrics.withUnitNeutralNames(registry)
+        : new MicrometerMetrics(registry);
   }
 
   @Bean

@@ -5,22 +5,29 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.RaftSettings;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Outcome;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
@@ -28,6 +35,10 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.SpringProperties;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
  * Tests one node on the oldest supported Spring Boot. The example service tests three nodes on the
@@ -91,19 +102,184 @@ class BowlineAutoConfigurationTest {
         .run();
   }
 
-  private ConfigurableApplicationContext node(String start) throws IOException {
+  private SpringApplicationBuilder application(String... properties) throws IOException {
     int port;
     try (ServerSocket free = new ServerSocket(0)) {
       port = free.getLocalPort();
     }
-    return run(
-        Service.class,
-        "bowline.cluster=test",
-        "bowline.plaintext=true",
-        "bowline.node=n1",
-        "bowline.members.n1=127.0.0.1:" + port,
-        "bowline.directory=" + directory,
-        start);
+    return new SpringApplicationBuilder(Service.class)
+        .properties(
+            "spring.main.banner-mode=off",
+            "bowline.cluster=test",
+            "bowline.plaintext=true",
+            "bowline.node=n1",
+            "bowline.members.n1=127.0.0.1:" + port,
+            "bowline.directory=" + directory)
+        .properties(properties);
+  }
+
+  private ConfigurableApplicationContext node(String... properties) throws IOException {
+    return application(properties).run();
+  }
+
+  /** Uses the group in its constructor. */
+  static final class EarlyUser {
+    final long reply;
+
+    EarlyUser(RaftHost host, RaftNode<Long, Long> node, RaftClient<Long, Long> client) {
+      assertThat(host.groups()).containsValue(node);
+      reply = node.read(client.submit(5L).join().orElseThrow()).join().orElseThrow();
+    }
+  }
+
+  @Test
+  void otherBeansCanUseTheGroupWhileTheyInitialize() throws IOException {
+    try (var context =
+        application("bowline.start=bootstrap", "bowline.timeout=1m")
+            .sources(EarlyUser.class)
+            .run()) {
+      assertThat(context.getBean(EarlyUser.class).reply).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void nodeStartsDespiteLazyInitialization() throws IOException {
+    try (var context = node("bowline.start=bootstrap", "spring.main.lazy-initialization=true")) {
+      assertThat(directory).isNotEmptyDirectory();
+      HealthIndicator indicator = context.getBean(HealthIndicator.class);
+      await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
+    }
+  }
+
+  @Test
+  void trainingRunNeedsNoDirectoryPortOrCertificate() throws Exception {
+    // Spring reads the property once, so loading its class first keeps it from halting this JVM.
+    Class.forName(DefaultLifecycleProcessor.class.getName());
+    SpringProperties.setProperty("spring.context.exit", "onRefresh");
+    try (ServerSocket taken = new ServerSocket(0);
+        var context =
+            node(
+                "bowline.start=bootstrap",
+                "bowline.members.n1=127.0.0.1:" + taken.getLocalPort(),
+                "bowline.plaintext=false",
+                "bowline.tls.certificate=missing.crt",
+                "bowline.tls.key=missing.key",
+                "bowline.tls.authorities=missing.crt")) {
+      RaftNode<?, ?> node = context.getBean(RaftNode.class);
+
+      assertThat(node.openSession().join()).isInstanceOf(Outcome.NotCommitted.class);
+      assertThat(node.status()).succeedsWithin(TIMEOUT);
+      assertThat(directory).isEmptyDirectory();
+    } finally {
+      SpringProperties.setProperty("spring.context.exit", null);
+    }
+  }
+
+  @Test
+  void healthIndicatorCanBeDisabled() throws IOException {
+    try (var context = node("bowline.start=join", "management.health.bowline.enabled=false")) {
+      assertThat(context.getBeansOfType(HealthIndicator.class)).isEmpty();
+    }
+  }
+
+  @Test
+  void unitNeutralMeterNamesCanBeEnabled() throws IOException {
+    try (var context =
+        application("bowline.start=bootstrap", "bowline.metrics.unit-neutral-names=true")
+            .sources(SimpleMeterRegistry.class)
+            .run()) {
+      SimpleMeterRegistry registry = context.getBean(SimpleMeterRegistry.class);
+
+      await().atMost(TIMEOUT).until(() -> registry.find("bowline.log.fsync").timer() != null);
+    }
+  }
+
+  @Test
+  @SuppressWarnings("unchecked")
+  void settingsReachTheHostNodeAndClient() throws IOException {
+    assertThatThrownBy(() -> node("bowline.rebuild-from-peers=true", "bowline.rebuild-wait=2d"))
+        .hasStackTraceContaining("rebuildFromPeers=PT48H");
+    try (var context = node("bowline.start=join", "bowline.max-command-bytes=4B")) {
+      assertThatThrownBy(() -> context.getBean(RaftNode.class).propose(1L).join())
+          .isInstanceOf(CommandTooLargeException.class);
+      assertThatThrownBy(() -> context.getBean(RaftClient.class).submitAndWait(1L))
+          .isInstanceOf(CommandTooLargeException.class);
+    }
+  }
+
+  @Test
+  void bindsRelaxedNamesAndWarnsOnlyOfUnknownKeys() throws IOException {
+    StandardEnvironment environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .addFirst(
+            new SystemEnvironmentPropertySource(
+                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                Map.of(
+                    "BOWLINE_PRE_VOTE",
+                    "false",
+                    "BOWLINE_STORAGE_SEGMENTBYTES",
+                    "1MB",
+                    "BOWLINE_ADMN",
+                    "true")));
+    try (var context =
+        application(
+                "bowline.start=join",
+                "bowline.pre-vote=true",
+                "bowline.maxWaitingReads=${reads:7}",
+                "bowline.heartbeat-interval=50",
+                "bowline.election.timeout=5s")
+            .environment(environment)
+            .run()) {
+      RaftSettings settings = context.getBean(RaftSettings.class);
+
+      assertThat(settings.config())
+          .isEqualTo(
+              RaftConfig.builder()
+                  .preVote(false)
+                  .maxWaitingReads(7)
+                  .heartbeatInterval(Duration.ofMillis(50))
+                  .build());
+      assertThat(settings.storageOptions().segmentBytes()).isEqualTo(1 << 20);
+      assertThat(settings.warnings())
+          .containsExactly(
+              "ignoring unknown property bowline.admn: did you mean bowline.admin?",
+              "ignoring unknown property bowline.election.timeout: did you mean bowline.election-timeout?");
+    }
+  }
+
+  @Test
+  void fileWithBomCrlfAndTrailingSpacesGivesTheSameSettingsAsWithoutSpring() throws IOException {
+    String text =
+        """
+        bowline.max-command-bytes=1MiB
+        bowline.election-timeout=1.5s
+        bowline.cluster=test
+        bowline.node=n1
+        bowline.start=join
+        bowline.plaintext=true
+        bowline.directory=${base}/data
+        """;
+    Path file =
+        Files.writeString(
+            directory.resolve("saved.properties"), "\uFEFF" + text.replace("\n", " \r\n"));
+
+    try (var context = node("spring.config.location=" + file.toUri(), "base=" + directory)) {
+      assertThat(context.getBean(RaftSettings.class).config())
+          .isEqualTo(RaftSettings.load(file).config())
+          .returns(1 << 20, RaftConfig::maxCommandBytes);
+      assertThat(directory.resolve("data")).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void existingDirectoryWithTrailingSpaceStaysInUse() throws IOException {
+    Path existing = Files.createDirectory(directory.resolve("data "));
+
+    node("bowline.start=join", "bowline.directory=" + existing).close();
+
+    assertThat(existing).isNotEmptyDirectory();
   }
 
   @Test
@@ -173,15 +349,12 @@ class BowlineAutoConfigurationTest {
     String metadata =
         Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
     String page = Files.readString(Path.of("../../docs/spring-boot.md"));
-    List<String> names =
-        Arrays.stream(BowlineProperties.class.getRecordComponents())
-            .map(
-                part ->
-                    "bowline."
-                        + part.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT))
-            .toList();
+    List<String> names = SettingsBinder.starterKeys();
 
-    assertThat(metadata).contains(names).contains("Deadline of each call");
+    assertThat(metadata)
+        .contains(names)
+        .contains(RaftSettings.keys())
+        .contains("Deadline of each call");
     assertThat(page).contains(names);
   }
 }

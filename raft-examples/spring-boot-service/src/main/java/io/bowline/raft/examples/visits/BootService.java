@@ -42,11 +42,10 @@ class BootService {
 
   /** 503 means that the request had no effect and can be retried; 504, that it may have one. */
   private static ResponseEntity<String> response(Outcome<Long> outcome) {
-    if (outcome instanceof Outcome.Committed<Long> done) {
-      return ResponseEntity.ok(done.reply() + "\n");
-    }
-    int status = outcome instanceof Outcome.NotCommitted ? 503 : 504;
-    return ResponseEntity.status(status).body(outcome + "\n");
+    return outcome.fold(
+        count -> ResponseEntity.ok(count + "\n"),
+        refusal -> ResponseEntity.status(503).body(outcome + "\n"),
+        unknown -> ResponseEntity.status(504).body(outcome + "\n"));
   }
 
   public static void main(String[] args) {

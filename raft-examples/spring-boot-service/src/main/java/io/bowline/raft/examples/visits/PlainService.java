@@ -7,8 +7,8 @@ import com.sun.net.httpserver.HttpServer;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -32,7 +32,6 @@ import java.util.concurrent.Executors;
 final class PlainService implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("main");
 
-  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final ExecutorService threads = Executors.newFixedThreadPool(32);
   private final RaftHost host;
   private final RaftClient<String, Long> client;
@@ -48,16 +47,8 @@ final class PlainService implements AutoCloseable {
             .open();
     GroupBuilder<String, Long> group = host.group(GROUP, new Visits());
     group.commands(Codec.utf8()).replies(Codec.int64()).directory(directory);
-    var unused = bootstrap ? group.bootstrap(members) : group.resume(members);
-    client =
-        RaftClient.builder()
-            .group(GROUP)
-            .commands(Codec.utf8())
-            .replies(Codec.int64())
-            .addresses(members.members().stream().map(Member::address).toList())
-            .readFrom(self.address())
-            .transport(transport)
-            .open();
+    RaftNode<String, Long> node = bootstrap ? group.bootstrap(members) : group.resume(members);
+    client = node.clientBuilder().readFrom(self.address()).open();
     http = HttpServer.create(new InetSocketAddress(port), 0);
     http.createContext("/visits/", this::answer);
     http.setExecutor(threads);
@@ -73,11 +64,8 @@ final class PlainService implements AutoCloseable {
     boolean writes = exchange.getRequestMethod().equals("POST");
     Outcome<Long> outcome =
         (writes ? client.submit(guest) : client.query(guest, ReadMode.anyMember())).join();
-    if (outcome instanceof Outcome.Committed<Long> done) {
-      respond(exchange, 200, done.reply());
-    } else {
-      respond(exchange, outcome instanceof Outcome.NotCommitted ? 503 : 504, outcome);
-    }
+    int status = outcome.fold(count -> 200, refusal -> 503, unknown -> 504);
+    respond(exchange, status, status == 200 ? outcome.orElseThrow() : outcome);
   }
 
   private static void respond(HttpExchange exchange, int status, Object text) throws IOException {
@@ -96,7 +84,6 @@ final class PlainService implements AutoCloseable {
     http.stop(1);
     threads.shutdown();
     client.close();
-    transport.close();
     host.close();
   }
 

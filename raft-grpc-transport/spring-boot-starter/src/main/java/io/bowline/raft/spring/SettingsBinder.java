@@ -1,0 +1,88 @@
+package io.bowline.raft.spring;
+
+import io.bowline.raft.RaftSettings;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+
+/**
+ * Reads {@link RaftSettings} from Spring's environment. Spring resolves precedence, placeholders
+ * and relaxed names; {@code RaftSettings} parses the values and warns of unknown keys.
+ */
+final class SettingsBinder {
+  static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
+
+  private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("bowline");
+  private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
+
+  private SettingsBinder() {}
+
+  static RaftSettings bind(Environment environment, BowlineProperties bound) {
+    Properties values = new Properties();
+    unknownKeys(environment).forEach(key -> values.setProperty(key, ""));
+    Binder binder = Binder.get(environment);
+    for (String key : RaftSettings.keys()) {
+      binder.bind(key, String.class).ifBound(value -> values.setProperty(key, value));
+    }
+    // Spring has already converted these three, for which a bare number means milliseconds.
+    values.setProperty("bowline.heartbeat-interval", String.valueOf(bound.heartbeatInterval()));
+    values.setProperty("bowline.election-timeout", String.valueOf(bound.electionTimeout()));
+    values.setProperty("bowline.timeout", String.valueOf(bound.timeout()));
+    return RaftSettings.from(values, starterKeys());
+  }
+
+  /** Lists the keys that the starter reads itself. */
+  static List<String> starterKeys() {
+    return Stream.concat(keysOf("bowline", BowlineProperties.class), Stream.of(UNIT_NEUTRAL_NAMES))
+        .toList();
+  }
+
+  private static Stream<String> keysOf(String key, Class<?> type) {
+    RecordComponent[] components = type.getRecordComponents();
+    if (components == null) {
+      return Stream.of(key);
+    }
+    return Stream.of(components)
+        .flatMap(
+            part ->
+                keysOf(
+                    key + "." + DataObjectPropertyName.toDashedForm(part.getName()),
+                    part.getType()));
+  }
+
+  private static List<String> unknownKeys(Environment environment) {
+    List<String> known =
+        Stream.concat(RaftSettings.keys().stream(), starterKeys().stream()).toList();
+    List<String> unknown = new ArrayList<>();
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source instanceof IterableConfigurationPropertySource names) {
+        names.stream()
+            .filter(name -> ROOT.isAncestorOf(name) && !MEMBERS.isAncestorOf(name))
+            .filter(name -> known.stream().noneMatch(key -> bindsTo(name, key, source)))
+            .forEach(name -> unknown.add(name.toString()));
+      }
+    }
+    return unknown;
+  }
+
+  /**
+   * Returns whether a listed name supplies the key. Spring lists the variable BOWLINE_PRE_VOTE as
+   * bowline.pre.vote and binds it to bowline.pre-vote, but ignores that spelling in a file.
+   */
+  private static boolean bindsTo(
+      ConfigurationPropertyName name, String key, ConfigurationPropertySource source) {
+    ConfigurationPropertyName canonical = ConfigurationPropertyName.of(key);
+    return name.equals(canonical)
+        || (name.toString().equals(key.replace('-', '.'))
+            && source.getConfigurationProperty(canonical) != null);
+  }
+}
