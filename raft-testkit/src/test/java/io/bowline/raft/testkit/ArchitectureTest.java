@@ -24,13 +24,14 @@ import org.junit.jupiter.api.Test;
  */
 class ArchitectureTest {
   /**
-   * The classes that may use platform APIs directly: the zlib wrapper, and the real environments
-   * and disk that the simulator replaces.
+   * The classes that may use platform APIs directly: the zlib wrapper, the settings file reader,
+   * and the real environments and disk that the simulator replaces.
    */
   private static final List<String> PLATFORM_ADAPTERS =
       List.of(
           "io.bowline.raft.disk.FileDisk",
           "io.bowline.raft.disk.LockFile",
+          "io.bowline.raft.PropertiesFile",
           "io.bowline.raft.disk.OpenRetry",
           "io.bowline.raft.disk.LocalDiskFile",
           "io.bowline.raft.disk.ReadAheadFile",
