@@ -334,7 +334,8 @@ public final class SnapshotFiles {
     try {
       return reader(name, pace);
     } catch (IOException e) {
-      releaseReader(name);
+      // Do not prune yet. This file still counts as intact, so a usable older one could be deleted.
+      forgetReader(name);
       throw StorageException.of("the snapshot at " + last + " cannot be read", e);
     }
   }
@@ -419,9 +420,13 @@ public final class SnapshotFiles {
   }
 
   private synchronized void releaseReader(String name) {
+    forgetReader(name);
+    prune();
+  }
+
+  private synchronized void forgetReader(String name) {
     readers.merge(name, -1, Integer::sum);
     readers.values().removeIf(count -> count == 0);
-    prune();
   }
 
   /** Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6). */

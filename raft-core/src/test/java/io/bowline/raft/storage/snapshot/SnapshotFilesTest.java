@@ -168,6 +168,23 @@ class SnapshotFilesTest {
   }
 
   @Test
+  void searchForTheNewestSnapshotKeepsAnIntactOneThatACrashLeftBehind() throws Exception {
+    SnapshotFiles before = Snapshots.on(disk);
+    Snapshots.publish(before, 1, 10, 10);
+    try (SnapshotReader preventsDeletion = before.open(new EntryId(1, 3), SnapshotPace.FREE)) {
+      for (int index = 2; index <= 3; index++) {
+        Snapshots.publish(before, index, 10, 10);
+        byte[] content = disk.content(Snapshots.file(index));
+        content[0] ^= 4;
+        disk.overwrite(Snapshots.file(index), content);
+      }
+
+      assertThat(new SnapshotFiles(disk, Snapshots.DIRECTORY, 0).newest())
+          .isEqualTo(preventsDeletion.meta());
+    }
+  }
+
+  @Test
   void snapshotIsVerifiedBeforePublishing() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
     Snapshots.publish(files, 1, 10, 10);

@@ -66,6 +66,9 @@ public record LeakChecks(
           "SegmentFileCache$CachedFile",
           "SegmentFileCache.open",
           "Segment",
+          "Scrubber.remainingFiles",
+          "FileCursor",
+          "SegmentCheck",
           "SealedSegments.kept");
 
   /** Name prefixes of the objects that exist once per client connection. */

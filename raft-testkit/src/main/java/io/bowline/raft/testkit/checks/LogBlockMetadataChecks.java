@@ -7,6 +7,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.LongPredicate;
 
 /**
  * Checks the metadata stored with a node's log entries. The commit index stored with each write
@@ -63,10 +64,10 @@ public final class LogBlockMetadataChecks {
    * Checks that the commit index stored with an append does not lag the applied index, and records
    * it.
    */
-  void checkCommitHint(long commitIndex, long durable) {
+  void checkCommitHint(long commitIndex, long durable, LongPredicate hasSnapshotAt) {
     // Cap the applied index at the durable index, because a restored snapshot may be ahead of the
-    // log.
-    if (commitIndex < Math.min(applied, durable)) {
+    // log. Restoring a snapshot also raises the applied index before the Raft stage learns of it.
+    if (commitIndex < Math.min(applied, durable) && !hasSnapshotAt.test(applied)) {
       throw fail(
           "HINTS_KEEP_UP",
           "stored commit index "

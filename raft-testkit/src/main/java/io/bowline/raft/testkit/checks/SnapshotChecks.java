@@ -13,6 +13,7 @@ import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Checks that a node discards log entries only if they are committed and covered by a durable
@@ -24,6 +25,7 @@ final class SnapshotChecks {
   private final SimulatedDisk disk;
   private final int slot;
   private final Marks marks;
+  private Supplier<List<EntryId>> retained = List::of;
 
   SnapshotChecks(ProtocolChecks protocol, SimulatedDisk disk, int slot) {
     this.protocol = protocol;
@@ -59,10 +61,16 @@ final class SnapshotChecks {
 
   /** Checks after recovery that a snapshot covers the compacted prefix of the log. */
   void opened(RaftStorage storage) {
+    retained = () -> retainedSnapshots(storage);
     long before = storage.log().before().index();
     marks.hitIf(before > 0, SnapshotCoverage.RECOVERED_COMPACTED);
     protocol.retainedLogs().opened(slot, () -> retainedSnapshots(storage));
     requireNoGap(storage, before);
+  }
+
+  /** Returns whether the node's open storage has a snapshot that ends at the index. */
+  boolean hasSnapshotAt(long index) {
+    return retained.get().stream().anyMatch(last -> last.index() == index);
   }
 
   private void requireNoGap(RaftStorage storage, long before) {

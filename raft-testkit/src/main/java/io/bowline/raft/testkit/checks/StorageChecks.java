@@ -317,7 +317,7 @@ public final class StorageChecks {
           "HINTS_ARE_DURABLE",
           "commit hint " + commitIndex + " is beyond the durable log " + durable.log());
     }
-    hints.checkCommitHint(commitIndex, durable.log().last());
+    hints.checkCommitHint(commitIndex, durable.log().last(), snapshots::hasSnapshotAt);
     requireBootstrapped("entries");
     for (EntryBatch batch : batches) {
       if (!batch.isEmpty()) {
