@@ -209,7 +209,7 @@ final class LeadershipTransferDriver {
     }
     int highest = best.stream().mapToInt(peer -> priority(peer.peer())).max().orElseThrow();
     best.removeIf(peer -> priority(peer.peer()) < highest);
-    long turn = state.selfPeer().incarnation().low() + drainAttempts++;
+    int turn = Long.hashCode(state.selfPeer().incarnation().low()) + drainAttempts++;
     Peer successor = best.get(Math.floorMod(turn, best.size())).peer();
     nextDrainTransferAt = state.now() + DRAIN_RETRY_TIMEOUTS * state.config.electionTimeoutNanos();
     begin(LeadershipTransfer.NO_TICKET, successor.id(), "the host is drained");
