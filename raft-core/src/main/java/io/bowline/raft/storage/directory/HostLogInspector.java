@@ -3,6 +3,7 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.IOException;
@@ -35,6 +36,44 @@ public final class HostLogInspector {
       }
     } catch (IOException e) {
       throw StorageException.of(directory + ": its identity cannot be read", e);
+    }
+  }
+
+  /** Returns whether the path is a host directory, running or not; false if it is unreadable. */
+  public static boolean isHostDirectory(Path directory) {
+    try {
+      return SharedLogInspection.isHostDirectory(new FileDisk(), directory);
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
+  static String noSuchGroup(GroupId group) {
+    return "the directory does not store group '"
+        + group
+        + "': list its groups with bowline log groups";
+  }
+
+  /**
+   * Verifies the entire log like {@link #read()}, and returns one group's entries.
+   *
+   * @throws IllegalArgumentException if the directory does not store the group
+   */
+  public LogInspector.Log read(GroupId group) throws StorageException {
+    try {
+      SharedLogInspection log = SharedLogInspection.open(disk, directory);
+      if (!log.contains(group)) {
+        throw new IllegalArgumentException(noSuchGroup(group));
+      }
+      StoredGroup stored = log.group(group);
+      return new LogInspector.Log(
+          log.report(stored),
+          stored.log().before().index() + 1,
+          stored.log().last().index(),
+          (first, maxBytes) -> log.read(group, first, maxBytes),
+          () -> {});
+    } catch (IOException e) {
+      throw StorageException.of(directory + ": the log cannot be read", e);
     }
   }
 

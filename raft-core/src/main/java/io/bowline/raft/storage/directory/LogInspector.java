@@ -5,6 +5,8 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
@@ -63,31 +65,75 @@ public final class LogInspector {
    *     corruption and the remedy
    */
   public Log read() throws StorageException {
-
-    LogDirectory files =
-        new LogDirectory(
-            disk,
-            directory.resolve(SegmentedStorage.LOG),
-            StorageOptions.defaults(),
-            Runnable::run);
+    LogDirectory files = logFiles();
     try {
-      SnapshotFiles snapshots =
-          new SnapshotFiles(disk, directory.resolve(SnapshotFiles.DIRECTORY), 0);
-      new ExpectedLogBounds(slots.newest(), snapshots).read(files, identity, directory);
-      return new Log(files.report(), files.view());
+      new ExpectedLogBounds(slots.newest(), snapshots()).read(files, identity, directory);
+      ReadOnlyLog view = files.view();
+      return new Log(files.report(), view.firstIndex(), view.lastIndex(), view::read, view);
     } catch (IOException e) {
       throw StorageException.of(directory + ": the log cannot be read", e);
     }
   }
 
+  /**
+   * Returns the entries before the first corruption, for a log that {@link #read} rejects.
+   *
+   * @throws StorageException if the files cannot be read
+   */
+  public Log readIntactPrefix() throws StorageException {
+    LogDirectory files = logFiles();
+    try {
+      SnapshotMeta newest = snapshots().newest();
+      long intactUpTo =
+          files
+              .findIntactPrefix(
+                  identity,
+                  slots.newest().hints().durableBlock(),
+                  newest == null ? EntryId.ZERO : newest.last())
+              .intactUpTo();
+      ReadOnlyLog view = files.view();
+      return new Log(
+          files.report(),
+          view.firstIndex(),
+          Math.min(intactUpTo, view.lastIndex()),
+          view::read,
+          view);
+    } catch (IOException e) {
+      throw StorageException.of(directory + ": the log cannot be read", e);
+    }
+  }
+
+  private LogDirectory logFiles() {
+    return new LogDirectory(
+        disk, directory.resolve(SegmentedStorage.LOG), StorageOptions.defaults(), Runnable::run);
+  }
+
+  private SnapshotFiles snapshots() throws IOException {
+    SnapshotFiles snapshots =
+        new SnapshotFiles(disk, directory.resolve(SnapshotFiles.DIRECTORY), 0);
+    snapshots.close(); // A closed store can be read, but deletes no old file.
+    return snapshots;
+  }
+
+  /** Reads entries from either kind of log. */
+  interface EntrySource {
+    EntryBatch read(long firstIndex, long maxBytes) throws StorageException;
+  }
+
   /** A read-only view of a verified log. */
   public static final class Log implements Closeable {
     private final RecoveryReport report;
-    private final ReadOnlyLog view;
+    private final long first;
+    private final long last;
+    private final EntrySource entries;
+    private final Closeable files;
 
-    private Log(RecoveryReport report, ReadOnlyLog view) {
+    Log(RecoveryReport report, long first, long last, EntrySource entries, Closeable files) {
       this.report = report;
-      this.view = view;
+      this.first = first;
+      this.last = last;
+      this.entries = entries;
+      this.files = files;
     }
 
     /** Returns the recovery report that the next start would produce. */
@@ -97,12 +143,12 @@ public final class LogInspector {
 
     /** Returns the index at which the log starts. A snapshot covers all earlier entries. */
     public long firstIndex() {
-      return view.firstIndex();
+      return first;
     }
 
     /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
     public long lastIndex() {
-      return view.lastIndex();
+      return last;
     }
 
     /**
@@ -113,12 +159,12 @@ public final class LogInspector {
      * @throws StorageException if the files have changed since they were verified
      */
     public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
-      return view.read(firstIndex, maxBytes);
+      return entries.read(firstIndex, maxBytes);
     }
 
     @Override
     public void close() throws IOException {
-      view.close();
+      files.close();
     }
   }
 }

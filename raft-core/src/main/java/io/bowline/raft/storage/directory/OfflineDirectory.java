@@ -10,6 +10,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.shared.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -45,6 +46,11 @@ final class OfflineDirectory implements Closeable {
       throw new DirectoryRefusedException(
           Reason.NO_DIRECTORY, path + " holds no storage: specify a node's data directory");
     }
+    if (SharedLogInspection.isHostDirectory(disk, path)) {
+      throw new DirectoryRefusedException(
+          Reason.NO_DIRECTORY,
+          path + " is a host directory, not the directory of one group: use HostRecovery for it");
+    }
     Closeable lock = null;
     boolean opened = false;
     try {
@@ -52,11 +58,7 @@ final class OfflineDirectory implements Closeable {
         lock = DirectoryLock.acquire(disk, path, holder);
         TermVoteFile.requireUnlocked(disk, path);
       } catch (IOException e) {
-        if (StorageException.isForbidden(e) || StorageException.isRetryable(e)) {
-          throw StorageException.of(path + " cannot be locked", e);
-        }
-        throw new DirectoryRefusedException(
-            Reason.RUNNING, path + " is in use (" + e.getMessage() + "): stop its node first");
+        throw lockFailure(path, e);
       }
       OfflineDirectory directory = new OfflineDirectory(disk, path, lock);
       opened = true;
@@ -66,6 +68,14 @@ final class OfflineDirectory implements Closeable {
         lock.close();
       }
     }
+  }
+
+  /** Explains why a directory's lock could not be taken. */
+  static IOException lockFailure(Path path, IOException cause) {
+    return StorageException.isForbidden(cause) || StorageException.isRetryable(cause)
+        ? StorageException.of(path + " cannot be locked", cause)
+        : new DirectoryRefusedException(
+            Reason.RUNNING, path + " is in use (" + cause.getMessage() + "): stop its node first");
   }
 
   /**

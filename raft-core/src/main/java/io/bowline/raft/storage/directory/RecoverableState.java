@@ -1,13 +1,16 @@
 package io.bowline.raft.storage.directory;
 
-import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.TermRun;
+import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.log.RecoverableLog;
+import io.bowline.raft.storage.shared.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.io.IOException;
@@ -20,11 +23,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability.md rule
  *     D-d)
+ * @param commitHint the commit index stored with the term and vote, or 0
  * @param snapshot the newest intact snapshot, or {@code null}
  * @param corruptSnapshots corrupt snapshots that are newer than {@code snapshot}, newest first
  */
 record RecoverableState(
-    @Nullable TermVoteSlot ballot,
+    @Nullable Ballot ballot,
+    long commitHint,
     @Nullable SnapshotMeta snapshot,
     List<EntryId> corruptSnapshots,
     RecoverableLog log) {
@@ -32,6 +37,41 @@ record RecoverableState(
   /** Reads the directory without changing it. */
   static RecoverableState of(OfflineDirectory directory) throws IOException {
     SnapshotFiles snapshots = directory.snapshots();
+    List<EntryId> corruptSnapshots = findCorrupt(snapshots);
+    SnapshotMeta snapshot = snapshots.newest();
+    TermVoteSlot ballot = directory.readTermVote();
+    LogRecoveryHints hints = ballot == null ? LogRecoveryHints.NONE : ballot.hints();
+    ExpectedLogBounds.requireNoRepair(hints, directory.path);
+    EntryId base = snapshot == null ? EntryId.ZERO : snapshot.last();
+    RecoverableLog log =
+        directory.log().findIntactPrefix(directory.identity, hints.durableBlock(), base);
+    return new RecoverableState(
+        ballot == null ? null : ballot.ballot(), hints.commit(), snapshot, corruptSnapshots, log);
+  }
+
+  /** Reads one group of a verified host directory without changing it. */
+  static RecoverableState of(Disk disk, SharedLogInspection host, StoredGroup group)
+      throws IOException {
+    SnapshotFiles snapshots =
+        new SnapshotFiles(disk, host.snapshotDirectory(group.identity().incarnation()), 0);
+    List<EntryId> corruptSnapshots = findCorrupt(snapshots);
+    SnapshotMeta snapshot = snapshots.newest();
+    EntryId base = snapshot == null ? EntryId.ZERO : snapshot.last();
+    LogShape shape = group.log();
+    long last = shape.last().index();
+    String gap =
+        shape.before().index() > base.index()
+            ? "no intact snapshot covers the compacted entries up to " + shape.before()
+            : null;
+    long highestTerm = Math.max(shape.last().term(), base.term());
+    RecoverableLog log =
+        new RecoverableLog(shape, gap == null ? last : 0, last, 0, highestTerm, gap, null, 0);
+    return new RecoverableState(group.ballot(), 0, snapshot, corruptSnapshots, log);
+  }
+
+  /** Marks and returns the corrupt snapshots that are newer than the newest intact one. */
+  private static List<EntryId> findCorrupt(SnapshotFiles snapshots) throws IOException {
+    snapshots.close(); // A closed store can be read, but deletes no old file.
     List<EntryId> corruptSnapshots = new ArrayList<>();
     for (EntryId last : snapshots.kept()) {
       if (isIntact(snapshots, last)) {
@@ -40,14 +80,7 @@ record RecoverableState(
       snapshots.damaged(last);
       corruptSnapshots.add(last);
     }
-    SnapshotMeta snapshot = snapshots.newest();
-    TermVoteSlot ballot = directory.readTermVote();
-    LogRecoveryHints hints = ballot == null ? LogRecoveryHints.NONE : ballot.hints();
-    ExpectedLogBounds.requireNoRepair(hints, directory.path);
-    EntryId base = snapshot == null ? EntryId.ZERO : snapshot.last();
-    RecoverableLog log =
-        directory.log().findIntactPrefix(directory.identity, hints.durableBlock(), base);
-    return new RecoverableState(ballot, snapshot, corruptSnapshots, log);
+    return corruptSnapshots;
   }
 
   private static boolean isIntact(SnapshotFiles snapshots, EntryId last) throws IOException {
@@ -55,10 +88,8 @@ record RecoverableState(
       snapshots.verify(last, SnapshotPace.FREE);
       return true;
     } catch (IOException e) {
-      if (StorageException.isRetryable(e)
-          || StorageException.isForbidden(e)
-          || NewerFormatException.caused(e)) {
-        // These errors do not mean that the snapshot is corrupt, so it must not be discarded.
+      if (!CorruptFileException.caused(e)) {
+        // A read error does not mean that the snapshot is corrupt, so it must not be discarded.
         throw e;
       }
       return false;
@@ -107,10 +138,6 @@ record RecoverableState(
   /** The highest index that the directory is known to have held. */
   long lastSeen() {
     return Math.max(Math.max(log.lastSeen(), corruptSnapshotIndex()), commitHint());
-  }
-
-  private long commitHint() {
-    return ballot == null ? 0 : ballot.hints().commit();
   }
 
   /** Returns the highest recoverable index that is known to be committed. */

@@ -9,6 +9,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * ignoring its own options.
  */
 public final class Recovery {
-  private static final String AUDIT_TEMP = "recovered.tmp";
+  static final String AUDIT_TEMP = "recovered.tmp";
 
   private Recovery() {}
 
@@ -64,7 +65,7 @@ public final class Recovery {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
       return stopped.isJustRecovered()
           ? describePreviousRecovery(stopped.identity)
-          : new RecoveryPlan(stopped, RecoverableState.of(stopped), options).text();
+          : RecoveryPlan.of(stopped, RecoverableState.of(stopped), options).text();
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -95,9 +96,9 @@ public final class Recovery {
       if (stopped.isJustRecovered()) {
         first.accept(describePreviousRecovery(next));
       } else {
-        RecoveryPlan plan = new RecoveryPlan(stopped, recoverable, options);
+        RecoveryPlan plan = RecoveryPlan.of(stopped, recoverable, options);
         first.accept(plan.text());
-        next = plan.identity(random);
+        next = plan.identity(Incarnation.draw(random), random);
         byte[] audit = plan.audit(next).getBytes(StandardCharsets.UTF_8);
         WholeFile.write(disk, directory.resolve(AUDIT_TEMP), audit);
         disk.syncDirectory(directory);
@@ -136,8 +137,8 @@ public final class Recovery {
       RandomGenerator random)
       throws IOException {
     EntryId entry = entry(next);
-    Ballot ballot = new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
-    directory.begin(next, "recover", ballot, Math.min(recoverable.commit(), entry.index() - 1));
+    directory.begin(
+        next, "recover", ballot(next), Math.min(recoverable.commit(), entry.index() - 1));
     Path snapshots = directory.path.resolve(SnapshotFiles.DIRECTORY);
     // Delete corrupt snapshots, because they may cover entries that are being discarded.
     for (EntryId corrupt : recoverable.corruptSnapshots()) {
@@ -149,7 +150,7 @@ public final class Recovery {
     }
     append(directory, recoverable, next, random);
     Path written = directory.path.resolve(AUDIT_TEMP);
-    Path audit = directory.path.resolve("recovered-" + next.founding().id() + ".txt");
+    Path audit = auditFile(directory.path, next);
     if (directory.disk.exists(written)) {
       WholeFile.publish(directory.disk, written, audit);
     }
@@ -185,19 +186,36 @@ public final class Recovery {
       if (!log.contains(recoverable.base())) {
         log.resetAfter(recoverable.base(), time);
       }
-      Membership record = Objects.requireNonNull(next.founding().record());
-      byte[] alone =
-          new Membership(record.members(), recoverable.membershipAt(kept, record).settings())
-              .encode();
-      EntryBatch own =
-          EntryBatch.builder(entry, 1, alone.length, Math.max(time, log.shape().lastTime()))
-              .add(EntryType.MEMBERSHIP, alone)
-              .build();
+      EntryBatch own = soleMemberEntry(recoverable, next, log.shape().lastTime());
       await(done -> log.append(List.of(own), 0, done));
       // Record the new entry as durable, so that later corruption is not mistaken for an
       // interrupted write (durability.md rule D-c).
       await(log::idle);
     }
+  }
+
+  /** Returns the term and vote of a recovered replica, which has voted for itself. */
+  static Ballot ballot(Identity next) {
+    return new Ballot(entry(next).term(), new Peer(next.node(), next.incarnation()));
+  }
+
+  static Path auditFile(Path directory, Identity next) {
+    return directory.resolve("recovered-" + next.founding().id() + ".txt");
+  }
+
+  /** Builds the entry that makes the recovered replica the only member. */
+  static EntryBatch soleMemberEntry(RecoverableState recoverable, Identity next, long lastLogTime) {
+    EntryId entry = entry(next);
+    Membership record = Objects.requireNonNull(next.founding().record());
+    byte[] alone =
+        new Membership(
+                record.members(), recoverable.membershipAt(entry.index() - 1, record).settings())
+            .encode();
+    SnapshotMeta snapshot = recoverable.snapshot();
+    long time = Math.max(lastLogTime, snapshot == null ? 0 : snapshot.replicatedTime());
+    return EntryBatch.builder(entry, 1, alone.length, time)
+        .add(EntryType.MEMBERSHIP, alone)
+        .build();
   }
 
   static void await(Consumer<Completion> write) throws IOException {

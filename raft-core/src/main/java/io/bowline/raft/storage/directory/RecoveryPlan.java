@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.logging.ControlCharacters;
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -31,17 +32,41 @@ final class RecoveryPlan {
   private static final Comparator<EntryId> UP_TO_DATE_ORDER =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
-  private final OfflineDirectory directory;
+  /** Another surviving replica, whose log ends at {@code last}. */
+  record Survivor(Path path, Identity identity, EntryId last) {}
+
+  /** Names the replica in refusals. */
+  private final String name;
+
   private final Identity old;
   private final Membership record;
   private final RecoverableState recoverable;
   private final RecoveryWish options;
   private final List<String> survivors = new ArrayList<>();
 
-  RecoveryPlan(OfflineDirectory directory, RecoverableState recoverable, RecoveryWish options)
+  /** Plans the recovery of a group's own directory. */
+  static RecoveryPlan of(
+      OfflineDirectory directory, RecoverableState recoverable, RecoveryWish options)
       throws IOException {
-    this.directory = directory;
-    this.old = directory.identity;
+    List<Survivor> others = new ArrayList<>();
+    for (Path path : options.others()) {
+      try (OfflineDirectory other = OfflineDirectory.open(directory.disk, path, "recover")) {
+        others.add(new Survivor(path, other.identity, RecoverableState.of(other).last()));
+      }
+    }
+    return new RecoveryPlan(
+        directory.path.toString(), directory.identity, recoverable, options, others);
+  }
+
+  RecoveryPlan(
+      String name,
+      Identity old,
+      RecoverableState recoverable,
+      RecoveryWish options,
+      List<Survivor> others)
+      throws DirectoryRefusedException {
+    this.name = name;
+    this.old = old;
     this.recoverable = recoverable;
     this.options = options;
     Membership found = old.founding().record();
@@ -54,7 +79,7 @@ final class RecoveryPlan {
               + " docs/operations/founding.md");
     }
     this.record = found;
-    for (Path other : options.others()) {
+    for (Survivor other : others) {
       compare(other);
     }
     requireLossAccepted();
@@ -70,36 +95,49 @@ final class RecoveryPlan {
   }
 
   private DirectoryRefusedException refused(Reason reason, String why) {
-    return new DirectoryRefusedException(reason, directory.path + " " + why);
+    return new DirectoryRefusedException(reason, name + " " + why);
   }
 
-  private void compare(Path path) throws IOException {
-    try (OfflineDirectory other = OfflineDirectory.open(directory.disk, path, "recover")) {
-      Founding theirs = other.identity.founding();
-      if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
-        throw refused(
-            Reason.NO_SURVIVOR,
-            "has bootstrap ID "
-                + old.founding().id()
-                + ", but "
-                + path
-                + (theirs.mayHaveLog() ? " has bootstrap ID " + theirs.id() : " has none")
-                + ". If that directory was already recovered, join its group; otherwise "
-                + "omit it");
-      }
-      EntryId last = RecoverableState.of(other).last();
-      String summary = other.identity.node() + " in " + path + " ends at " + last;
-      if (UP_TO_DATE_ORDER.compare(last, recoverable.last()) > 0) {
-        throw refused(
-            Reason.BETTER_SURVIVOR,
-            "ends at "
-                + recoverable.last()
-                + ", but "
-                + summary
-                + ": recover that one instead, then join its group");
-      }
-      survivors.add(summary);
+  RecoverableState recoverable() {
+    return recoverable;
+  }
+
+  /** Returns false if the replica can already serve alone, at the requested address. */
+  boolean isNeeded() {
+    Membership latest = latestMembership();
+    return old.fenced()
+        || !old.founding().isComplete()
+        || recoverable.damage() != null
+        || !ExpectedLogBounds.isOnlyVoter(old, latest)
+        || !self().address().equals(latest.address(old.node()));
+  }
+
+  private void compare(Survivor other) throws DirectoryRefusedException {
+    Path path = other.path();
+    Founding theirs = other.identity().founding();
+    if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
+      throw refused(
+          Reason.NO_SURVIVOR,
+          "has bootstrap ID "
+              + old.founding().id()
+              + ", but "
+              + path
+              + (theirs.mayHaveLog() ? " has bootstrap ID " + theirs.id() : " has none")
+              + ". If that directory was already recovered, join its group; otherwise "
+              + "omit it");
     }
+    EntryId last = other.last();
+    String summary = other.identity().node() + " in " + path + " ends at " + last;
+    if (UP_TO_DATE_ORDER.compare(last, recoverable.last()) > 0) {
+      throw refused(
+          Reason.BETTER_SURVIVOR,
+          "ends at "
+              + recoverable.last()
+              + ", but "
+              + summary
+              + ": recover that one instead, then join its group");
+    }
+    survivors.add(summary);
   }
 
   private void requireLossAccepted() throws DirectoryRefusedException {
@@ -136,8 +174,8 @@ final class RecoveryPlan {
   }
 
   private EntryId entry() {
-    TermVoteSlot slot = recoverable.ballot();
-    long term = Math.max(recoverable.highestTerm(), slot == null ? 0 : slot.ballot().term());
+    Ballot ballot = recoverable.ballot();
+    long term = Math.max(recoverable.highestTerm(), ballot == null ? 0 : ballot.term());
     return new EntryId(lastKeptIndex() + 1, term + 1);
   }
 
@@ -167,8 +205,7 @@ final class RecoveryPlan {
    * group's initial settings, not its latest ones, because replicas that replay the retained log
    * must start from the settings that applied at index 0.
    */
-  Identity identity(RandomGenerator random) {
-    Incarnation drawn = Incarnation.draw(random);
+  Identity identity(Incarnation drawn, RandomGenerator random) {
     Membership alone = new Membership(List.of(self().named(drawn)), record.settings());
     Identity.Past past = old.past().and(new Identity.Recovered(FoundingId.of(record), entry()));
     return old.reborn(drawn, Founding.complete(alone), past, random.nextLong());

@@ -62,31 +62,41 @@ public final class Renewal {
     }
     RecoverableState recoverable = RecoverableState.of(directory);
     Identity next =
-        old.reborn(
-            Incarnation.draw(random),
-            joining(directory, recoverable),
-            new Identity.Past(true, old.past().recoveries()),
-            random.nextLong());
+        identity(directory.path.toString(), old, recoverable, Incarnation.draw(random), random);
     directory.begin(
         next, "renew", new Ballot(recoverable.highestTerm(), null), recoverable.commit());
     directory.end(next);
     return new Renewed(old.incarnation(), next, recoverable.last());
   }
 
-  private static Founding joining(OfflineDirectory directory, RecoverableState recoverable)
+  /** Returns the renewed identity, or refuses. {@code name} names the replica in a refusal. */
+  static Identity identity(
+      String name,
+      Identity old,
+      RecoverableState recoverable,
+      Incarnation next,
+      RandomGenerator random)
+      throws DirectoryRefusedException {
+    return old.reborn(
+        next,
+        joining(name, old, recoverable),
+        new Identity.Past(true, old.past().recoveries()),
+        random.nextLong());
+  }
+
+  private static Founding joining(String name, Identity old, RecoverableState recoverable)
       throws DirectoryRefusedException {
     String remedy = ": move it aside, and let the node join with an empty directory";
-    Founding founding = directory.identity.founding();
+    Founding founding = old.founding();
     Membership record = founding.record();
     if (recoverable.damage() != null) {
       throw new DirectoryRefusedException(
-          Reason.DAMAGED,
-          directory.path + " has a corrupt log (" + recoverable.damage() + ")" + remedy);
+          Reason.DAMAGED, name + " has a corrupt log (" + recoverable.damage() + ")" + remedy);
     }
     if (record == null || !founding.mayHaveLog()) {
       if (recoverable.highestTerm() > 0) {
         throw new DirectoryRefusedException(
-            Reason.NOT_FOUNDED, directory.path + " has log entries but no bootstrap ID" + remedy);
+            Reason.NOT_FOUNDED, name + " has log entries but no bootstrap ID" + remedy);
       }
       return Founding.JOINING;
     }
@@ -94,10 +104,10 @@ public final class Renewal {
     // written entries with the same index and term as the original's but different content, which
     // Raft's log matching cannot detect.
     if (ExpectedLogBounds.isOnlyVoter(
-        directory.identity, recoverable.membershipAt(recoverable.last().index(), record))) {
+        old, recoverable.membershipAt(recoverable.last().index(), record))) {
       throw new DirectoryRefusedException(
           Reason.ONLY_VOTER,
-          directory.path
+          name
               + " is the only voter in its log, so no leader could add it back. Use"
               + " `bowline recover` to continue with this node alone. If the group still "
               + "runs elsewhere"

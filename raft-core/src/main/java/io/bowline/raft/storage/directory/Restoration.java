@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
@@ -23,6 +25,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
+import io.bowline.raft.storage.shared.SharedLogEditor;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -94,6 +97,45 @@ public final class Restoration {
     }
   }
 
+  /**
+   * Like {@link #restore}, but adds the group to a stopped host's directory, which is created if
+   * necessary. Other groups are unaffected. After a crash or an error, call this again.
+   *
+   * @throws DirectoryRefusedException if the directory already stores the group
+   * @throws StorageException if the backup is corrupt or has a newer format, the directory is in
+   *     use or belongs to another node, or I/O fails
+   */
+  public static Result restoreIntoHost(
+      InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
+      throws DirectoryRefusedException, StorageException {
+    try (SharedLogEditor editor =
+        SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random)) {
+      if (editor.view().contains(options.group())) {
+        throw new DirectoryRefusedException(
+            DirectoryRefusedException.Reason.NOT_EMPTY,
+            directory
+                + " already stores group '"
+                + options.group()
+                + "': destroy that group first, or restore under another group ID");
+      }
+      Incarnation incarnation = editor.newIncarnation();
+      Member self = Member.voter(options.node(), options.address()).named(incarnation);
+      Path snapshots = editor.view().snapshotDirectory(incarnation);
+      ImportedSnapshot imported = importSnapshot(backup, disk, snapshots, self, options, random);
+      EntryId last = imported.meta().last();
+      editor.install(
+          identity(options, imported.meta().founding(), random),
+          new Ballot(last.term(), null),
+          new SharedLogEditor.NewLog(
+              last, imported.meta().replicatedTime(), last.index(), EntryBatch.EMPTY));
+      return new Result(editor.view().group(options.group()).identity(), last, imported.from());
+    } catch (DirectoryRefusedException e) {
+      throw e;
+    } catch (IOException e) {
+      throw StorageException.of("cannot restore into " + directory, e);
+    }
+  }
+
   private static Result fill(
       DirectoryCreator creator,
       InputStream backup,
@@ -104,12 +146,32 @@ public final class Restoration {
       throws IOException {
     Member self = Member.voter(options.node(), options.address()).named(Incarnation.draw(random));
     creator.begin(identity(options, new Membership(List.of(self), options.settings()), random));
+    ImportedSnapshot imported =
+        importSnapshot(
+            backup, disk, directory.resolve(SnapshotFiles.DIRECTORY), self, options, random);
+    SnapshotMeta meta = imported.meta();
+    Identity identity = identity(options, meta.founding(), random);
+    beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
+    creator.finish(identity, meta.last().term(), LogRecoveryHints.NONE);
+    return new Result(identity, meta.last(), imported.from());
+  }
+
+  private record ImportedSnapshot(SnapshotMeta meta, FoundingId from) {}
+
+  private static ImportedSnapshot importSnapshot(
+      InputStream backup,
+      Disk disk,
+      Path snapshots,
+      Member self,
+      Wish options,
+      RandomGenerator random)
+      throws IOException {
     FoundingId[] from = new FoundingId[1];
     SnapshotMeta meta =
         BackupFormat.adopt(
             backup,
             disk,
-            directory.resolve(SnapshotFiles.DIRECTORY),
+            snapshots,
             old -> {
               from[0] = FoundingId.of(old.founding());
               Membership record =
@@ -122,10 +184,7 @@ public final class Restoration {
                   record,
                   new MembershipAt(EntryId.ZERO, record));
             });
-    Identity identity = identity(options, meta.founding(), random);
-    beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
-    creator.finish(identity, meta.last().term(), LogRecoveryHints.NONE);
-    return new Result(identity, meta.last(), from[0]);
+    return new ImportedSnapshot(meta, from[0]);
   }
 
   /**

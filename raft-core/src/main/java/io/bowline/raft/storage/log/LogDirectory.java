@@ -88,8 +88,11 @@ public final class LogDirectory {
   public RecoverableLog findIntactPrefix(Identity owner, long durableBlock, EntryId snapshot)
       throws IOException {
     long index = snapshot.index();
-    return new RecoveryScan(disk, directory, owner, durableBlock, durableBlock, index, index)
-        .findIntactPrefix(snapshot.term());
+    RecoveryScan partial =
+        new RecoveryScan(disk, directory, owner, durableBlock, durableBlock, index, index);
+    RecoverableLog prefix = partial.findIntactPrefix(snapshot.term());
+    found = partial;
+    return prefix;
   }
 
   /**

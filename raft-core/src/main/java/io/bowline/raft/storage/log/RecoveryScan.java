@@ -422,6 +422,11 @@ final class RecoveryScan {
               + " blocks not known to be durable were copied into a new segment");
     }
     return new RecoveryReport(
-        segments.size(), blocks, replay.termIndex().last().index(), bytes, tornBytes, findings);
+        segments.size(),
+        blocks,
+        replay.termIndex().last().index() - replay.termIndex().before().index(),
+        bytes,
+        tornBytes,
+        findings);
   }
 }

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Fields;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
@@ -47,24 +48,44 @@ final class MetadataCodec {
             identity.list().encode(),
             record == null ? new byte[0] : record.encode(),
             utf8(fence == null ? "" : fence));
-    byte[] bytes = new byte[2 + parts.stream().mapToInt(part -> 4 + part.length).sum()];
+    // Forced recoveries come last, where releases that do not know them ignore them.
+    byte[] recoveries =
+        longs(
+            identity.past().recoveries().stream()
+                .flatMapToLong(
+                    one ->
+                        LongStream.of(
+                            one.from().high(),
+                            one.from().low(),
+                            one.entry().index(),
+                            one.entry().term()))
+                .toArray());
+    byte[] bytes =
+        new byte[2 + recoveries.length + parts.stream().mapToInt(part -> 4 + part.length).sum()];
     ByteBuffer out = wrap(bytes);
     out.put((byte) STATES.indexOf(identity.founding().state()))
         .put((byte) (identity.past().joined() ? 1 : 0));
     parts.forEach(part -> out.putInt(part.length).put(part));
+    out.put(recoveries);
     return bytes;
   }
 
   static Identity identity(byte[] content, SharedLogManifest manifest, Incarnation incarnation) {
     ByteBuffer in = wrap(content);
     Founding.State state = STATES.get(in.get());
-    Identity.Past past = new Identity.Past(in.get() == 1, List.of());
+    boolean joined = in.get() == 1;
     GroupId group = GroupId.of(text(part(in)));
     Membership list = Membership.decode(part(in));
     ByteBuffer record = part(in);
     Founding founding =
         new Founding(state, record.hasRemaining() ? Membership.decode(record) : null);
     String fence = text(part(in));
+    List<Identity.Recovered> recoveries = new ArrayList<>();
+    while (in.hasRemaining()) {
+      recoveries.add(
+          new Identity.Recovered(
+              new FoundingId(in.getLong(), in.getLong()), new EntryId(in.getLong(), in.getLong())));
+    }
     return new Identity(
         manifest.cluster(),
         group,
@@ -74,7 +95,7 @@ final class MetadataCodec {
         list,
         founding,
         manifest.starts(),
-        past,
+        new Identity.Past(joined, recoveries),
         fence.isEmpty() ? null : fence);
   }
 

@@ -55,6 +55,11 @@ final class ReplicaIdentities {
     return usable.isEmpty() ? drawPrefix() : usable.first();
   }
 
+  /** Gives all further replicas a new prefix. */
+  void switchPrefix() {
+    prefix = drawPrefix();
+  }
+
   private long drawPrefix() {
     return manifest.id() ^ (random.nextLong() >>> Integer.SIZE);
   }

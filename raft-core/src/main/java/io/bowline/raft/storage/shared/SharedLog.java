@@ -348,7 +348,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  private void removeSnapshots(String owner) {
+  void removeSnapshots(String owner) {
     Path place = segments.directory.resolve(SNAPSHOTS).resolve(owner);
     try {
       for (String name : segments.disk.list(place)) {

@@ -1,38 +1,92 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Reads a host directory as recovery would, without changing it. */
+/** A read-only view of a stopped host's directory, as the next start would recover it. */
 public final class SharedLogInspection {
-  private SharedLogInspection() {}
+  private final SegmentFiles segments;
+  private final SharedLogRecovery recovery;
+  private final LiveRecordIndex contents;
+
+  SharedLogInspection(SegmentFiles segments, SharedLogRecovery recovery, LiveRecordIndex contents) {
+    this.segments = segments;
+    this.recovery = recovery;
+    this.contents = contents;
+  }
+
+  /** Verifies and indexes the whole log. The directory must not be in use. */
+  public static SharedLogInspection open(Disk disk, Path directory) throws IOException {
+    SegmentFiles segments =
+        new SegmentFiles(disk, directory, SharedLogManifest.read(disk, directory));
+    SharedLogRecovery recovery = new SharedLogRecovery(segments);
+    return new SharedLogInspection(segments, recovery, recovery.readInPlace());
+  }
 
   /** Returns the stored groups, sorted by ID. The directory must not be in use. */
   public static List<StoredGroup> of(Disk disk, Path directory) throws IOException {
-    SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
-    LiveRecordIndex contents =
-        new SharedLogRecovery(new SegmentFiles(disk, directory, manifest)).read();
-    List<StoredGroup> groups = new ArrayList<>();
-    for (GroupLogIndex log : contents.groups().values()) {
-      byte[] identity =
-          Objects.requireNonNull(contents.metadata.get(log.owner, RecordKind.IDENTITY));
-      groups.add(
-          new StoredGroup(
-              MetadataCodec.identity(identity, manifest, log.owner),
-              MetadataCodec.ballot(contents.metadata.get(log.owner, RecordKind.BALLOT)),
-              log.shape(),
-              log.bytes()));
-    }
-    return groups;
+    SharedLogInspection log = open(disk, directory);
+    return log.groups().stream().map(log::group).toList();
   }
 
-  /** Returns whether the identity file has the magic number of a host directory. */
+  /** Returns whether the directory has an identity file with the magic number of a host. */
   public static boolean isHostDirectory(Disk disk, Path directory) throws IOException {
-    return SharedLogManifest.existsIn(disk, directory);
+    return SharedLog.exists(disk, directory) && SharedLogManifest.existsIn(disk, directory);
+  }
+
+  /** Returns the IDs of the stored groups, in order. */
+  public List<GroupId> groups() {
+    return List.copyOf(contents.groups().keySet());
+  }
+
+  public boolean contains(GroupId group) {
+    return contents.group(group) != null;
+  }
+
+  /** Returns the state of a group, which must exist. */
+  public StoredGroup group(GroupId group) {
+    GroupLogIndex log = Objects.requireNonNull(contents.group(group));
+    byte[] identity = Objects.requireNonNull(contents.metadata.get(log.owner, RecordKind.IDENTITY));
+    return new StoredGroup(
+        MetadataCodec.identity(identity, segments.manifest(), log.owner),
+        MetadataCodec.ballot(contents.metadata.get(log.owner, RecordKind.BALLOT)),
+        log.shape(),
+        log.bytes());
+  }
+
+  /** Returns the report that the group would get at the next start. */
+  public RecoveryReport report(StoredGroup group) {
+    return recovery.report(
+        group.log().last().index() - group.log().before().index(), group.bytes());
+  }
+
+  /** Reads about {@code maxBytes} of a group's entries. The result is empty outside its log. */
+  public EntryBatch read(GroupId group, long firstIndex, long maxBytes) throws StorageException {
+    GroupLogIndex log = Objects.requireNonNull(contents.group(group));
+    List<EntryBatch> parts = new ArrayList<>();
+    try (ExtentReader reader = new ExtentReader(segments)) {
+      for (EntryExtent extent : log.extentsFrom(firstIndex, maxBytes)) {
+        parts.add(reader.read(log, extent));
+      }
+    } catch (IOException e) {
+      throw StorageException.of("cannot read the entries of group '" + group + "'", e);
+    }
+    return EntryBatch.join(parts);
+  }
+
+  /** Returns the directory for a replica's snapshots, which need not exist. */
+  public Path snapshotDirectory(Incarnation replica) {
+    return segments.directory.resolve(SnapshotFiles.DIRECTORY).resolve(replica.toString());
   }
 }

@@ -31,6 +31,7 @@ final class SharedLogRecovery {
   private long lastIntact;
   private long blocks;
   private long tornBytes;
+  private boolean inPlace;
 
   /** Intact blocks that are not known to be durable. */
   private final List<BlockHeader> unproven = new ArrayList<>();
@@ -42,6 +43,12 @@ final class SharedLogRecovery {
   SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
     this.manifest = segments.manifest();
+  }
+
+  /** Like {@link #read}, for a reader that will not call {@link #reopen}, so no block moves. */
+  LiveRecordIndex readInPlace() throws IOException {
+    inPlace = true;
+    return read();
   }
 
   /** Verifies and indexes the log without writing. */
@@ -180,7 +187,7 @@ final class SharedLogRecovery {
         }
         replay.replayBlock(
             records,
-            number <= proven
+            inPlace || number <= proven
                 ? SegmentFiles.logPosition(header.number(), at)
                 : reserveCopyPosition(block));
         blocks++;

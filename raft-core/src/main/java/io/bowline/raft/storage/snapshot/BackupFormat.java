@@ -3,6 +3,7 @@ package io.bowline.raft.storage.snapshot;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
@@ -82,7 +83,7 @@ public final class BackupFormat {
     Path temp = directory.resolve(TEMP);
     SnapshotMeta meta;
     try (DiskFile copy = disk.create(temp)) {
-      unpack(backup, copy);
+      unpack(backup, copy::write);
       SnapshotReader reader = new SnapshotReader("the backup", copy, SnapshotPace.FREE, () -> {});
       meta = newMetadata.apply(reader.meta());
       try (SnapshotWriter writer =
@@ -99,7 +100,58 @@ public final class BackupFormat {
     return meta;
   }
 
-  private static void unpack(InputStream backup, DiskFile to) throws IOException {
+  /**
+   * Verifies every checksum of a backup file without restoring it, and returns its metadata.
+   *
+   * @throws IOException if the backup is unreadable, corrupt or has a newer format
+   */
+  public static SnapshotMeta verify(Disk disk, Path backup) throws IOException {
+    try (DiskFile file = disk.open(backup)) {
+      unpack(streamOf(file), (bytes, offset) -> {});
+      DiskFile snapshot =
+          new ForwardingDiskFile(file) {
+            @Override
+            public long size() throws IOException {
+              return file.size() - HEADER_BYTES - Integer.BYTES;
+            }
+
+            @Override
+            public int read(ByteBuffer target, long position) throws IOException {
+              return file.read(target, HEADER_BYTES + position);
+            }
+          };
+      SnapshotReader reader =
+          new SnapshotReader("the backup", snapshot, SnapshotPace.FREE, () -> {});
+      reader.verify();
+      return reader.meta();
+    }
+  }
+
+  private static InputStream streamOf(DiskFile file) {
+    return new InputStream() {
+      private long position;
+
+      @Override
+      public int read() throws IOException {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+      }
+
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        int count = file.read(ByteBuffer.wrap(target, offset, length), position);
+        position += count;
+        return count == 0 && length > 0 ? -1 : count;
+      }
+    };
+  }
+
+  /** Receives the parts of the snapshot file inside a backup. */
+  private interface SnapshotSink {
+    void write(ByteBuffer bytes, long offset) throws IOException;
+  }
+
+  private static void unpack(InputStream backup, SnapshotSink to) throws IOException {
     CRC32C crc = new CRC32C();
     byte[] header = readExactly(backup, HEADER_BYTES);
     crc.update(header);

@@ -21,28 +21,40 @@ public final class SnapshotInspector {
    * @param last its last entry, according to the file name
    * @param meta its metadata, or null if the first chunk is unreadable
    * @param damage a description of the corruption, or null if none was found in the part read
+   * @param file the snapshot file; in a host directory, its parent is named after the incarnation
    */
   public record Found(
-      EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {}
+      EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage, Path file) {
+    /** Creates a result whose file name is derived from {@code last}. */
+    public Found(EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {
+      this(last, bytes, meta, damage, Path.of(SnapshotNames.name(last)));
+    }
+  }
 
   private SnapshotInspector() {}
 
   /**
-   * Lists a directory's snapshots, newest first.
+   * Lists the snapshots of a group's directory or a host directory, newest first for each replica.
    *
    * @param verifies whether to verify each entire file rather than only its first chunk
    * @throws StorageException if the directory cannot be listed
    */
   public static List<Found> look(Path directory, boolean verifies) throws StorageException {
-    SnapshotFiles files;
+    FileDisk disk = new FileDisk();
+    Path root = directory.resolve(SnapshotFiles.DIRECTORY);
+    List<Found> all = new ArrayList<>();
     try {
-      files = new SnapshotFiles(new FileDisk(), directory.resolve(SnapshotFiles.DIRECTORY), 0);
+      List<Path> replicas = new ArrayList<>(List.of(root));
+      disk.list(root).stream()
+          .filter(name -> name.matches("[0-9a-f]{32}"))
+          .forEach(name -> replicas.add(root.resolve(name)));
+      for (Path replica : replicas) {
+        SnapshotFiles files = new SnapshotFiles(disk, replica, 0);
+        files.close(); // A closed store can be read, but deletes no old file.
+        files.kept().forEach(last -> all.add(look(files, last, verifies)));
+      }
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be read", e);
-    }
-    List<Found> all = new ArrayList<>();
-    for (EntryId last : files.kept()) {
-      all.add(look(files, last, verifies));
     }
     return all;
   }
@@ -55,9 +67,9 @@ public final class SnapshotInspector {
       if (verifies) {
         reader.verify();
       }
-      return new Found(last, bytes, meta, null);
+      return new Found(last, bytes, meta, null, files.path(last));
     } catch (IOException e) {
-      return new Found(last, bytes, meta, String.valueOf(e.getMessage()));
+      return new Found(last, bytes, meta, String.valueOf(e.getMessage()), files.path(last));
     }
   }
 }

@@ -1,9 +1,11 @@
 package io.bowline.raft.cli;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.RecoveryReport;
@@ -14,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -43,11 +46,21 @@ final class LogCommand {
       description = "Print one JSON object per line.")
   boolean json;
 
+  @Option(
+      names = "--group",
+      scope = ScopeType.INHERIT,
+      paramLabel = "ID",
+      description = "In a host directory: the group to inspect. Required for dump.")
+  @Nullable String selectedGroup;
+
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Command(description = "Prints the identity, term and vote without reading entries.")
   int info(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
+    if (HostLogInspector.isHostDirectory(directory)) {
+      return groups(directory);
+    }
     LogInspector inspector = open(directory);
     if (inspector == null) {
       return UNREADABLE;
@@ -68,8 +81,12 @@ final class LogCommand {
       })
   int verify(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
+    if (selectedGroup == null && HostLogInspector.isHostDirectory(directory)) {
+      return groups(directory);
+    }
     return read(
         directory,
+        false,
         log -> {
           RecoveryReport report = log.report();
           new ResultFields()
@@ -101,6 +118,7 @@ final class LogCommand {
           boolean payload) {
     return read(
         directory,
+        true,
         log -> {
           long next = Math.max(from, log.firstIndex());
           long last = Math.min(to, log.lastIndex());
@@ -125,6 +143,32 @@ final class LogCommand {
               paramLabel = "DIR",
               description = "A host directory, which stores the data of several groups.")
           Path directory) {
+    return readHost(
+        directory,
+        host -> {
+          List<StoredGroup> selected =
+              host.read().stream()
+                  .filter(
+                      group ->
+                          selectedGroup == null
+                              || group.identity().group().value().equals(selectedGroup))
+                  .toList();
+          if (selectedGroup != null && selected.isEmpty()) {
+            throw new IllegalArgumentException(
+                "the directory does not store group '"
+                    + selectedGroup
+                    + "': omit --group to list all");
+          }
+          selected.forEach(this::print);
+        });
+  }
+
+  /** An action on a stopped host's directory. */
+  private interface HostAction {
+    void accept(HostLogInspector host) throws IOException;
+  }
+
+  private int readHost(Path directory, HostAction action) {
     HostLogInspector inspector;
     try {
       inspector = new HostLogInspector(directory);
@@ -133,9 +177,12 @@ final class LogCommand {
       return UNREADABLE;
     }
     try {
-      inspector.read().forEach(this::print);
+      action.accept(inspector);
       return INTACT;
-    } catch (StorageException e) {
+    } catch (IllegalArgumentException e) {
+      EscapingPrinter.printError(spec, e.getMessage());
+      return UNREADABLE;
+    } catch (IOException e) {
       return reportFailure(e);
     }
   }
@@ -175,7 +222,26 @@ final class LogCommand {
     void accept(LogInspector.Log log) throws IOException;
   }
 
-  private int read(Path directory, LogAction action) {
+  /**
+   * Verifies the log and runs the action on it.
+   *
+   * @param acceptsPrefix whether to run the action on the intact entries of a corrupt log too
+   */
+  private int read(Path directory, boolean acceptsPrefix, LogAction action) {
+    if (HostLogInspector.isHostDirectory(directory)) {
+      return readHost(
+          directory,
+          host -> {
+            if (selectedGroup == null) {
+              throw new IllegalArgumentException(
+                  directory
+                      + " is a host directory: select a group with --group. List them with bowline log groups");
+            }
+            try (LogInspector.Log log = host.read(GroupId.of(selectedGroup))) {
+              action.accept(log);
+            }
+          });
+    }
     LogInspector inspector = open(directory);
     if (inspector == null) {
       return UNREADABLE;
@@ -184,13 +250,24 @@ final class LogCommand {
       action.accept(log);
       return INTACT;
     } catch (IOException e) {
+      if (acceptsPrefix && isCorruption(e)) {
+        try (LogInspector.Log prefix = inspector.readIntactPrefix()) {
+          action.accept(prefix);
+        } catch (IOException unreadablePrefix) {
+          printError(unreadablePrefix);
+        }
+      }
       return reportFailure(e);
     }
   }
 
   private int reportFailure(IOException e) {
     printError(e);
-    return NewerFormatException.caused(e) || isSystemError(e) ? UNREADABLE : CORRUPT;
+    return isCorruption(e) ? CORRUPT : UNREADABLE;
+  }
+
+  static boolean isCorruption(IOException e) {
+    return CorruptFileException.caused(e) || !(NewerFormatException.caused(e) || isSystemError(e));
   }
 
   /**
@@ -213,20 +290,8 @@ final class LogCommand {
     try {
       return new LogInspector(directory);
     } catch (StorageException e) {
-      printError(
-          isHostDirectory(directory)
-              ? new StorageException(directory + " is a host directory: use bowline log groups")
-              : e);
+      printError(e);
       return null;
-    }
-  }
-
-  private static boolean isHostDirectory(Path directory) {
-    try {
-      var unused = new HostLogInspector(directory);
-      return true;
-    } catch (StorageException none) {
-      return false;
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.raft.cli;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.HostRecovery;
 import io.bowline.raft.storage.directory.Recovery;
 import io.bowline.raft.storage.directory.RecoveryWish;
 import java.nio.file.Path;
@@ -33,8 +34,14 @@ final class RecoverCommand implements Callable<Integer> {
   private static final int DONE = 0;
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
+  private static final String WARNING =
+      """
+        RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
+        Old members and old clients are refused from now on. Never start a majority of the old
+        members again: they would serve as a second group. Start this node, restart its clients,
+        and add others with empty directories.""";
 
-  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
+  @Parameters(paramLabel = "DIR", description = "The group's data directory, or a host directory.")
   Path directory = Path.of("");
 
   @Option(names = "--dry-run", description = "Print the recovery plan without changing anything.")
@@ -77,11 +84,24 @@ final class RecoverCommand implements Callable<Integer> {
       description = "The node's new address. Default: its address in the membership.")
   @Nullable String address;
 
+  @CommandLine.Mixin HostGroupSelection hostGroups = new HostGroupSelection();
+
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
   public Integer call() {
     RecoveryWish options = options();
+    if (hostGroups.appliesTo(directory)) {
+      return hostGroups.run(
+          spec,
+          !dryRun,
+          (groups, progress) ->
+              dryRun
+                  ? HostRecovery.plan(new FileDisk(), directory, groups, options, progress)
+                  : HostRecovery.recover(
+                      new FileDisk(), directory, groups, options, new SecureRandom(), progress),
+          dryRun ? "Nothing was changed." : WARNING);
+    }
     try {
       if (dryRun) {
         System.out.print(Recovery.plan(new FileDisk(), directory, options));
@@ -122,11 +142,6 @@ final class RecoverCommand implements Callable<Integer> {
         .add("founding", String.valueOf(done.identity().founding().id()))
         .add("audit", done.audit())
         .print(false);
-    System.out.println(
-        """
-        RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
-        Old members and old clients are refused from now on. Never start a majority of the old
-        members again: they would serve as a second group. Start this node, restart its clients,
-        and add others with empty directories.""");
+    System.out.println(WARNING);
   }
 }

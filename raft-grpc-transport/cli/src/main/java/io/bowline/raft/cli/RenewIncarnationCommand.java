@@ -4,6 +4,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.HostRecovery;
 import io.bowline.raft.storage.directory.Renewal;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -33,13 +34,23 @@ final class RenewIncarnationCommand implements Callable<Integer> {
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
-  @Parameters(paramLabel = "DIR", description = "The node's data directory for the group.")
+  @Parameters(paramLabel = "DIR", description = "The group's data directory, or a host directory.")
   Path directory = Path.of("");
+
+  @CommandLine.Mixin HostGroupSelection hostGroups = new HostGroupSelection();
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
   @Override
   public Integer call() {
+    if (hostGroups.appliesTo(directory)) {
+      return hostGroups.run(
+          spec,
+          true,
+          (groups, progress) ->
+              HostRecovery.renew(new FileDisk(), directory, groups, new SecureRandom(), progress),
+          "Start the host, then run bowline admin replace-host.");
+    }
     try {
       Renewal.Renewed renewed = Renewal.renew(new FileDisk(), directory, new SecureRandom());
       FoundingId founding = renewed.identity().founding().id();

@@ -7,6 +7,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.Restoration;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,7 +46,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Parameters(
       index = "1",
       paramLabel = "DIR",
-      description = "The node's data directory, which must be empty or missing.")
+      description = "An empty or missing directory, or the directory of a stopped host.")
   Path directory = Path.of("");
 
   @CommandLine.Mixin RestoreOptions newGroup = new RestoreOptions();
@@ -68,6 +69,11 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Option(names = "--output", description = "Output format: table, or json (implies --json).")
   ConnectionOptions.Format output = ConnectionOptions.Format.table;
+
+  @Option(
+      names = "--host-directory",
+      description = "Create DIR as a host directory, which can store many groups.")
+  boolean createsHostDirectory;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
@@ -115,7 +121,9 @@ final class RestoreCommand implements Callable<Integer> {
 
   private Restoration.Result restore(Restoration.Wish options) throws IOException {
     try (InputStream in = ProgressBar.wrap(Files.newInputStream(backup), "restore")) {
-      return Restoration.restore(in, new FileDisk(), directory, options, new SecureRandom());
+      return createsHostDirectory || HostLogInspector.isHostDirectory(directory)
+          ? Restoration.restoreIntoHost(in, new FileDisk(), directory, options, new SecureRandom())
+          : Restoration.restore(in, new FileDisk(), directory, options, new SecureRandom());
     }
   }
 

@@ -1,9 +1,13 @@
 package io.bowline.raft.cli;
 
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotInspector;
 import io.bowline.raft.storage.snapshot.SnapshotInspector.Found;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine;
@@ -17,7 +21,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Inspects the snapshots in a data directory without changing them.",
+      "Inspects the snapshots in a data directory, or a backup, without changing them.",
       "The node may be running.",
       "Exit code: 0 all intact, 1 a snapshot is corrupt, 2 none found or unreadable."
     })
@@ -30,17 +34,22 @@ final class SnapshotCommand {
 
   @Command(description = "Prints each snapshot's metadata, reading only its header.")
   int info(
-      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
+      @Parameters(paramLabel = "DIR", description = "A data directory, or a backup file.")
+          Path directory) {
     return inspect(directory, false);
   }
 
   @Command(description = "Reads each snapshot completely and verifies all checksums.")
   int verify(
-      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
+      @Parameters(paramLabel = "DIR", description = "A data directory, or a backup file.")
+          Path directory) {
     return inspect(directory, true);
   }
 
   private int inspect(Path directory, boolean verifies) {
+    if (Files.isRegularFile(directory)) {
+      return verifyBackup(directory);
+    }
     List<Found> all;
     try {
       all = SnapshotInspector.look(directory, verifies);
@@ -56,10 +65,24 @@ final class SnapshotCommand {
     return all.stream().allMatch(found -> found.damage() == null) ? INTACT : CORRUPT;
   }
 
+  private int verifyBackup(Path file) {
+    try {
+      SnapshotMeta meta = BackupFormat.verify(new FileDisk(), file.toRealPath());
+      print(new Found(meta.last(), Files.size(file), meta, null, file), true);
+      return INTACT;
+    } catch (IOException e) {
+      EscapingPrinter.printError(spec, file + ": " + e.getMessage());
+      return LogCommand.isCorruption(e) ? CORRUPT : UNREADABLE;
+    }
+  }
+
   private static void print(Found found, boolean verifies) {
     SnapshotMeta meta = found.meta();
     ResultFields facts =
-        new ResultFields().add("snapshot", found.last()).add("bytes", found.bytes());
+        new ResultFields()
+            .add("snapshot", found.last())
+            .add("bytes", found.bytes())
+            .add("file", found.file());
     if (meta != null) {
       facts
           .add("id", meta.id())

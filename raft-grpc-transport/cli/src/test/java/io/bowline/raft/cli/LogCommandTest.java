@@ -153,6 +153,23 @@ class LogCommandTest {
   }
 
   @Test
+  void dumpPrintsTheEntriesBeforeTheCorruption() throws IOException {
+    try (RaftStorage storage = openStorage()) {
+      storage.append(List.of(entries(4, "buy 9 figs")), 3, DURABLE);
+    }
+    Path segment = temp.resolve("log/00000000000000000001.log");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("figs")] ^= 1;
+    Files.write(segment, bytes);
+
+    CommandOutput dumped = CommandOutput.of("log", "dump", temp.toString());
+
+    assertThat(dumped.exit()).isEqualTo(1);
+    assertThat(dumped.out()).hasLineCount(3).startsWith("index 1");
+    assertThat(dumped.err()).contains("index 4 is faulty");
+  }
+
+  @Test
   void newerEntryTypeIsRejectedButNotReportedAsCorrupt() throws IOException {
     byte[] frames = HexFormat.of().parseHex(TYPE_99_IN_THE_MIDDLE);
     try (RaftStorage storage = openStorage()) {

@@ -9,7 +9,9 @@ import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -19,6 +21,10 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.snapshot.SnapshotInspector;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +64,18 @@ class LogGroupsCommandTest {
     return host.group(id, new NoOpStateMachine()).commands(Codec.utf8()).replies(Codec.utf8());
   }
 
-  private static final class NoOpStateMachine implements StateMachine<String, String> {
+  private static final class NoOpStateMachine
+      implements StateMachine<String, String>, Snapshottable {
+    @Override
+    public StateSnapshot snapshot() {
+      return out -> out.write(1);
+    }
+
+    @Override
+    public void restore(InputStream state) throws IOException {
+      assertThat(state.read()).isEqualTo(1);
+    }
+
     @Override
     public void apply(CommittedBatch<String, String> batch) {
       while (batch.next()) {
@@ -96,6 +113,69 @@ class LogGroupsCommandTest {
   }
 
   @Test
+  void verifiesAllGroupsAndDumpsOne() throws Exception {
+    openHost().close();
+
+    assertThat(succeeding("log", "verify", temp.toString())).contains("orders", "stock");
+    assertThat(succeeding("log", "dump", "--group=orders", "--from=2", temp.toString()))
+        .hasLineCount(1)
+        .contains("type COMMAND", "bytes 11");
+    assertThat(CommandOutput.of("log", "dump", "--group=typo", temp.toString()).err())
+        .contains("does not store group 'typo'");
+  }
+
+  @Test
+  void recoverChangesOnlyExplicitlySelectedGroups() throws Exception {
+    openHost().close();
+    String directory = temp.toString();
+
+    assertThat(CommandOutput.of("recover", directory).err()).contains("either --all or --group");
+    assertThat(succeeding("recover", "--group=orders", "--address=new:1", directory))
+        .contains("keeps        entries up to 2", "RECOVERED");
+    assertThat(succeeding("recover", "--dry-run", "--address=new:1", directory))
+        .contains("'orders' needs no recovery", "n1 of group stock");
+    assertThat(CommandOutput.of("renew", "--all", directory).err()).contains("ONLY_VOTER");
+  }
+
+  @Test
+  void verifiesSnapshotsAndBackupsAndRestoresIntoTheHostDirectory(@TempDir Path other)
+      throws Exception {
+    Path backup = other.resolve("orders.backup");
+    try (RaftHost host = openHost();
+        OutputStream out = Files.newOutputStream(backup)) {
+      host.groups().get(GroupId.of("orders")).admin().backup(out).join();
+    }
+    assertThat(succeeding("snapshot", "verify", backup.toString())).contains("2@1", "whole");
+    succeeding(
+        "restore",
+        "--cluster=shop",
+        "--group=copy",
+        "--node=n1",
+        "--address=h:1",
+        backup.toString(),
+        temp.toString());
+    assertThat(succeeding("log", "groups", temp.toString())).contains("copy", "orders", "stock");
+    assertThat(SnapshotInspector.look(temp, true))
+        .hasSize(2)
+        .allMatch(found -> found.damage() == null);
+
+    for (Path file : List.of(backup, SnapshotInspector.look(temp, false).get(0).file())) {
+      byte[] bytes = Files.readAllBytes(file);
+      bytes[70] ^= 1;
+      Files.write(file, bytes);
+    }
+
+    assertThat(CommandOutput.of("snapshot", "verify", backup.toString()).exit()).isEqualTo(1);
+    assertThat(CommandOutput.of("snapshot", "verify", temp.toString()).exit()).isEqualTo(1);
+  }
+
+  private static String succeeding(String... arguments) {
+    CommandOutput output = CommandOutput.of(arguments);
+    assertThat(output.exit()).as(output.err()).isZero();
+    return output.out();
+  }
+
+  @Test
   void reportsCorruptionWithLocation() throws Exception {
     openHost().close();
     byte[] bytes = Files.readAllBytes(segment());
@@ -125,7 +205,7 @@ class LogGroupsCommandTest {
     openHost().close();
     Files.writeString(own.resolve("identity"), "BOWGIDT1");
 
-    CommandOutput ofAHost = CommandOutput.of("log", "verify", temp.toString());
+    CommandOutput ofAHost = CommandOutput.of("log", "dump", temp.toString());
     CommandOutput ofAGroup = CommandOutput.of("log", "groups", own.toString());
 
     assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);

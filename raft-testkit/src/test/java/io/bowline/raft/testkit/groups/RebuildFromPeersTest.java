@@ -8,6 +8,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.directory.HostRecovery;
 import io.bowline.raft.storage.directory.Recovery;
 import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -159,21 +160,24 @@ class RebuildFromPeersTest {
     }
   }
 
-  @Test
-  void recoverStillWorksAfterTwoOfThreeNodesWereRefused() throws IOException {
-    DamageCluster cluster = cluster(2, Layout.GROUP_DIRECTORY, 3).startAndFill();
+  @ParameterizedTest
+  @EnumSource
+  void recoverStillWorksAfterTwoOfThreeNodesWereRefused(Layout layout) throws IOException {
+    DamageCluster cluster = cluster(2, layout, 3).startAndFill();
     List<Machine> damaged = cluster.machines.subList(0, 2);
     damaged.forEach(machine -> damage(machine, ByteKind.ENTRY));
     damaged.forEach(machine -> assertRefusedAndUnchanged(cluster, machine, "no leader"));
     Machine survivor = cluster.machines.get(2);
     survivor.crash();
 
-    Recovery.recover(
-        survivor.disk.process(),
-        cluster.directory(GROUP),
-        RecoveryWish.keepingAll("test"),
-        new Prng(1),
-        plan -> {});
+    Path directory = cluster.directory(GROUP);
+    RecoveryWish options = RecoveryWish.keepingAll("test");
+    if (layout == Layout.HOST_DIRECTORY) {
+      HostRecovery.recover(
+          survivor.disk.process(), directory, List.of(), options, new Prng(1), result -> {});
+    } else {
+      Recovery.recover(survivor.disk.process(), directory, options, new Prng(1), plan -> {});
+    }
     survivor.start();
 
     cluster.write(GROUP, "follows every acknowledged write");
