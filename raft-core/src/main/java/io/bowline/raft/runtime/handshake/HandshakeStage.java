@@ -364,7 +364,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     public void onIdentified(NodeId id, @Nullable DirectoryState replica) {
       if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())) {
         String mismatch = diagnostics.describeMismatch(id, peers.membership());
-        if (mismatch != null) {
+        // A joining replica replays old memberships, which may list replicas that were replaced
+        // since.
+        Peer self = new Peer(config.self(), config.incarnation());
+        if (mismatch != null && peers.membership().names(self)) {
           log.warn(
               null,
               mismatch + "; if its disk was lost, replace it: see docs/operations/members.md");
