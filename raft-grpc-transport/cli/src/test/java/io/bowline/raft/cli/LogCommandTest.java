@@ -155,7 +155,7 @@ class LogCommandTest {
   @Test
   void dumpPrintsTheEntriesBeforeTheCorruption() throws IOException {
     try (RaftStorage storage = openStorage()) {
-      storage.append(List.of(entries(4, "buy 9 figs")), 3, DURABLE);
+      storage.append(List.of(entries(3, "buy 9 figs")), 2, DURABLE);
     }
     Path segment = temp.resolve("log/00000000000000000001.log");
     byte[] bytes = Files.readAllBytes(segment);
@@ -165,8 +165,8 @@ class LogCommandTest {
     CommandOutput dumped = CommandOutput.of("log", "dump", temp.toString());
 
     assertThat(dumped.exit()).isEqualTo(1);
-    assertThat(dumped.out()).hasLineCount(3).startsWith("index 1");
-    assertThat(dumped.err()).contains("index 4 is faulty");
+    assertThat(dumped.out()).hasLineCount(2).startsWith("index 1");
+    assertThat(dumped.err()).contains("index 3 is faulty");
   }
 
   @Test

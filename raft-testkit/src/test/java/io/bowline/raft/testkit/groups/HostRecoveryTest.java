@@ -22,6 +22,7 @@ import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.ProcessDied;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -92,7 +93,7 @@ class HostRecoveryTest {
           });
       try {
         HostRecovery.recover(files, directory, List.of(), KEEP_ALL, random, result -> {});
-      } catch (IOException e) {
+      } catch (IOException | ProcessDied e) {
         assertThat(crashed).as("%s", e).isTrue();
       }
       disk.processCrash();
