@@ -54,7 +54,9 @@ final class ElectionBackoff {
     long deferral =
         since < deferUntil ? DEFERRAL_TIMEOUTS * state.config.electionTimeoutNanos() : 0;
     if (state.willingness.isDrained()) {
-      deferral += DRAINED_TIMEOUTS * state.config.electionTimeoutNanos();
+      // The other voters have seen the same elections, so wait out their longest backoff too.
+      long delay = DRAINED_TIMEOUTS * state.config.electionTimeoutNanos();
+      return deferral + (since < resetAt ? delay << doublings : delay);
     }
     return deferral + (since < resetAt ? extraNanos : 0);
   }

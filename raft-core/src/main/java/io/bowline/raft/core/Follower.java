@@ -378,7 +378,8 @@ final class Follower implements Role {
               + wait
               + state.members.failoverRank(hint.leader()) * config.failoverStaggerNanos();
       if (state.willingness.isDrained()) {
-        fastFailoverAt += config.electionTimeoutNanos();
+        // The other voters may get no hint, and then campaign only when their timers expire.
+        fastFailoverAt += state.backoff.extraNanos(state.now());
       }
     }
   }
