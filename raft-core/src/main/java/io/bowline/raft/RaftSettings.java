@@ -129,7 +129,7 @@ public final class RaftSettings {
   }
 
   private static SnapshotCompression parseCompression(String text) {
-    if (text.equalsIgnoreCase("none")) {
+    if (text.matches("(?i)none")) {
       return SnapshotCompression.NONE;
     }
     Matcher deflate = DEFLATE.matcher(text);
