@@ -269,17 +269,16 @@ public final class AccessControl {
    * Returns the identity in the remote certificate, or null. Rechecks the dates, because the
    * certificate may have expired since the TLS handshake.
    */
-  private static @Nullable Caller certificateIdentity(Attributes connection)
-      throws RejectedException {
+  private @Nullable Caller certificateIdentity(Attributes connection) throws RejectedException {
     X509Certificate certificate = certificate(connection);
-    if (certificate == null) {
+    if (tls == null || certificate == null) {
       return null;
     }
     String validityProblem = Certificates.validityProblem(certificate, Instant.now());
     if (validityProblem != null) {
-      throw new RejectedException(Certificates.refusal(certificate, validityProblem));
+      throw new RejectedException(tls.names().refusal(certificate, validityProblem));
     }
-    Certificates.Name name = Certificates.name(certificate);
+    Certificates.Name name = tls.names().name(certificate);
     return name == null ? null : name.caller();
   }
 

@@ -39,19 +39,18 @@ final class CertificateChains {
   }
 
   /**
-   * Finds an issuer of the leaf that itself has a {@code bowline://} name. Such a certificate
-   * belongs to a node, client or operator, and must not act as a CA. All possible issuers are
-   * searched, because the peer supplies the chain and could add a second, harmless path to hide the
-   * real one.
+   * Finds an issuer of the leaf that itself has an identity. Such a certificate belongs to a node,
+   * client or operator, and must not act as a CA. All possible issuers are searched, because the
+   * peer supplies the chain and could add a second, harmless path to hide the real one.
    */
   static Optional<X509Certificate> issuerWithIdentity(
-      List<X509Certificate> chain, List<X509Certificate> trusted) {
+      List<X509Certificate> chain, List<X509Certificate> trusted, IdentityMapper names) {
     X509Certificate leaf = chain.get(0);
     if (trusted.contains(leaf)) {
       return Optional.empty(); // The leaf is trusted directly, so its issuers do not matter.
     }
     return Stream.concat(chain.stream(), trusted.stream())
-        .filter(candidate -> !candidate.equals(leaf) && Certificates.hasIdentity(candidate))
+        .filter(candidate -> !candidate.equals(leaf) && names.hasIdentity(candidate))
         .filter(
             candidate ->
                 chain.stream().anyMatch(certificate -> isIssuedBy(certificate, candidate))

@@ -85,7 +85,7 @@ final class NettyTls {
     @Override
     protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
       throw new UnsupportedOperationException(
-          "init is not supported, because this SSLContext is initialized from its PEM files");
+          "init is not supported, because this SSLContext is initialized by its TlsContext");
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.bowline.raft.grpc.internal.tls;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
-import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,14 +11,13 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the TLS credentials in use and reloads them when their PEM files change. A rejected reload
- * is logged and leaves the previous credentials in place.
+ * Holds the TLS credentials in use and reloads them when their sources change. A rejected reload is
+ * logged and leaves the previous credentials in place.
  *
  * <p>Thread-safe. All reloads run on one shared daemon thread.
  */
@@ -30,13 +28,14 @@ public final class TlsContext {
   /** Reloads have their own thread because reading a file can block. */
   private static final ScheduledThreadPoolExecutor READER = reader();
 
-  private final List<TlsCredentials.Source> sources;
-  private final BiFunction<List<TlsCredentials.FileContent>, ThrottledWarnings, TlsCredentials>
-      parser;
+  private final CredentialSource<CertifiedKey> keySource;
+  private final CredentialSource<TrustSources.Trust> trustSource;
+  private final IdentityMapper names;
+  private final @Nullable ClusterId cluster;
   private final ThrottledWarnings warnings;
   private final GuardedLogger log;
   private volatile TlsCredentials current;
-  private List<TlsCredentials.FileContent> lastRead;
+  private List<Object> lastVersions;
   private Instant warnedAt = Instant.MIN;
 
   /**
@@ -48,36 +47,33 @@ public final class TlsContext {
   /** Why the latest files are not in use; null if they are. */
   private volatile @Nullable String reloadProblem;
 
-  private TlsContext(
-      List<TlsCredentials.Source> sources,
-      BiFunction<List<TlsCredentials.FileContent>, ThrottledWarnings, TlsCredentials> parser,
+  /** Loads the credentials. The cluster may be null if the key source supplies a certificate. */
+  public TlsContext(
+      CredentialSource<CertifiedKey> keySource,
+      CredentialSource<TrustSources.Trust> trustSource,
+      IdentityMapper names,
+      @Nullable ClusterId cluster,
       GuardedLogger log) {
     this.log = log;
     this.warnings = new ThrottledWarnings(log, System::nanoTime);
-    this.sources = sources;
-    this.parser = parser;
-    this.lastRead = read();
-    this.current = parser.apply(lastRead, warnings);
+    this.keySource = keySource;
+    this.trustSource = trustSource;
+    this.names = names;
+    this.cluster = cluster;
+    var key = keySource.read();
+    var trust = trustSource.read();
+    this.lastVersions = List.of(key.version(), trust.version());
+    this.current = TlsCredentials.load(key, trust, names, cluster, warnings);
     warnOfProblems();
   }
 
-  /** Loads the credentials of a node, client or operator that has its own certificate. */
-  public static TlsContext of(Path certificate, Path key, Path authorities, GuardedLogger log) {
-    return new TlsContext(
-        List.of(
-            new TlsCredentials.Source("certificate", certificate),
-            new TlsCredentials.Source("key", key),
-            new TlsCredentials.Source("authorities", authorities)),
-        (files, warnings) -> TlsCredentials.of(files.get(0), files.get(1), files.get(2), warnings),
-        log);
+  IdentityMapper names() {
+    return names;
   }
 
-  /** Loads only the trusted CAs, for a client that authenticates with a token. */
-  public static TlsContext trusting(ClusterId cluster, Path authorities, GuardedLogger log) {
-    return new TlsContext(
-        List.of(new TlsCredentials.Source("authorities", authorities)),
-        (files, warnings) -> TlsCredentials.of(cluster.value(), files.get(0), warnings),
-        log);
+  /** Returns why peers with the same CAs would reject the certificate in use, or null. */
+  @Nullable String ownProblem() {
+    return current.problem();
   }
 
   /**
@@ -114,7 +110,7 @@ public final class TlsContext {
     }
     String validityProblem = Certificates.validityProblem(own, Instant.now());
     return "the local certificate identifies "
-        + Certificates.describe(own)
+        + names.describe(own)
         + (validityProblem == null ? "" : "; " + validityProblem);
   }
 
@@ -125,19 +121,19 @@ public final class TlsContext {
     return () -> watching.cancel(false);
   }
 
-  private List<TlsCredentials.FileContent> read() {
-    return sources.stream().map(TlsCredentials.Source::read).toList();
-  }
-
-  /** Reads the files and switches to them if they are acceptable. Call from one thread only. */
+  /** Reads the sources and switches to them if they are acceptable. Call from one thread only. */
   public void reload() {
-    List<TlsCredentials.FileContent> files = read();
+    List<Object> previous = lastVersions;
+    // If a user's manager throws, the next successful read counts as a change and clears the error.
+    lastVersions = List.of();
     try {
-      if (!files.equals(lastRead)) {
-        lastRead = files;
-        // Forget the credentials that were rejected earlier, even if the new files fail to parse.
+      var key = keySource.read();
+      var trust = trustSource.read();
+      lastVersions = List.of(key.version(), trust.version());
+      if (!lastVersions.equals(previous)) {
+        // Forget the credentials that were rejected earlier, even if the new ones fail to parse.
         pending = null;
-        pending = parser.apply(files, warnings);
+        pending = TlsCredentials.load(key, trust, names, cluster, warnings);
       }
       if (pending != null) {
         switchIfAcceptable(pending);
@@ -208,8 +204,7 @@ public final class TlsContext {
       Duration lifetime = Duration.between(first.getNotBefore().toInstant(), end);
       if (now.isAfter(end.minus(lifetime.dividedBy(10)))) {
         warnedAt = now;
-        log.warn(
-            null, "renew the certificate of " + Certificates.describe(first), "holder", name());
+        log.warn(null, "renew the certificate of " + names.describe(first), "holder", name());
       }
     }
   }
