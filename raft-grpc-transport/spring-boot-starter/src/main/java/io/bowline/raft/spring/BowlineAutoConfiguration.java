@@ -26,6 +26,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
@@ -71,8 +72,12 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  SharedTls bowlineTrust(BowlineProperties properties) {
-    return new SharedTls(TrainingRun.isActive() ? Optional.empty() : properties.tls().read());
+  SharedTls bowlineTrust(BowlineProperties properties, ObjectProvider<SslBundles> bundles)
+      throws IOException {
+    if (properties.plaintext() || TrainingRun.isActive()) {
+      return new SharedTls(Optional.empty());
+    }
+    return new SharedTls(Optional.of(TlsLoader.load(properties.tls(), bundles::getObject)));
   }
 
   @Bean

@@ -1,6 +1,5 @@
 package io.bowline.raft.spring;
 
-import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -8,13 +7,14 @@ import io.bowline.raft.model.Problems;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
@@ -35,7 +35,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param heartbeatInterval Interval between the leader's heartbeats.
  * @param electionTimeout Time without contact from a leader after which a node starts an election.
  * @param timeout Deadline of each call to the node or the client.
- * @param tls Files for mutual TLS. Required unless bowline.plaintext is true.
+ * @param tls Credentials for mutual TLS. Required unless bowline.plaintext is true.
  * @param plaintext Whether to disable TLS. Anyone who can reach the node can then read and write
  *     all data and impersonate any member.
  * @param admin Whether to enable the admin service that bowline admin uses. With TLS, callers need
@@ -57,25 +57,70 @@ public record BowlineProperties(
     @DefaultValue("false") boolean plaintext,
     @DefaultValue("false") boolean admin) {
   /**
-   * The files for mutual TLS. Set all three or none.
+   * The credentials for mutual TLS: either an SSL bundle or all three files. A file is given as a
+   * path, or as a {@code file:} or {@code classpath:} location.
    *
    * @param certificate PEM file with this node's certificate, issued for bowline://CLUSTER/node/ID.
-   * @param key PEM file with the private key in PKCS #8 format.
+   * @param key PEM file with the private key.
    * @param authorities PEM file with the trusted CA certificates.
+   * @param keyPassword Password of the key file, if it is encrypted.
+   * @param bundle Name of an SSL bundle with a keystore and a truststore, instead of the files.
+   * @param mapNames Rules of the form NAME=IDENTITY that map SPIFFE or DNS names to identities.
    */
   public record TlsFiles(
       @DefaultValue("") String certificate,
       @DefaultValue("") String key,
-      @DefaultValue("") String authorities) {
-    private long configuredCount() {
-      return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty()).count();
+      @DefaultValue("") String authorities,
+      @DefaultValue("") String keyPassword,
+      @DefaultValue("") String bundle,
+      @DefaultValue List<String> mapNames) {
+    /** Removes the spaces around the locations and the bundle name. */
+    @ConstructorBinding
+    public TlsFiles {
+      certificate = certificate.strip();
+      key = key.strip();
+      authorities = authorities.strip();
+      bundle = bundle.strip();
+      mapNames = List.copyOf(mapNames);
     }
 
-    /** Loads the TLS files, or returns empty if none are configured. */
-    Optional<Tls> read() {
-      return configuredCount() == 0
-          ? Optional.empty()
-          : Optional.of(Tls.of(Path.of(certificate), Path.of(key), Path.of(authorities)));
+    /** Creates the credentials for three files with an unencrypted key. */
+    public TlsFiles(String certificate, String key, String authorities) {
+      this(certificate, key, authorities, "", "", List.of());
+    }
+
+    /** Returns the file locations that are set. */
+    Stream<String> locations() {
+      return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty());
+    }
+
+    private void check(Problems problems, boolean plaintext) {
+      long files = locations().count();
+      problems.unless(
+          files % 3 == 0,
+          "bowline.tls=%s: set certificate, key and authorities, or none of them",
+          this);
+      problems.unless(
+          bundle.isEmpty() || (files == 0 && keyPassword.isEmpty()),
+          "bowline.tls.bundle=%s: set either a bundle or files and their key-password",
+          bundle);
+      problems.unless(
+          plaintext == (files == 0 && bundle.isEmpty()),
+          "bowline.plaintext=%s: set either bowline.tls or bowline.plaintext=true",
+          plaintext);
+      for (String rule : mapNames) {
+        problems.unless(
+            rule.contains("="),
+            "bowline.tls.map-names has the rule '%s': write NAME=IDENTITY",
+            rule);
+      }
+    }
+
+    /** Omits the password. */
+    @Override
+    public String toString() {
+      return "TlsFiles[certificate=%s, key=%s, authorities=%s, bundle=%s, mapNames=%s]"
+          .formatted(certificate, key, authorities, bundle, mapNames);
     }
   }
 
@@ -120,14 +165,7 @@ public record BowlineProperties(
             + "bowline.members.ID=host:port for every node, including this one",
         node,
         new TreeMap<>(members));
-    problems.unless(
-        tls.configuredCount() % 3 == 0,
-        "bowline.tls=%s: set certificate, key and authorities, or none of them",
-        tls);
-    problems.unless(
-        plaintext == (tls.configuredCount() == 0),
-        "bowline.plaintext=%s: set either bowline.tls or bowline.plaintext=true",
-        plaintext);
+    tls.check(problems, plaintext);
     problems.throwIfAny();
   }
 

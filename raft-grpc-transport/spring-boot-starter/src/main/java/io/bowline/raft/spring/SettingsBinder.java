@@ -80,9 +80,11 @@ final class SettingsBinder {
    */
   private static boolean bindsTo(
       ConfigurationPropertyName name, String key, ConfigurationPropertySource source) {
-    ConfigurationPropertyName canonical = ConfigurationPropertyName.of(key);
+    int last = name.getNumberOfElements() - 1;
+    String listIndex = name.isNumericIndex(last) ? name.subName(last).toString() : "";
+    ConfigurationPropertyName canonical = ConfigurationPropertyName.of(key + listIndex);
     return name.equals(canonical)
-        || (name.toString().equals(key.replace('-', '.'))
+        || (name.toString().equals(key.replace('-', '.') + listIndex)
             && source.getConfigurationProperty(canonical) != null);
   }
 }
