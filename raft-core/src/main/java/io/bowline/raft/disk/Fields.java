@@ -71,7 +71,8 @@ public final class Fields {
   public static String name(ByteBuffer in, int at) {
     int length = in.get(at);
     if (length < 1 || length >= NAME_BYTES) {
-      throw new IllegalArgumentException("invalid name length " + length + " at byte " + at);
+      throw new IllegalArgumentException(
+          "the file contains an invalid name length " + length + " at byte " + at);
     }
     byte[] ascii = new byte[length];
     in.get(at + 1, ascii);

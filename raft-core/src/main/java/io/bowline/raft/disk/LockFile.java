@@ -192,7 +192,7 @@ final class LockFile implements Closeable {
   }
 
   private static IOException heldBy(Path file, String holder) {
-    return new IOException(file + " is held by " + holder);
+    return new IOException("the lock file " + file + " is held by " + holder);
   }
 
   @Override

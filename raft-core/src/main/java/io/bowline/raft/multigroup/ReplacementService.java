@@ -158,7 +158,9 @@ public final class ReplacementService {
     poll.tick();
     Throwable failure = UserCodeGuard.attempt(onTick);
     if (failure != null) {
-      LOG.withContext(self, null).error(failure, "stopped replacing lost replicas");
+      LOG.withContext(self, null)
+          .error(
+              failure, "an unexpected error stopped the replacement of this host's lost replicas");
       poll.stop();
     }
     after(TICK_NANOS, () -> tick(poll, onTick));

@@ -81,7 +81,8 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
    */
   public ServiceUnderTest<C, R, M> asking(List<C> sequence) {
     if (sequence.isEmpty()) {
-      throw new IllegalArgumentException("the list contains no commands");
+      throw new IllegalArgumentException(
+          "the list contains no commands: give the simulation at least one");
     }
     List<C> copy = List.copyOf(sequence);
     return asking((random, serial) -> copy.get((int) ((serial - 1) % copy.size())));

@@ -176,7 +176,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
   public Executor executor(Stage stage) {
     Executor executor = executors.get(stage);
     if (executor == null) {
-      throw new IllegalArgumentException("no executor for stage " + stage);
+      throw new IllegalArgumentException("the host has no thread pool for tasks of type " + stage);
     }
     return executor;
   }

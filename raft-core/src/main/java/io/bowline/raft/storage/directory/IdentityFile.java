@@ -148,7 +148,7 @@ final class IdentityFile {
         || nonces < 0
         || recoveries < 0
         || Arrays.stream(lengths).anyMatch(length -> length < 0)) {
-      throw new IllegalArgumentException("a length field is negative");
+      throw new IllegalArgumentException("a length field is negative in the identity file");
     }
     long parts =
         FIXED_BYTES
@@ -190,7 +190,7 @@ final class IdentityFile {
   private static Past decodeHistory(ByteBuffer in, int count) {
     int flags = in.getInt(HISTORY_OFFSET);
     if ((flags & ~JOINED) != 0) {
-      throw new IllegalArgumentException("unknown flags " + flags);
+      throw new IllegalArgumentException("the identity file has unknown flags " + flags);
     }
     List<Recovered> recoveries = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -212,7 +212,9 @@ final class IdentityFile {
       case 1 -> Founding.State.WRITTEN;
       case 2 -> Founding.State.COMPLETE;
       case 3 -> Founding.State.JOINING;
-      default -> throw new IllegalArgumentException("unknown bootstrap state " + code);
+      default ->
+          throw new IllegalArgumentException(
+              "the identity file has an unknown bootstrap state " + code);
     };
   }
 

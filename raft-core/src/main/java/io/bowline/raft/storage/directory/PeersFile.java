@@ -56,7 +56,11 @@ final class PeersFile {
       StartPair pair,
       Predicate<Incarnation> isMember) {
     if (!Fields.isSane(pair.counter())) {
-      throw new IllegalArgumentException("invalid boot ID " + pair + " for incarnation " + of);
+      throw new IllegalArgumentException(
+          "the record of peer restarts contains an invalid boot ID "
+              + pair
+              + " for incarnation "
+              + of);
     }
     Incarnation forgotten = null;
     if (peers.remove(of) == null && peers.size() >= MAX_PEERS) {

@@ -361,7 +361,8 @@ final class TermVoteFile implements AutoCloseable {
     public Verified verify(long offset) throws IOException {
       int slotIndex = findCorruptSlot();
       if (slotIndex != NONE) {
-        throw new CorruptFileException("slot " + slotIndex + " fails its checksum");
+        throw new CorruptFileException(
+            "the copy of the term and vote in slot " + slotIndex + " fails its checksum");
       }
       return new Verified(2L * TermVoteSlot.BLOCK_BYTES, true);
     }

@@ -151,7 +151,7 @@ final class GroupLogReplayer {
       }
       if (extent.first() > next) {
         throw new IllegalArgumentException(
-            "entries " + next + " to " + (extent.first() - 1) + " are missing");
+            "log entries " + next + " to " + (extent.first() - 1) + " are missing");
       } else if (extent.last() >= next) {
         extents.add(extent.clampTo(next, Long.MAX_VALUE));
         next = extent.last() + 1;

@@ -131,7 +131,11 @@ record SharedLogManifest(
         || newest >= Integer.MAX_VALUE
         || !Fields.isSane(in.getLong(48))) {
       throw new IllegalArgumentException(
-          "invalid manifest fields (segments " + first + " to " + newest + ")");
+          "the list of log segment files has invalid manifest fields (segments "
+              + first
+              + " to "
+              + newest
+              + ")");
     }
     return new SharedLogManifest(
         ClusterId.of(Fields.name(in, NAMES_OFFSET)),

@@ -46,7 +46,7 @@ record SharedSegmentCheck(
     if (header == null
         || header.number() != number
         || header.directory() != segments.manifest().id()) {
-      throw new CorruptFileException("the segment header is invalid");
+      throw new CorruptFileException("the log file is corrupt: the segment header is invalid");
     }
     long at = Math.max(offset, BlockHeader.PAGE);
     long verifiedBlock = header.firstBlock() - 1;

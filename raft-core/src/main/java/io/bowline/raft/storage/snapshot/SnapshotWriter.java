@@ -78,7 +78,10 @@ public final class SnapshotWriter implements Closeable {
     endSection();
     if (kind.compareTo(lastSection) <= 0) {
       throw new IllegalStateException(
-          "cannot start snapshot section " + kind + " after " + lastSection);
+          "snapshot sections must be written in order: cannot start snapshot section "
+              + kind
+              + " after "
+              + lastSection);
     }
     lastSection = kind;
     Section begun = new Section(kind);

@@ -104,7 +104,13 @@ public final class SeededBugs {
     String editedFile = edited;
     if (editedFile != null) {
       if (find.isEmpty()) {
-        throw new SeededBugException(file + ": " + id + " has no '-' lines for " + editedFile);
+        throw new SeededBugException(
+            file
+                + ": "
+                + id
+                + " has no '-' lines for "
+                + editedFile
+                + ": list the source lines that the patch replaces");
       }
       edits.add(new SeededBug.Edit(editedFile, String.join("\n", find), String.join("\n", put)));
     }

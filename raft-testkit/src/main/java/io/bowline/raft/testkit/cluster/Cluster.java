@@ -194,7 +194,8 @@ public final class Cluster {
 
   public int slot(NodeId id) {
     if (!has(id)) {
-      throw new IllegalArgumentException("unknown node " + id);
+      throw new IllegalArgumentException(
+          "unknown node " + id + ": it is not part of the simulated cluster");
     }
     return Names.slot(id);
   }

@@ -435,7 +435,7 @@ public final class SimulatedDisk {
     Path parent = path.getParent();
     SimulatedDirectory directory = parent == null ? null : directories.get(parent);
     if (directory == null) {
-      throw new NoSuchFileException("the directory of " + path);
+      throw new NoSuchFileException("the directory of " + path + " does not exist");
     }
     return directory;
   }
@@ -443,7 +443,7 @@ public final class SimulatedDisk {
   private static String name(Path path) {
     Path name = path.getFileName();
     if (name == null) {
-      throw new IllegalArgumentException(path + " has no name");
+      throw new IllegalArgumentException(path + " has no name: a file path is required");
     }
     return name.toString();
   }

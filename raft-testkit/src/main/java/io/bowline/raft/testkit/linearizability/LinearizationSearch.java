@@ -163,7 +163,8 @@ final class LinearizationSearch<S, I, O> {
   private static <I, O> Operation<I, O> operation(Node<I, O> node) {
     Operation<I, O> operation = node.operation;
     if (operation == null) {
-      throw new IllegalStateException("a sentinel node has no operation");
+      throw new IllegalStateException(
+          "the head marker of the history's linked list does not represent an operation");
     }
     return operation;
   }

@@ -209,7 +209,11 @@ final class ReflectiveCodecs {
       int i = in.readByte();
       if (i < 0 || i >= codecs.size()) {
         throw new IllegalArgumentException(
-            "invalid subtype tag " + i + " for " + cases.size() + " subtypes");
+            "cannot decode a sealed type: invalid subtype tag "
+                + i
+                + " for "
+                + cases.size()
+                + " subtypes");
       }
       return codecs.get(i).read(in);
     }

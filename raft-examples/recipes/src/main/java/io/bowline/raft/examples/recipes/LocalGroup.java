@@ -86,7 +86,8 @@ final class LocalGroup implements AutoCloseable {
   /** Waits for the call to complete, and prints the request with its reply. */
   Outcome.Committed<String> show(String request, CompletableFuture<Outcome<String>> call) {
     if (!(call.join() instanceof Outcome.Committed<String> done)) {
-      throw new IllegalStateException("'" + request + "' ended with " + call.join());
+      throw new IllegalStateException(
+          "the request '" + request + "' failed: it ended with " + call.join());
     }
     System.out.printf("%-34s -> %s%n", request, done.reply());
     return done;

@@ -91,7 +91,8 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
             AdminReply.newBuilder().setPart(ByteString.copyFrom(bytes, offset, length));
         while (!offer(part)) {
           if (ended.isDone()) {
-            throw new IOException("the operator's stream has ended");
+            throw new IOException(
+                "the operator's stream has ended, so no further replies can be sent");
           }
           writable.acquireUninterruptibly();
         }

@@ -98,7 +98,11 @@ final class GroupStreamBinding implements GroupLink {
   @Override
   public void admit(Peer peer) {
     if (!peer.id().equals(peer())) {
-      throw new IllegalArgumentException("cannot admit " + peer + " on a stream to " + peer());
+      throw new IllegalArgumentException(
+          "the replica belongs to another node: cannot admit "
+              + peer
+              + " on a stream to "
+              + peer());
     }
     GroupStreamBinding older;
     synchronized (this) {

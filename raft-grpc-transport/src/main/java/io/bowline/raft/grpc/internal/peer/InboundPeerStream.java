@@ -148,7 +148,9 @@ public final class InboundPeerStream extends PeerStream {
       }
     } else {
       throw new IOException(
-          "unexpected " + message.getClass().getSimpleName() + " from the connecting side");
+          "unexpected "
+              + message.getClass().getSimpleName()
+              + " from the connecting side, which may send only requests");
     }
   }
 

@@ -213,7 +213,9 @@ public final class OutboundPeerStream extends PeerStream {
     GroupWord message = packet.message();
     if (message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm) {
       throw new IOException(
-          "unexpected " + message.getClass().getSimpleName() + " from the accepting side");
+          "unexpected "
+              + message.getClass().getSimpleName()
+              + " from the accepting side, which may send only replies");
     }
     GroupStreamBinding binding = bindings.get(message.group());
     if (binding != null) {

@@ -190,7 +190,7 @@ public final class PacketCodec {
   private static Packet handshake(PeerPacket in, GroupWord content) throws IOException {
     if (in.getGroup() <= 0 || in.getGroup() > NetworkInputChecks.MAX_GROUPS) {
       throw new IOException(
-          "group number out of range: " + Integer.toUnsignedString(in.getGroup()));
+          "a peer sent a group number out of range: " + Integer.toUnsignedString(in.getGroup()));
     }
     return new Packet.Handshake(in.getGroup(), content);
   }
@@ -251,7 +251,7 @@ public final class PacketCodec {
               id(in.getRequestVote().getLastIndex(), in.getRequestVote().getLastTerm()),
               in.getRequestVote().getTransfer());
       case VOTE_REPLY -> new Message.VoteReply(from, term, in.getVoteReply().getGranted());
-      default -> throw new IOException("unexpected packet type " + in.getBodyCase());
+      default -> throw new IOException("a peer sent an unexpected packet type " + in.getBodyCase());
     };
   }
 

@@ -32,7 +32,8 @@ record MutantResult(String key, Verdict verdict, String killedBy, double seconds
   static MutantResult parse(String line) {
     String[] parts = line.split("\t", -1);
     if (parts.length != 5) {
-      throw new IllegalArgumentException("'" + line + "' is not a valid mutant result");
+      throw new IllegalArgumentException(
+          "'" + line + "' is not a valid mutant result in the mutation testing report");
     }
     return new MutantResult(
         parts[0], Verdict.valueOf(parts[1]), parts[2], Double.parseDouble(parts[3]), parts[4]);

@@ -108,7 +108,8 @@ final class SeededBugRunner {
               ? compiler.compileModule(bug, root, classes)
               : compiler.compile(bug.apply(root), classes);
       if (!errors.isEmpty()) {
-        throw new IllegalStateException(bug.id() + " does not compile: " + errors);
+        throw new IllegalStateException(
+            "the deliberately injected bug " + bug.id() + " does not compile: " + errors);
       }
     }
   }
