@@ -1,13 +1,15 @@
 package io.bowline.raft.testkit.campaign;
 
+import io.bowline.raft.model.Units;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -16,6 +18,9 @@ import java.util.stream.Collectors;
  * optional. One line per fault follows, in {@link FaultSchedule} format.
  */
 public final class PlanFile {
+  private static final Pattern HEADER =
+      Pattern.compile("^\\uFEFF?\\h*#\\h*(seed=[^#\\r\\n]*)", Pattern.MULTILINE);
+
   private PlanFile() {}
 
   /** Formats a plan, which should have an explicit fault schedule. */
@@ -35,19 +40,23 @@ public final class PlanFile {
   }
 
   /**
-   * Parses a plan.
+   * Parses a plan. The header is the first comment that starts with {@code seed=}. Spaces and other
+   * comments are ignored as in {@link FaultSchedule#parse}.
    *
    * @throws IllegalArgumentException if a line is malformed; the message quotes the line
    */
   public static RunPlan parse(String text) {
-    String first = text.lines().findFirst().orElse("");
-    if (!first.startsWith("# seed=")) {
+    Matcher header = HEADER.matcher(text);
+    if (!header.find()) {
       throw new IllegalArgumentException(
-          "'" + first + "' is not a plan header, such as '# seed=0x5DEE nodes=3'");
+          "'"
+              + text.lines().findFirst().orElse("")
+              + "' is not a plan header, such as '# seed=0x5DEE nodes=3'");
     }
     RunPlan plan = RunPlan.of(0).withSchedule(FaultSchedule.parse(text));
-    for (String field : first.substring(2).split(" ", -1)) {
-      plan = withField(plan, field, first);
+    String fields = header.group(1).replaceAll("\\h+", " ").replaceAll(" ?, ?", ",").strip();
+    for (String field : fields.split(" ", -1)) {
+      plan = withField(plan, field, "# " + fields);
     }
     return plan;
   }
@@ -73,7 +82,7 @@ public final class PlanFile {
     Set<FaultArea> areas = EnumSet.noneOf(FaultArea.class);
     if (!names.isEmpty()) {
       for (String name : names.split(",", -1)) {
-        areas.add(FaultArea.valueOf(name));
+        areas.add(FaultArea.valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_')));
       }
     }
     return areas;
@@ -89,12 +98,12 @@ public final class PlanFile {
         case "nodes" -> plan.withNodes(Integer.parseInt(value));
         case "clients" -> plan.withClients(Integer.parseInt(value));
         case "operations" -> plan.withMaxOperations(Long.parseLong(value));
-        case "length" -> plan.withLength(Duration.parse(value));
+        case "length" -> plan.withLength(Units.parseDuration(value));
         case "areas" -> plan.withAreas(parseAreas(value));
         default ->
             throw new IllegalArgumentException("unknown field " + name + " in the plan header");
       };
-    } catch (IllegalArgumentException | DateTimeParseException e) {
+    } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("'" + line + "': " + field + ": " + e.getMessage(), e);
     }
   }

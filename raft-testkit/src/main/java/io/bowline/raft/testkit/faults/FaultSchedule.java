@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.faults;
 
+import io.bowline.raft.model.Units;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,15 +64,16 @@ public record FaultSchedule(List<Strike> strikes) {
   }
 
   /**
-   * Parses the output of {@link #format}, ignoring blank lines and lines that start with {@code #}.
+   * Parses the output of {@link #format}, ignoring a byte order mark, blank lines, extra spaces and
+   * comments from {@code #} to the end of a line. Times may have any unit, such as {@code 500ms}.
    *
    * @throws IllegalArgumentException if a line is malformed; the message quotes the line
    */
   public static FaultSchedule parse(String text) {
     List<Strike> strikes = new ArrayList<>();
-    for (String line : text.lines().toList()) {
-      String trimmed = line.trim();
-      if (trimmed.isEmpty() || trimmed.startsWith("#")) {
+    for (String line : text.replaceFirst("^\\uFEFF", "").lines().toList()) {
+      String trimmed = line.replaceFirst("#.*", "").replaceAll("\\h+", " ").trim();
+      if (trimmed.isEmpty()) {
         continue;
       }
       try {
@@ -84,7 +86,7 @@ public record FaultSchedule(List<Strike> strikes) {
   }
 
   private static Strike parseLine(String line) {
-    String[] parts = line.split(" ", 4);
+    String[] parts = line.replaceAll(" ?, ?", ",").split(" ", 4);
     if (parts.length < 4 || !parts[1].equals("for")) {
       throw new IllegalArgumentException("expected the form '1.5s for 2s Fault name=value ...'");
     }
@@ -95,12 +97,10 @@ public record FaultSchedule(List<Strike> strikes) {
     return BigDecimal.valueOf(nanos, 9).stripTrailingZeros().toPlainString() + "s";
   }
 
-  private static long nanos(String seconds) {
-    if (!seconds.endsWith("s")) {
-      throw new IllegalArgumentException(seconds + " is not a time in seconds, such as 2.5s");
+  private static long nanos(String time) {
+    if (!time.matches("[-+]?\\d*\\.?\\d+([eE][-+]?\\d+)?s")) {
+      return Units.parseDuration(time).toNanos();
     }
-    return new BigDecimal(seconds.substring(0, seconds.length() - 1))
-        .movePointRight(9)
-        .longValueExact();
+    return new BigDecimal(time.substring(0, time.length() - 1)).movePointRight(9).longValueExact();
   }
 }

@@ -5,6 +5,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Formats and parses histories as text, with one line per invocation or return in time order:
@@ -25,6 +27,11 @@ import java.util.Map;
  * @param <O> the reply type
  */
 public final class HistoryText<I, O> {
+  private static final Pattern INVOCATION =
+      Pattern.compile("(\\S+)\\s+client\\s+(\\S+)\\s+asks(?:\\s|$)(.*)", Pattern.DOTALL);
+  private static final Pattern RETURN =
+      Pattern.compile("(\\S+)\\s+gets(?:\\s|$)(.*)", Pattern.DOTALL);
+
   private final TextForm<I> inputs;
   private final TextForm<O> outputs;
 
@@ -106,26 +113,26 @@ public final class HistoryText<I, O> {
 
   private void add(
       String line, long position, Map<String, Integer> places, List<Operation<I, O>> history) {
-    String[] words = line.split("\\s", 5);
-    if (words.length >= 4 && words[1].equals("client") && words[3].equals("asks")) {
-      if (places.put(words[0], history.size()) != null) {
-        throw new IllegalArgumentException("operation " + words[0] + " is invoked twice");
+    Matcher call = INVOCATION.matcher(line);
+    if (call.matches()) {
+      if (places.put(call.group(1), history.size()) != null) {
+        throw new IllegalArgumentException("operation " + call.group(1) + " is invoked twice");
       }
-      I input = inputs.parse(words.length == 4 ? "" : unescape(words[4]));
-      history.add(Operation.unknown(Integer.parseInt(words[2]), input, position));
+      I input = inputs.parse(unescape(call.group(3)));
+      history.add(Operation.unknown(Integer.parseInt(call.group(2)), input, position));
       return;
     }
-    String[] parts = line.split("\\s", 3);
-    Integer place = places.get(parts[0]);
-    if (parts.length < 2 || !parts[1].equals("gets") || place == null) {
+    Matcher reply = RETURN.matcher(line);
+    Integer place = reply.matches() ? places.get(reply.group(1)) : null;
+    if (place == null) {
       throw new IllegalArgumentException(
           "expected an invocation or the return of an earlier invocation: " + line);
     }
     Operation<I, O> asked = history.get(place);
     if (asked.isKnown()) {
-      throw new IllegalArgumentException("operation " + parts[0] + " is answered twice");
+      throw new IllegalArgumentException("operation " + reply.group(1) + " is answered twice");
     }
-    O output = outputs.parse(parts.length == 2 ? "" : unescape(parts[2]));
+    O output = outputs.parse(unescape(reply.group(2)));
     history.set(
         place,
         Operation.completed(asked.client(), asked.input(), output, asked.invoked(), position));

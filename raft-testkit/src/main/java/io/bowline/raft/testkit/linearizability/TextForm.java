@@ -62,7 +62,7 @@ public interface TextForm<T> {
       @Override
       public Call parse(String text) {
         List<String> words = new ArrayList<>();
-        for (String word : text.split(" +", -1)) {
+        for (String word : text.replaceFirst("^ +", "").split(" +", -1)) {
           words.add(unescapeToken(word));
         }
         if (words.size() < 2) {

@@ -50,7 +50,7 @@ class FaultScheduleTest {
             "1s for 2s Crash",
             "1s for 2s Crash node=n1 hard=true",
             "1s until 2s Crash node=n1",
-            "1ms for 2s Crash node=n1",
+            "1 for 2s Crash node=n1",
             "-1s for 2s Crash node=n1",
             "1s for 2s Partition side=n1 out=perhaps in=true")) {
       assertThatThrownBy(() -> FaultSchedule.parse(line))

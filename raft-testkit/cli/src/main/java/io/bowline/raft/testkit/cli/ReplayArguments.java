@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.cli;
 
 import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.TextFiles;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
 import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -25,7 +26,7 @@ final class ReplayArguments {
     Path file = Path.of(argument);
     try {
       if (Files.isRegularFile(file)) {
-        return PlanFile.parse(Files.readString(file));
+        return PlanFile.parse(TextFiles.read(file));
       }
       return RunPlan.of(PlanFile.parseSeed(argument)).withNodes(nodes).withAreas(areas);
     } catch (NumberFormatException e) {

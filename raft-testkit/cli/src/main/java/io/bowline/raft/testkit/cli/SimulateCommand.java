@@ -46,8 +46,9 @@ final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--minutes",
+      converter = TimeConverters.Minutes.class,
       paramLabel = "M",
-      description = "Run new seeds for this many minutes.")
+      description = "Run new seeds for this many minutes, or for a duration such as 90s.")
   @Nullable Double minutes;
 
   @Option(

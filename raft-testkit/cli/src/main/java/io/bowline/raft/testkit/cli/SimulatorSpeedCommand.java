@@ -36,6 +36,7 @@ final class SimulatorSpeedCommand implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      converter = TimeConverters.Seconds.class,
       paramLabel = "S",
       defaultValue = "60",
       description = "Duration of each round.")
