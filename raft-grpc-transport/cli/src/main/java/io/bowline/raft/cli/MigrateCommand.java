@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import me.tongfei.progressbar.ProgressBar;
-import me.tongfei.progressbar.ProgressBarBuilder;
-import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -58,12 +56,8 @@ final class MigrateCommand implements Callable<Integer> {
               oldDirectories, path -> EscapingPrinter.printError(spec, "verifying " + path));
       Identity identity;
       try (ProgressBar bar =
-          new ProgressBarBuilder()
-              .setTaskName("migrate")
-              .setInitialMax(migration.lastEntry().index())
+          ProgressBars.builder("migrate", migration.lastEntry().index())
               .setUnit(" entries", 1)
-              .setMaxRenderedLength(120)
-              .setStyle(ProgressBarStyle.ASCII)
               .build()) {
         identity = migration.writeTo(new FileDisk(), target, new SecureRandom(), bar::stepTo);
       }

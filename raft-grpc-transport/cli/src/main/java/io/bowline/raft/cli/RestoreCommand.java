@@ -11,11 +11,9 @@ import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.Restoration;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Callable;
-import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -120,7 +118,7 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private Restoration.Result restore(Restoration.Wish options) throws IOException {
-    try (InputStream in = ProgressBar.wrap(Files.newInputStream(backup), "restore")) {
+    try (InputStream in = ProgressBars.read("restore", backup)) {
       return createsHostDirectory || HostLogInspector.isHostDirectory(directory)
           ? Restoration.restoreIntoHost(in, new FileDisk(), directory, options, new SecureRandom())
           : Restoration.restore(in, new FileDisk(), directory, options, new SecureRandom());

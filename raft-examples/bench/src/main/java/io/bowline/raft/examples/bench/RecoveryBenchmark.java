@@ -7,6 +7,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.examples.lab.ProgressBars;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -159,7 +160,7 @@ final class RecoveryBenchmark implements Callable<Integer> {
     Semaphore window = new Semaphore(WINDOW);
     try (RaftHost host = host(address);
         RaftNode<byte[], Long> node = node(host, address);
-        ProgressBar bar = new ProgressBar("fill", count)) {
+        ProgressBar bar = ProgressBars.builder("fill", count).build()) {
       await(node::isLeader);
       for (long i = 0; i < count; i++) {
         window.acquire();

@@ -5,6 +5,7 @@ import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.ProgressBars;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -22,8 +23,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
-import me.tongfei.progressbar.ProgressBarBuilder;
-import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -139,7 +138,7 @@ final class Demo implements Callable<Integer> {
     long killedNanos;
     String repair;
     List<String> changes = new ArrayList<>();
-    try (ProgressBar bar = progress(words.words().size())) {
+    try (ProgressBar bar = ProgressBars.builder("words", words.words().size()).build()) {
       load.start();
       showProgressUntil(load, words.words().size() / 4, bar);
       takeSnapshots(cluster);
@@ -219,16 +218,6 @@ final class Demo implements Callable<Integer> {
         throw new IOException(cluster.name(number) + " failed to take a snapshot: " + answer);
       }
     }
-  }
-
-  private static ProgressBar progress(int words) {
-    return new ProgressBarBuilder()
-        .setTaskName("words")
-        .setInitialMax(words)
-        .setUpdateIntervalMillis(250)
-        .setMaxRenderedLength(100)
-        .setStyle(ProgressBarStyle.ASCII)
-        .build();
   }
 
   private static void showProgressUntil(WordCountWorkload load, int until, ProgressBar bar) {
