@@ -43,7 +43,8 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
         snapshots(),
         service(),
         runtime.observer().incarnation(),
-        haltReason);
+        haltReason,
+        core.last().term());
   }
 
   private ServiceStatus service() {
@@ -90,15 +91,18 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
         condition.map(last -> Duration.ofNanos(Math.max(0, nowNanos - last.heardNanos())));
     boolean alive =
         sinceResponse.filter(ago -> ago.compareTo(config.electionTimeout()) < 0).isPresent();
-    long lag = core.last().index() - peer.matchIndex();
+    // The progress of a lost data directory says nothing about the node that now has its ID.
+    boolean hasLostData = !alive && peer.unexpectedIncarnation() != null;
+    long matchIndex = hasLostData ? 0 : peer.matchIndex();
+    long lag = core.last().index() - matchIndex;
     return new MemberStatus(
         member,
         alive,
         sinceResponse,
-        peer.matchIndex(),
-        condition.map(CoreStatus.Condition::applied).orElse(0L),
+        matchIndex,
+        hasLostData ? 0 : condition.map(CoreStatus.Condition::applied).orElse(0L),
         lag,
-        lag == 0 ? 0 : runtime.logBytesFrom(peer.matchIndex() + 1),
+        lag == 0 ? 0 : runtime.logBytesFrom(matchIndex + 1),
         Replication.valueOf(peer.state().toUpperCase(Locale.ROOT)),
         runtime.snapshots().inProgress().stream()
             .filter(

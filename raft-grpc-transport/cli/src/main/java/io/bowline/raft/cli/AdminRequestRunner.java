@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.CatchUpView;
 import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.WishStep;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +42,9 @@ final class AdminRequestRunner {
   private @Nullable AdminOutcome unknownOutcome;
 
   private long expectedMembershipIndex;
+
+  /** The reason for retrying that was printed last. */
+  private String retryReason = "";
 
   AdminRequestRunner(ConnectionOptions remote, GrpcAdmin admin, Duration timeout) {
     this.remote = remote;
@@ -88,8 +92,17 @@ final class AdminRequestRunner {
       if (!retryable || remote.only || remainingTime().toMillis() < 2 * RETRY_DELAY_MILLIS) {
         return unknownOutcome == null ? outcome : unknownOutcome;
       }
+      if (elapsedSeconds() >= 1 && !outcome.getMessage().equals(retryReason)) {
+        retryReason = outcome.getMessage();
+        remote.printProgress(
+            "retrying for up to " + remainingTime().toSeconds() + " s: " + retryReason);
+      }
       Thread.sleep(RETRY_DELAY_MILLIS);
     }
+  }
+
+  private long elapsedSeconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
   }
 
   private Duration remainingTime() {
@@ -101,7 +114,8 @@ final class AdminRequestRunner {
     Survey survey =
         Survey.only(admin, remote.nodes().subList(0, 1), remote.group, Duration.ofSeconds(5));
     if (!remote.only
-        && !survey.groups().values().stream().anyMatch(all -> all.get(0).group().hasMayFail())) {
+        && survey.groups().values().stream()
+            .noneMatch(all -> GroupCondition.isLeading(all.get(0).group()))) {
       survey = remote.survey(admin);
     }
     Map<String, List<Survey.Seen>> groups = survey.groups();
@@ -118,7 +132,8 @@ final class AdminRequestRunner {
           "the nodes do not host this group, or this certificate has no access to "
               + "it: run bowline admin status without --group to list the groups");
     }
-    Survey.Seen target = groups.values().iterator().next().get(0);
+    GroupCondition group = new GroupCondition(survey, groups.values().iterator().next());
+    Survey.Seen target = group.reports().get(0);
     AdminRequest.Builder builder =
         request.apply(target.group()).setGroup(target.group().getGroup());
     builder.setWithinMillis(Math.max(1_000, remainingTime().toMillis()));
@@ -131,14 +146,28 @@ final class AdminRequestRunner {
     if (builder.hasChange() && !Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason())) {
       unknownOutcome = outcome.getKind() == AdminOutcome.Kind.UNKNOWN ? outcome : null;
     }
-    return outcome;
+    return explain(outcome, group, builder.getChange().getStepsList());
+  }
+
+  /** Adds the cause of a refusal where the refusing node cannot know it. */
+  private AdminOutcome explain(AdminOutcome outcome, GroupCondition group, List<WishStep> steps) {
+    AdminOutcome.Builder explained = outcome.toBuilder();
+    if (outcome.getReason().equals("NOT_LEADER") && !remote.only && !group.hasLeader()) {
+      explained.setMessage(group.describeNoLeader());
+    } else if (outcome.getReason().equals("NOT_REACHED")) {
+      JoiningNodeProbe.findProblem(admin, group.reports().get(0), steps)
+          .ifPresent(
+              problem ->
+                  explained.setMessage(problem + ". The leader reports: " + outcome.getMessage()));
+    }
+    return explained.build();
   }
 
   private AdminOutcome send(Survey.Seen target, AdminRequest request, GrpcAdmin.Receiver parts) {
     ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
     Future<?> unused =
         ticks.scheduleWithFixedDelay(
-            () -> remote.printProgress(progress(target)), 1, 1, TimeUnit.SECONDS);
+            () -> remote.printProgress(progress(target, request)), 1, 1, TimeUnit.SECONDS);
     try {
       return admin
           .ask(
@@ -177,7 +206,7 @@ final class AdminRequestRunner {
     }
   }
 
-  private String progress(Survey.Seen target) {
+  private String progress(Survey.Seen target, AdminRequest request) {
     String line = progressMessage;
     if (line.isEmpty()) {
       line =
@@ -192,8 +221,12 @@ final class AdminRequestRunner {
               .flatMap(view -> view.getSnapshotWorkList().stream())
               .map(StatusTables::formatSnapshotProgress)
               .findFirst()
+              .or(
+                  () ->
+                      JoiningNodeProbe.findProblem(
+                          admin, target, request.getChange().getStepsList()))
               .orElse("waiting for " + target.host().getNode());
     }
-    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: " + line;
+    return elapsedSeconds() + " s: " + line;
   }
 }

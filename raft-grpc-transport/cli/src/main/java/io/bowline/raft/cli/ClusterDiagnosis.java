@@ -9,14 +9,15 @@ import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.ScrubView;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Finds problems in the status that the nodes report, and describes each with its remedy. */
@@ -26,37 +27,59 @@ final class ClusterDiagnosis {
   private static final long MAX_LAG_BYTES = 16 << 20;
   private static final long MAX_APPLY_LAG_ENTRIES = 100_000;
   private static final long MIN_FREE_DISK_BYTES = 1 << 30;
-  private static final Pattern CERTIFICATE_REJECTED =
-      Pattern.compile("the certificate of .* is refused");
 
-  private final List<String> findings = new ArrayList<>();
+  /** The order of the findings: a problem is listed before those that it can cause. */
+  private enum Rank {
+    HALT,
+    CAUSE,
+    LOST_MAJORITY,
+    UNREACHABLE,
+    SYMPTOM,
+    AVAILABILITY,
+    ADVICE
+  }
+
+  private final Map<Rank, List<String>> findings = new EnumMap<>(Rank.class);
   private final Set<String> drainedHosts = new TreeSet<>();
 
   private ClusterDiagnosis() {}
 
   static List<String> of(Survey survey) {
     ClusterDiagnosis diagnosis = new ClusterDiagnosis();
+    List<GroupCondition> groups =
+        survey.groups().values().stream()
+            .map(reports -> new GroupCondition(survey, reports))
+            .toList();
+    survey.answers().stream()
+        .filter(answer -> answer.host() == null)
+        .forEach(answer -> diagnosis.reportUnreachable(answer, groups));
     diagnosis.checkHosts(survey);
-    survey.groups().forEach(diagnosis::checkGroup);
-    return diagnosis.findings;
+    groups.forEach(diagnosis::checkGroup);
+    return diagnosis.findings.values().stream().flatMap(List::stream).distinct().toList();
+  }
+
+  private void report(Rank rank, String finding) {
+    findings.computeIfAbsent(rank, any -> new ArrayList<>()).add(finding);
   }
 
   @FormatMethod
-  private void reportIf(boolean isWrong, String format, Object... values) {
+  private void reportIf(Rank rank, boolean isWrong, String format, Object... values) {
     if (isWrong) {
-      findings.add(String.format(Locale.ROOT, format, values));
+      report(rank, String.format(Locale.ROOT, format, values));
     }
   }
 
   private void checkFiles(String node, ScrubView scrub) {
     for (String problem : scrub.getProblemsList()) {
-      findings.add(
+      report(
+          Rank.CAUSE,
           node
               + ": "
               + problem
               + ". Before you restart this node, read docs/operations/damaged-log.md");
     }
     reportIf(
+        Rank.ADVICE,
         scrub.getRepairedFiles() > 0,
         "%s has repaired corrupt files since it started (%d files, %d scrub passes): check its disk",
         node,
@@ -64,28 +87,38 @@ final class ClusterDiagnosis {
         scrub.getPasses());
   }
 
+  private void reportUnreachable(Survey.Answer answer, List<GroupCondition> groups) {
+    String remedy;
+    if (GroupCondition.isUntrusted(answer)) {
+      remedy = "the node is running, so check its certificate chain and the CA file in --tls";
+    } else if (groups.stream().allMatch(GroupCondition::hasLeader)) {
+      remedy = "start it, or replace the member";
+    } else {
+      // Replacing a member is a membership change, which needs a leader.
+      remedy = "start it";
+    }
+    report(
+        Rank.UNREACHABLE,
+        answer.address() + " does not answer (" + answer.failure() + "): " + remedy);
+  }
+
   private void checkHosts(Survey survey) {
     for (Survey.Answer answer : survey.answers()) {
       HostView host = answer.host();
-      reportIf(
-          host == null,
-          "%s does not answer (%s): %s",
-          answer.address(),
-          answer.failure(),
-          CERTIFICATE_REJECTED.matcher(answer.failure()).find()
-              ? "the node is running, so check its certificate chain and the CA file in --tls"
-              : "start it, or replace the member");
       if (host != null) {
-        host.getTlsProblemsList().forEach(problem -> findings.add(host.getNode() + ": " + problem));
+        host.getTlsProblemsList()
+            .forEach(problem -> report(Rank.CAUSE, host.getNode() + ": " + problem));
         checkFiles(host.getNode(), host.getScrub());
         if (host.getDrained() && drainedHosts.add(host.getNode())) {
-          findings.add(
+          report(
+              Rank.ADVICE,
               StatusTables.formatDrain(host)
                   + ": after its maintenance, run admin undrain "
                   + host.getNode());
         }
         long ahead = answer.clockAheadMillis();
         reportIf(
+            Rank.ADVICE,
             Math.abs(ahead) > MAX_CLOCK_SKEW_MILLIS,
             "the clock of %s is %.1f s %s this machine's: synchronize both with "
                 + "NTP, because certificate checks and log timestamps depend on the time",
@@ -93,6 +126,7 @@ final class ClusterDiagnosis {
             Math.abs(ahead) / 1e3,
             ahead > 0 ? "ahead of" : "behind");
         reportIf(
+            host.getCertificateDays() > 0 ? Rank.ADVICE : Rank.CAUSE,
             host.hasCertificateDays() && host.getCertificateDays() < MIN_CERTIFICATE_DAYS,
             "the certificate chain of %s expires in %.1f days: replace its files",
             host.getNode(),
@@ -101,12 +135,14 @@ final class ClusterDiagnosis {
     }
     List<HostView> hosts = survey.hosts();
     reportIfDifferent(
+        Rank.CAUSE,
         "the cluster IDs",
         hosts,
         HostView::getNode,
         HostView::getCluster,
         "correct --nodes, or the address of a member");
     reportIfDifferent(
+        Rank.ADVICE,
         "the versions",
         hosts,
         HostView::getNode,
@@ -119,6 +155,7 @@ final class ClusterDiagnosis {
    * that lists which nodes have which value.
    */
   private <T> void reportIfDifferent(
+      Rank rank,
       String what,
       List<T> all,
       Function<T, String> node,
@@ -131,6 +168,7 @@ final class ClusterDiagnosis {
                 .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
                 .add(node.apply(one)));
     reportIf(
+        rank,
         nodesByValue.size() > 1,
         "%s differ, %s: %s",
         what,
@@ -140,27 +178,64 @@ final class ClusterDiagnosis {
         remedy);
   }
 
-  private void checkGroup(String id, List<Survey.Seen> all) {
-    GroupView best = all.get(0).group();
-    Function<Survey.Seen, String> node = seen -> seen.host().getNode();
-    reportIf(
-        !best.hasMayFail(),
-        "group %s has no leader among the reachable nodes: see " + "docs/operations/no-leader.md",
-        id);
+  private void checkAvailability(String id, GroupCondition group) {
+    Map<String, Set<String>> halted = group.haltedNodes();
+    halted.forEach(
+        (reason, nodes) ->
+            report(
+                Rank.HALT,
+                "group "
+                    + id
+                    + " has halted on "
+                    + String.join(", ", nodes)
+                    + ": "
+                    + reason
+                    + ". Fix the cause, then restart: see docs/operations/health.md#halted-nodes"));
+    if (group.hasLostMajority()) {
+      report(Rank.LOST_MAJORITY, group.describeNoLeader());
+    } else if (group.hasLeader()) {
+      checkFollowers(id, group);
+    } else if (!group.reports().stream()
+        .map(Survey.Seen::group)
+        .allMatch(GroupCondition::isHalted)) {
+      report(Rank.AVAILABILITY, group.describeNoLeader());
+    }
+  }
+
+  private void checkFollowers(String id, GroupCondition group) {
+    GroupView best = group.best();
     long voters =
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
     reportIf(
-        best.hasMayFail() && best.getMayFail() < 1,
+        Rank.AVAILABILITY,
+        best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
             + "any unreachable or lagging voters, or add a voter",
         id,
         voters);
+    List<String> alreadyExplained =
+        group.reports().stream()
+            .filter(seen -> GroupCondition.isHalted(seen.group()) || !group.isMember(seen))
+            .map(seen -> seen.host().getNode())
+            .toList();
     best.getMembersList().stream()
-        .filter(MemberView::hasReplication)
+        .filter(member -> member.hasReplication() && !alreadyExplained.contains(member.getId()))
         .forEach(member -> checkReplication(id, member));
-    all.forEach(seen -> checkReplica(id, seen.host().getNode(), seen.group(), best));
-    all.forEach(seen -> checkStoredAddress(id, seen, all));
+  }
+
+  private void checkGroup(GroupCondition group) {
+    GroupView best = group.best();
+    String id = best.getGroup();
+    List<Survey.Seen> all = group.reports();
+    Function<Survey.Seen, String> node = seen -> seen.host().getNode();
+    checkAvailability(id, group);
+    all.forEach(seen -> checkReplica(group, seen));
+    // A halt already explains why a node has no leader.
+    if (group.haltedNodes().isEmpty()) {
+      all.forEach(seen -> checkStoredAddress(id, seen, all));
+    }
     reportIfDifferent(
+        Rank.CAUSE,
         "the bootstrap IDs of group " + id,
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
         node,
@@ -168,6 +243,7 @@ final class ClusterDiagnosis {
         "the nodes were bootstrapped separately, and these are two groups that can "
             + "never merge, so stop one of them");
     reportIfDifferent(
+        Rank.ADVICE,
         "the application levels of group " + id,
         all,
         node,
@@ -175,6 +251,7 @@ final class ClusterDiagnosis {
         "finish the upgrade");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
       reportIfDifferent(
+          Rank.ADVICE,
           "the values of " + setting + " in group " + id,
           all,
           node,
@@ -197,6 +274,7 @@ final class ClusterDiagnosis {
         .forEach(
             stored ->
                 reportIf(
+                    Rank.UNREACHABLE,
                     node.group().getLeader().isEmpty()
                         && !stored.isEmpty()
                         && !stored.equals(node.address()),
@@ -212,6 +290,7 @@ final class ClusterDiagnosis {
     ReplicationView seen = member.getReplication();
     String label = member.getId() + " of group " + group;
     reportIf(
+        Rank.SYMPTOM,
         !seen.getAlive(),
         "%s is not responding to its leader: %s",
         label,
@@ -223,45 +302,48 @@ final class ClusterDiagnosis {
         drainedHosts.contains(member.getId())
             && seen.getTrouble().contains(ServingProblem.DECLINES_LEADERSHIP.description());
     reportIf(
+        Rank.SYMPTOM,
         seen.getAlive() && !seen.getTrouble().isEmpty() && !isOnlyDrained,
         "%s: %s",
         label,
         seen.getTrouble());
     reportIf(
+        Rank.SYMPTOM,
         seen.getAlive() && seen.getLagBytes() > MAX_LAG_BYTES,
-        "%s lags by %d entries (%s): if the lag does not shrink, check its disk and" + " network",
+        "%s lags by %d entries (%s): if the lag does not shrink, check its disk and network",
         label,
         seen.getLagEntries(),
         Table.formatBytes(seen.getLagBytes()));
   }
 
-  private void checkReplica(String group, String id, GroupView own, GroupView best) {
-    String label = id + " of group " + group;
-    boolean isMember =
-        best.getMembersList().stream()
-            .anyMatch(
-                member ->
-                    member.getId().equals(id)
-                        && (member.getIncarnation().isEmpty()
-                            || member.getIncarnation().equals(own.getIncarnation())));
+  private void checkReplica(GroupCondition group, Survey.Seen seen) {
+    GroupView own = seen.group();
+    String label = seen.host().getNode() + " of group " + own.getGroup();
+    boolean isMember = group.isMember(seen);
+    boolean isRunning = !GroupCondition.isHalted(own);
+    if (isRunning && !isMember) {
+      Optional<String> lostData = group.describeLostData(seen);
+      report(
+          lostData.isPresent() ? Rank.CAUSE : Rank.ADVICE,
+          label
+              + " is running but is not a member: "
+              + lostData.orElse("add it with bowline admin add, or stop it"));
+    }
     reportIf(
-        !isMember,
-        "%s is running but is not a member: its incarnation (the ID of its data "
-            + "directory) is not in the membership. Add it, use it to replace the member "
-            + "with the same ID, or stop it",
-        label);
-    reportIf(
-        isMember && !own.getTrouble().isEmpty(),
+        Rank.SYMPTOM,
+        isRunning && isMember && !own.getTrouble().isEmpty(),
         "%s is not serving (%s): see docs/operations/health.md",
         label,
         own.getTrouble());
     reportIf(
-        own.getCommitIndex() - own.getApplied() > MAX_APPLY_LAG_ENTRIES,
+        Rank.SYMPTOM,
+        isRunning && own.getCommitIndex() - own.getApplied() > MAX_APPLY_LAG_ENTRIES,
         "%s has not applied %d committed entries: see docs/operations/stalled.md",
         label,
         own.getCommitIndex() - own.getApplied());
     long needed = Math.max(MIN_FREE_DISK_BYTES, 2 * own.getSnapshotBytes());
     reportIf(
+        own.getTrouble().isEmpty() ? Rank.ADVICE : Rank.CAUSE,
         own.hasUsableBytes() && own.getUsableBytes() < needed,
         "%s has %s free on its disk: provide at least %s",
         label,

@@ -16,6 +16,9 @@ import java.util.Locale;
 
 /** Prints node status and group membership as tables or JSON. */
 final class StatusTables {
+  private static final Comparator<Survey.Seen> BY_NODE =
+      Comparator.comparing(seen -> seen.host().getNode());
+
   private StatusTables() {}
 
   /** Prints the status that each node reports, and returns the exit code. */
@@ -27,44 +30,19 @@ final class StatusTables {
       return ConnectionOptions.DONE;
     }
     Table nodes =
-        new Table("GROUP NODE ROLE TERM LEADER COMMIT APPLIED LOG SNAPSHOT SESSIONS HEALTH");
+        new Table(
+            "GROUP NODE ROLE TERM LEADER LAST-INDEX LAST-TERM COMMIT APPLIED LOG SNAPSHOT SESSIONS HEALTH");
     List<String> notes = new ArrayList<>();
-    survey.groups().values().stream()
-        .flatMap(all -> all.stream().sorted(Comparator.comparing(seen -> seen.host().getNode())))
-        .forEach(
-            seen -> {
-              GroupView view = seen.group();
-              nodes.add(
-                  view.getGroup(),
-                  seen.host().getNode(),
-                  lower(view.getRole()),
-                  view.getTerm(),
-                  view.getLeader(),
-                  view.getCommitIndex(),
-                  view.getApplied(),
-                  Table.formatBytes(view.getLogBytes()),
-                  view.getSnapshotIndex() == 0
-                      ? ""
-                      : Table.formatBytes(view.getSnapshotBytes())
-                          + " at "
-                          + view.getSnapshotIndex(),
-                  view.getSessions(),
-                  view.getTrouble().isEmpty() ? "serves" : view.getTrouble());
-              String label = view.getGroup() + " " + seen.host().getNode();
-              view.getSnapshotWorkList()
-                  .forEach(work -> notes.add(label + ": " + formatSnapshotProgress(work)));
-              view.getRefusedList()
-                  .forEach(
-                      sum ->
-                          notes.add(
-                              label
-                                  + " refused "
-                                  + sum.getCount()
-                                  + " times with reason "
-                                  + sum.getReason()
-                                  + ", last: "
-                                  + sum.getLast()));
-            });
+    for (List<Survey.Seen> reports : survey.groups().values()) {
+      GroupCondition group = new GroupCondition(survey, reports);
+      for (Survey.Seen seen : reports.stream().sorted(BY_NODE).toList()) {
+        addStatusRow(nodes, group, seen);
+        addNotes(notes, seen);
+      }
+      if (group.hasLostMajority()) {
+        notes.add(group.describeNoLeader());
+      }
+    }
     survey.answers().stream()
         .filter(answer -> answer.host() == null)
         .forEach(answer -> notes.add(answer.address() + " does not answer: " + answer.failure()));
@@ -74,6 +52,48 @@ final class StatusTables {
     nodes.print();
     notes.forEach(EscapingPrinter::println);
     return ConnectionOptions.DONE;
+  }
+
+  private static void addStatusRow(Table nodes, GroupCondition group, Survey.Seen seen) {
+    GroupView view = seen.group();
+    String health = view.getTrouble().isEmpty() ? "serves" : view.getTrouble();
+    nodes.add(
+        view.getGroup(),
+        seen.host().getNode(),
+        lower(view.getRole()),
+        view.getTerm(),
+        view.getLeader(),
+        view.getLastIndex(),
+        view.getLastTerm() == 0 ? "" : view.getLastTerm(),
+        view.getCommitIndex(),
+        view.getApplied(),
+        Table.formatBytes(view.getLogBytes()),
+        view.getSnapshotIndex() == 0
+            ? ""
+            : Table.formatBytes(view.getSnapshotBytes()) + " at " + view.getSnapshotIndex(),
+        view.getSessions(),
+        group
+            .describeLostData(seen)
+            .filter(remedy -> !GroupCondition.isHalted(view))
+            .orElse(health));
+  }
+
+  private static void addNotes(List<String> notes, Survey.Seen seen) {
+    GroupView view = seen.group();
+    String label = view.getGroup() + " " + seen.host().getNode();
+    view.getSnapshotWorkList()
+        .forEach(work -> notes.add(label + ": " + formatSnapshotProgress(work)));
+    view.getRefusedList()
+        .forEach(
+            sum ->
+                notes.add(
+                    label
+                        + " refused "
+                        + sum.getCount()
+                        + " times with reason "
+                        + sum.getReason()
+                        + ", last: "
+                        + sum.getLast()));
   }
 
   /**

@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,42 @@ class ClusterDiagnosisTest {
   @Test
   void healthyClusterHasNoFindings() {
     assertThat(findings(100, host -> {})).isEmpty();
+  }
+
+  @Test
+  void reportsAHaltOfAllNodesOnceAndWithoutItsSymptoms() {
+    List<Survey.Answer> answers = new ArrayList<>();
+    for (String id : List.of("n1", "n2", "n3")) {
+      HostView.Builder host = host(id);
+      GroupView.Builder group =
+          host.getGroupsBuilder(0).setTrouble("the node has halted: apply failed");
+      if (group.hasMayFail()) {
+        group.setMayFail(-1).getMembersBuilder(1).getReplicationBuilder().setAlive(false);
+      }
+      answers.add(new Survey.Answer(id + ":1", host.build(), "", 0));
+    }
+
+    assertThat(ClusterDiagnosis.of(new Survey(answers)))
+        .singleElement()
+        .asString()
+        .startsWith("group g has halted on n1, n2, n3: apply failed");
+  }
+
+  @Test
+  void listsCauseBeforeSymptomAndAdvice() {
+    assertThat(
+            findings(
+                2_500,
+                host ->
+                    host.getGroupsBuilder(0)
+                        .setMayFail(0)
+                        .setUsableBytes(0)
+                        .setTrouble("no space")))
+        .satisfiesExactly(
+            finding -> assertThat(finding).contains("0 B free"),
+            finding -> assertThat(finding).contains("is not serving"),
+            finding -> assertThat(finding).contains("loses its quorum"),
+            finding -> assertThat(finding).contains("clock"));
   }
 
   @Test

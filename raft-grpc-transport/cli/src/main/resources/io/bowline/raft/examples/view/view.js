@@ -57,6 +57,7 @@ function health(member, views) {
   const seen = member.replication;
   if (seen?.transfer) return `gets a snapshot, ${bytes(seen.transfer.doneBytes)} of ${bytes(seen.transfer.totalBytes)}`;
   if (!own) return 'does not answer';
+  if (member.incarnation && member.incarnation !== own.incarnation) return 'has a new data directory: replace the member';
   return own.trouble || seen?.trouble || (seen && !seen.alive ? 'not heard by the leader' : 'serves');
 }
 

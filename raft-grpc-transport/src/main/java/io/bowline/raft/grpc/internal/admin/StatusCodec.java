@@ -34,6 +34,7 @@ final class StatusCodec {
             .setTerm(status.term())
             .setLeader(orEmpty(status.leader()))
             .setLastIndex(status.lastIndex())
+            .setLastTerm(status.lastTerm())
             .setCommitIndex(status.commitIndex())
             .setApplied(status.lastApplied())
             .setTrouble(describeProblem(status))

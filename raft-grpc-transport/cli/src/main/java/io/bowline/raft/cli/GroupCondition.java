@@ -1,0 +1,142 @@
+package io.bowline.raft.cli;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.MemberView;
+import io.bowline.raft.model.Member;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives facts about one group that no single node knows, by comparing the nodes' reports.
+ *
+ * @param reports one value of {@link Survey#groups}, with the most authoritative report first
+ */
+record GroupCondition(Survey survey, List<Survey.Seen> reports) {
+  /** The start of a halted replica's problem text, in the wording of any release. */
+  private static final Pattern HALTED = Pattern.compile("(the node|it) has halted: ");
+
+  private static final Pattern CERTIFICATE_REJECTED =
+      Pattern.compile("the certificate of .* is refused");
+
+  static boolean isHalted(GroupView view) {
+    return HALTED.matcher(view.getTrouble()).lookingAt();
+  }
+
+  /** Excludes a halted leader, which keeps reporting its last role. */
+  static boolean isLeading(GroupView view) {
+    return view.hasMayFail() && !isHalted(view);
+  }
+
+  /** Returns whether the node is running, but this command does not trust its certificate. */
+  static boolean isUntrusted(Survey.Answer answer) {
+    return CERTIFICATE_REJECTED.matcher(answer.failure()).find();
+  }
+
+  GroupView best() {
+    return reports.get(0).group();
+  }
+
+  boolean hasLeader() {
+    return isLeading(best());
+  }
+
+  /** Returns the IDs of the halted nodes by the reason for the halt. */
+  Map<String, Set<String>> haltedNodes() {
+    Map<String, Set<String>> nodes = new TreeMap<>();
+    for (Survey.Seen seen : reports) {
+      if (isHalted(seen.group())) {
+        String reason = HALTED.matcher(seen.group().getTrouble()).replaceFirst("");
+        nodes.computeIfAbsent(reason, any -> new TreeSet<>()).add(seen.host().getNode());
+      }
+    }
+    return nodes;
+  }
+
+  boolean isMember(Survey.Seen seen) {
+    return best().getMembersList().stream().anyMatch(member -> matches(member, seen));
+  }
+
+  private static boolean matches(MemberView member, Survey.Seen seen) {
+    return member.getId().equals(seen.host().getNode())
+        && (member.getIncarnation().isEmpty()
+            || member.getIncarnation().equals(seen.group().getIncarnation()));
+  }
+
+  /** Returns the cause and remedy if the node has a member's ID but not that member's data. */
+  Optional<String> describeLostData(Survey.Seen seen) {
+    String id = seen.host().getNode();
+    return best().getMembersList().stream()
+        .filter(member -> member.getId().equals(id) && !isMember(seen))
+        .findFirst()
+        .map(
+            member ->
+                "its data directory is new or was renewed. "
+                    + (hasLeader() ? "Run " : "Once the group has a leader, run ")
+                    + String.join(
+                        " ",
+                        "bowline admin replace",
+                        id,
+                        id,
+                        member.getAddress(),
+                        "--group",
+                        best().getGroup()));
+  }
+
+  /** Returns whether too few voters remain to elect a leader or to change the membership. */
+  boolean hasLostMajority() {
+    return !hasLeader()
+        && !best().getFounding().isEmpty()
+        && (lacksMajority(Member.Role::votesIncoming) || lacksMajority(Member.Role::votesOutgoing));
+  }
+
+  private boolean lacksMajority(Predicate<Member.Role> votes) {
+    List<String> roles = Stream.of(Member.Role.values()).filter(votes).map(Enum::name).toList();
+    List<MemberView> voters =
+        best().getMembersList().stream()
+            .filter(member -> roles.contains(member.getRole()))
+            .toList();
+    long missing = voters.stream().filter(this::isMissing).count();
+    return missing > 0 && voters.size() - missing <= voters.size() / 2;
+  }
+
+  /** A member that was not queried, as with {@code --only}, does not count as missing. */
+  private boolean isMissing(MemberView member) {
+    if (reports.stream().anyMatch(seen -> matches(member, seen))) {
+      return false;
+    }
+    return survey.hosts().stream().anyMatch(host -> host.getNode().equals(member.getId()))
+        || survey.answers().stream()
+            .anyMatch(
+                answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
+  }
+
+  /** Explains why the group has no leader, and gives the next step. */
+  String describeNoLeader() {
+    String missing =
+        best().getMembersList().stream()
+            .filter(this::isMissing)
+            .map(member -> member.getId() + " at " + member.getAddress())
+            .collect(Collectors.joining(", "));
+    String problem = "group " + best().getGroup() + " has no leader";
+    if (hasLostMajority()) {
+      return problem
+          + ", because no majority of its voters responds (missing: "
+          + missing
+          + "). Start them with their data. If they are lost permanently, use bowline recover: "
+          + "see docs/operations/recover.md";
+    }
+    return problem
+        + " among the reachable nodes"
+        + (missing.isEmpty() ? "" : " (missing: " + missing + ")")
+        + ": see docs/operations/no-leader.md";
+  }
+}
