@@ -27,5 +27,10 @@
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version>
+      <executions><execution><phase>package</phase><goals><goal>single</goal></goals><configuration>
+        <descriptors><descriptor>src/assembly/bin.xml</descriptor></descriptors>
+        <tarLongFileMode>posix</tarLongFileMode>
+      </configuration></execution></executions></plugin>
   </plugins></build>
 </project>

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
-import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,8 +27,7 @@ import picocli.CommandLine.ScopeType;
     scope = ScopeType.INHERIT,
     synopsisSubcommandLabel = "COMMAND",
     description = "Inspects running nodes and administers their groups.",
-    footer =
-        "Exit code: 0 done, 1 refused, 2 wrong usage, 3 outcome unknown, 4 no node " + "responded.")
+    footer = "Exit code: 0 done, 1 refused, 2 wrong usage, 3 outcome unknown, 4 no node responded.")
 final class AdminCommand extends MembershipChangeCommands {
   @Command(description = "Prints the status of each node.")
   int status(@Mixin WatchOption watch) throws InterruptedException {
@@ -89,7 +87,13 @@ final class AdminCommand extends MembershipChangeCommands {
   @Command(
       description =
           "Transfers leadership to voter ID, or by default to the first voter that is ready.")
-  int transfer(@Parameters(paramLabel = "ID", arity = "0..1", defaultValue = "") String id)
+  int transfer(
+      @Parameters(
+              paramLabel = "ID",
+              arity = "0..1",
+              defaultValue = "",
+              description = "Node ID of the new leader.")
+          String id)
       throws InterruptedException {
     return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setTransfer(id)));
   }
@@ -111,8 +115,7 @@ final class AdminCommand extends MembershipChangeCommands {
       for (GroupView led :
           survey.hosts().get(0).getGroupsList().stream().filter(GroupView::hasMayFail).toList()) {
         remote.group = led.getGroup();
-        AdminRequestRunner runner =
-            new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds));
+        AdminRequestRunner runner = new AdminRequestRunner(remote, admin, timeout);
         exitCode =
             Math.max(
                 exitCode,
@@ -131,24 +134,23 @@ final class AdminCommand extends MembershipChangeCommands {
       name = "replace-host",
       description =
           "Brings host ID back into all its groups after it lost its disk. It must be running at its former address. Safe to repeat.")
-  int replaceHost(@Parameters(paramLabel = "ID") String id) {
+  int replaceHost(@Parameters(paramLabel = "ID", description = "Node ID of the host.") String id) {
     return runOnHost(requests -> requests.replace(id));
   }
 
   @Command(
       description =
           "Moves all leaderships away from host ID, which declines new ones until it is undrained or restarted. Safe to repeat.")
-  int drain(@Parameters(paramLabel = "ID") String id) {
+  int drain(@Parameters(paramLabel = "ID", description = "Node ID of the host.") String id) {
     return runOnHost(requests -> requests.setDrained(id, true));
   }
 
   @Command(description = "Lets host ID lead groups again. Safe to repeat.")
-  int undrain(@Parameters(paramLabel = "ID") String id) {
+  int undrain(@Parameters(paramLabel = "ID", description = "Node ID of the host.") String id) {
     return runOnHost(requests -> requests.setDrained(id, false));
   }
 
   private int runOnHost(Function<HostOperationRequests, AdminOutcome> operation) {
-    Duration timeout = Duration.ofSeconds(withinSeconds);
     try (GrpcAdmin admin = remote.connect()) {
       return remote.printOutcome(
           operation.apply(new HostOperationRequests(remote, admin, timeout)));
@@ -162,16 +164,18 @@ final class AdminCommand extends MembershipChangeCommands {
   }
 
   @Command(description = "Writes a backup to a new file, which appears only when it is complete.")
-  int backup(@Parameters(paramLabel = "FILE") Path file) throws InterruptedException {
+  int backup(@Parameters(paramLabel = "FILE", description = "The backup file.") Path file)
+      throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
       return remote.printOutcome(
-          new BackupDownload(file)
-              .run(new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds))));
+          new BackupDownload(file).run(new AdminRequestRunner(remote, admin, timeout)));
     }
   }
 
   @Command(description = "Restores a backup as the new group --group on the first node in --nodes.")
-  int restore(@Parameters(paramLabel = "FILE") Path file, @Mixin RestoreOptions newGroup) {
+  int restore(
+      @Parameters(paramLabel = "FILE", description = "The backup file.") Path file,
+      @Mixin RestoreOptions newGroup) {
     String address = remote.nodes().get(0);
     if (remote.group.isEmpty()) {
       throw remote.usageError("--group is required: specify the ID of the new group");
@@ -197,11 +201,8 @@ final class AdminCommand extends MembershipChangeCommands {
 
   private AdminOutcome uploadBackup(
       GrpcAdmin admin, String address, RestoreOptions newGroup, Path file) {
-    try (InputStream backup = ProgressBar.wrap(Files.newInputStream(file), "restore")) {
-      return admin
-          .restore(
-              address, newGroup.request(remote.group), Duration.ofSeconds(withinSeconds), backup)
-          .getOutcome();
+    try (InputStream backup = ProgressBars.read("restore", file)) {
+      return admin.restore(address, newGroup.request(remote.group), timeout, backup).getOutcome();
     } catch (IOException e) {
       return AdminOutcome.newBuilder()
           .setKind(AdminOutcome.Kind.UNKNOWN)

@@ -11,7 +11,12 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AutoComplete.GenerateCompletion.class,
-    description = "Administers running nodes and the data directories of stopped nodes.")
+    description = "Administers running nodes and the data directories of stopped nodes.",
+    footer = {
+      "To connect without options, set BOWLINE_NODES and either BOWLINE_TLS or BOWLINE_PLAINTEXT=true.",
+      "Exit code: 0 success, 1 refused or problems found, 2 wrong usage or unreadable input, "
+          + "3 outcome unknown, 4 no node responded. See bowline COMMAND --help for details."
+    })
 final class BowlineMain {
   @Mixin OperatorCommands commands = new OperatorCommands();
 
@@ -26,6 +31,6 @@ final class BowlineMain {
   }
 
   static CommandLine commandLine() {
-    return new CommandLine(new BowlineMain());
+    return OperatorCommands.commandLine(new BowlineMain());
   }
 }

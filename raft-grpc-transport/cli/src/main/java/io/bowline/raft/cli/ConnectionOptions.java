@@ -4,12 +4,14 @@ import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.model.ConfigException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -36,7 +38,7 @@ final class ConnectionOptions {
       split = "\\s*,\\s*",
       splitSynopsisLabel = ",",
       scope = ScopeType.INHERIT,
-      paramLabel = "HOST:PORT",
+      paramLabel = "[ID=]HOST:PORT",
       defaultValue = "${env:BOWLINE_NODES}",
       description =
           "Addresses of one or more nodes; the others are discovered. Default: "
@@ -56,6 +58,7 @@ final class ConnectionOptions {
 
   @Option(
       names = "--group",
+      paramLabel = "ID",
       scope = ScopeType.INHERIT,
       description = "Group ID. Required to act on a group if the nodes host several.")
   String group = "";
@@ -70,6 +73,7 @@ final class ConnectionOptions {
 
   @Option(
       names = "--output",
+      paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,
       description = "Output format: table, or json (one object per line).")
   Format output = Format.table;
@@ -82,10 +86,28 @@ final class ConnectionOptions {
   }
 
   List<String> nodes() {
-    if (nodes == null || nodes.isEmpty()) {
+    List<String> addresses =
+        Stream.ofNullable(nodes)
+            .flatMap(List::stream)
+            .filter(node -> !node.isBlank())
+            .map(this::parseAddress)
+            .distinct()
+            .toList();
+    if (addresses.isEmpty()) {
       throw usageError("no nodes specified: pass --nodes HOST:PORT or set BOWLINE_NODES");
     }
-    return nodes;
+    return addresses;
+  }
+
+  /** Drops the ID from {@code ID=HOST:PORT}, so that a member list can be used as it is. */
+  private String parseAddress(String node) {
+    String address = node.substring(node.indexOf('=') + 1).strip();
+    try {
+      HostPort.parse("--nodes", address);
+    } catch (IllegalArgumentException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    }
+    return address;
   }
 
   GrpcAdmin connect() {

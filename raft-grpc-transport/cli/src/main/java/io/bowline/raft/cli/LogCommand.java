@@ -55,7 +55,9 @@ final class LogCommand {
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
-  @Command(description = "Prints the identity, term and vote without reading entries.")
+  @Command(
+      mixinStandardHelpOptions = true,
+      description = "Prints the identity, term and vote without reading entries.")
   int info(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory) {
     if (HostLogInspector.isHostDirectory(directory)) {
@@ -75,6 +77,7 @@ final class LogCommand {
   }
 
   @Command(
+      mixinStandardHelpOptions = true,
       description = {
         "Verifies the entire log as node startup would.",
         "Prints the log's range, or any corruption and how to repair it."
@@ -102,7 +105,9 @@ final class LogCommand {
         });
   }
 
-  @Command(description = "Prints the index, term, type, time and size of each entry.")
+  @Command(
+      mixinStandardHelpOptions = true,
+      description = "Prints the index, term, type, time and size of each entry.")
   int dump(
       @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory,
       @Option(
@@ -134,6 +139,7 @@ final class LogCommand {
   }
 
   @Command(
+      mixinStandardHelpOptions = true,
       description = {
         "Verifies the log that the groups in a host directory share, and lists " + "those groups.",
         "Reports any corruption and how to repair it."

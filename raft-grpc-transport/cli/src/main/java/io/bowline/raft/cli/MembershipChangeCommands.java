@@ -10,7 +10,6 @@ import io.bowline.raft.grpc.proto.WishStep;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,6 +20,9 @@ import picocli.CommandLine.ScopeType;
 
 /** The commands that change a group's members or settings. */
 abstract class MembershipChangeCommands {
+  private static final String ADDRESS_HELP =
+      "The node's address. Required unless the ID is given as ID=HOST:PORT.";
+
   /** Options shared by all membership and settings changes. */
   static final class ChangeOptions {
     @Option(
@@ -36,8 +38,9 @@ abstract class MembershipChangeCommands {
 
     @Option(
         names = "--within-bytes",
-        paramLabel = "BYTES",
-        description = "Maximum bytes to send to a learner while it catches up.")
+        paramLabel = "SIZE",
+        converter = UnitConverters.Bytes.class,
+        description = "Maximum bytes to send to a learner while it catches up. Default: 64GiB.")
     long bytes;
   }
 
@@ -46,16 +49,16 @@ abstract class MembershipChangeCommands {
   @Option(
       names = "--within",
       scope = ScopeType.INHERIT,
-      paramLabel = "SECONDS",
-      description = "Timeout of the operation. Default: 60.")
-  long withinSeconds = 60;
+      paramLabel = "TIME",
+      converter = UnitConverters.Seconds.class,
+      description = "Timeout of the operation, such as 90 (seconds) or 10m. Default: 60s.")
+  Duration timeout = Duration.ofSeconds(60);
 
   /** Sends the request to the group's leader and waits for the outcome. */
   final AdminOutcome sendToLeader(Function<GroupView, AdminRequest.Builder> request)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
-      return new AdminRequestRunner(remote, admin, Duration.ofSeconds(withinSeconds))
-          .run(request, part -> {});
+      return new AdminRequestRunner(remote, admin, timeout).run(request, part -> {});
     }
   }
 
@@ -79,48 +82,75 @@ abstract class MembershipChangeCommands {
     return WishStep.newBuilder().setKind(kind).setId(id);
   }
 
+  /** Accepts the node as two arguments, or as {@code ID=HOST:PORT} with an empty address. */
+  private WishStep.Builder step(WishStep.Kind kind, String id, String address) {
+    String[] node = address.isEmpty() ? id.split("=", 2) : new String[] {id, address};
+    if (node.length < 2) {
+      throw remote.usageError("the address of " + id + " is missing: write " + id + " HOST:PORT");
+    }
+    return step(kind, node[0].strip()).setAddress(node[1].strip());
+  }
+
   @Command(
       name = "add",
       description = "Adds a joining node, which becomes a voter after it catches up.")
   public int add(
-      @Parameters(paramLabel = "ID") String id,
-      @Parameters(paramLabel = "HOST:PORT") String address,
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(
+              paramLabel = "HOST:PORT",
+              arity = "0..1",
+              defaultValue = "",
+              description = ADDRESS_HELP)
+          String address,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(options, step(WishStep.Kind.ADD, id).setAddress(address));
+    return change(options, step(WishStep.Kind.ADD, id, address));
   }
 
   @Command(
       name = "add-learner",
       description = "Adds a learner, which replicates the log but does not vote.")
   public int addLearner(
-      @Parameters(paramLabel = "ID") String id,
-      @Parameters(paramLabel = "HOST:PORT") String address,
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(
+              paramLabel = "HOST:PORT",
+              arity = "0..1",
+              defaultValue = "",
+              description = ADDRESS_HELP)
+          String address,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(options, step(WishStep.Kind.ADD_LEARNER, id).setAddress(address));
+    return change(options, step(WishStep.Kind.ADD_LEARNER, id, address));
   }
 
   @Command(name = "promote", description = "Promotes a learner to voter.")
-  public int promote(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
+  public int promote(
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.PROMOTE, id));
   }
 
   @Command(name = "demote", description = "Demotes a voter to learner.")
-  public int demote(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
+  public int demote(
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.DEMOTE, id));
   }
 
   @Command(name = "remove", description = "Removes a voter permanently.")
-  public int remove(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
+  public int remove(
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.REMOVE, id));
   }
 
   @Command(name = "remove-learner", description = "Removes a learner.")
-  public int removeLearner(@Parameters(paramLabel = "ID") String id, @Mixin ChangeOptions options)
+  public int removeLearner(
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.REMOVE_LEARNER, id));
   }
@@ -129,28 +159,45 @@ abstract class MembershipChangeCommands {
       name = "replace",
       description = "Replaces member OLD with a joining node, which may have the same ID.")
   public int replace(
-      @Parameters(paramLabel = "OLD") String old,
-      @Parameters(paramLabel = "ID") String id,
-      @Parameters(paramLabel = "HOST:PORT") String address,
+      @Parameters(paramLabel = "OLD", description = "Node ID of the member to replace.") String old,
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(
+              paramLabel = "HOST:PORT",
+              arity = "0..1",
+              defaultValue = "",
+              description = ADDRESS_HELP)
+          String address,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(options, step(WishStep.Kind.REPLACE, id).setAddress(address).setOld(old));
+    return change(options, step(WishStep.Kind.REPLACE, id, address).setOld(old));
   }
 
   @Command(name = "move", description = "Changes a member's address.")
   public int move(
-      @Parameters(paramLabel = "ID") String id,
-      @Parameters(paramLabel = "HOST:PORT") String address,
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(
+              paramLabel = "HOST:PORT",
+              arity = "0..1",
+              defaultValue = "",
+              description = ADDRESS_HELP)
+          String address,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(options, step(WishStep.Kind.MOVE, id).setAddress(address));
+    return change(options, step(WishStep.Kind.MOVE, id, address));
   }
 
   @Command(description = "Sets a member's leader priority and attributes.")
   public int describe(
-      @Parameters(paramLabel = "ID") String id,
-      @Parameters(paramLabel = "PRIORITY") int priority,
-      @Parameters(paramLabel = "ATTRIBUTE", arity = "0..*") @Nullable List<String> attributes,
+      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(
+              paramLabel = "PRIORITY",
+              description = "Voters with a higher priority are preferred as leader.")
+          int priority,
+      @Parameters(
+              paramLabel = "ATTRIBUTE",
+              arity = "0..*",
+              description = "A label, such as zone=west.")
+          @Nullable List<String> attributes,
       @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(
@@ -162,22 +209,42 @@ abstract class MembershipChangeCommands {
 
   @Command(description = "Changes the given session and lease limits, and keeps the others.")
   public int set(
-      @Option(names = "--session-seconds", paramLabel = "N") Optional<Long> seconds,
-      @Option(names = "--sessions", paramLabel = "N") Optional<Integer> sessions,
-      @Option(names = "--replies-per-session", paramLabel = "N") Optional<Integer> replies,
-      @Option(names = "--reply-bytes", paramLabel = "N") Optional<Long> bytes,
-      @Option(names = "--lease-millis", paramLabel = "N") Optional<Long> lease,
+      @Option(
+              names = "--session-seconds",
+              paramLabel = "TIME",
+              converter = UnitConverters.Seconds.class,
+              description = "Time after which an idle session expires, such as 600 or 10m.")
+          Optional<Duration> lifetime,
+      @Option(names = "--sessions", paramLabel = "N", description = "Maximum number of sessions.")
+          Optional<Integer> sessions,
+      @Option(
+              names = "--replies-per-session",
+              paramLabel = "N",
+              description = "Maximum number of replies that a session keeps for retries.")
+          Optional<Integer> replies,
+      @Option(
+              names = "--reply-bytes",
+              paramLabel = "SIZE",
+              converter = UnitConverters.Bytes.class,
+              description = "Maximum size of the replies kept for retries, such as 64MiB.")
+          Optional<Long> bytes,
+      @Option(
+              names = "--lease-millis",
+              paramLabel = "TIME",
+              converter = UnitConverters.Millis.class,
+              description = "Maximum lease duration, such as 500 or 2s; 0 disables leases.")
+          Optional<Duration> lease,
       @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(
         options,
         group -> {
           SettingsView.Builder settings = group.getSettings().toBuilder();
-          seconds.map(TimeUnit.SECONDS::toNanos).ifPresent(settings::setSessionLifetimeNanos);
+          lifetime.map(Duration::toNanos).ifPresent(settings::setSessionLifetimeNanos);
           sessions.ifPresent(settings::setMaxSessions);
           replies.ifPresent(settings::setMaxRepliesPerSession);
           bytes.ifPresent(settings::setMaxReplyBytes);
-          lease.map(TimeUnit.MILLISECONDS::toNanos).ifPresent(settings::setLeaseBoundNanos);
+          lease.map(Duration::toNanos).ifPresent(settings::setLeaseBoundNanos);
           return step(WishStep.Kind.SET, "").setSettings(settings);
         });
   }
@@ -188,7 +255,11 @@ abstract class MembershipChangeCommands {
           "Raises the group's feature level, which allows Bowline to write newer data "
               + "formats. Cannot be undone.")
   public int raiseFeatureLevel(
-      @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
+      @Parameters(
+              paramLabel = "LEVEL",
+              description = "The new level, which every member must support.")
+          int level,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.RAISE_FEATURE_LEVEL, "").setLevel(level));
   }
@@ -199,7 +270,11 @@ abstract class MembershipChangeCommands {
           "Raises the group's application level, which allows the application to use "
               + "newer commands. Cannot be undone.")
   public int raiseApplicationLevel(
-      @Parameters(paramLabel = "LEVEL") int level, @Mixin ChangeOptions options)
+      @Parameters(
+              paramLabel = "LEVEL",
+              description = "The new level, which every member must support.")
+          int level,
+      @Mixin ChangeOptions options)
       throws InterruptedException {
     return change(options, step(WishStep.Kind.RAISE_APPLICATION_LEVEL, "").setLevel(level));
   }

@@ -1,12 +1,15 @@
 package io.bowline.raft.cli;
 
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** A picocli mixin that adds the operator subcommands to a launcher. */
 @Command(
     subcommands = {
-      AdminCommand.class,
+      StatusCommand.class,
+      MembersCommand.class,
       DoctorCommand.class,
+      AdminCommand.class,
       BootstrapStateCommand.class,
       SnapshotCommand.class,
       LogCommand.class,
@@ -15,4 +18,11 @@ import picocli.CommandLine.Command;
       RestoreCommand.class,
       MigrateCommand.class
     })
-public final class OperatorCommands {}
+public final class OperatorCommands {
+  /** Returns the parser for a launcher that has this mixin, with version and examples. */
+  public static CommandLine commandLine(Object launcher) {
+    CommandLine root = new CommandLine(launcher).setCaseInsensitiveEnumValuesAllowed(true);
+    CommandHelp.install(root);
+    return root;
+  }
+}

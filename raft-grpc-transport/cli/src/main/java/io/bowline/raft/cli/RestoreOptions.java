@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -19,22 +18,29 @@ final class RestoreOptions {
   @Option(names = "--cluster", required = true, description = "Cluster ID of the new group.")
   String cluster = "";
 
-  @Option(names = "--session-seconds", description = "Seconds after which an idle session expires.")
-  long sessionSeconds =
-      Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos()).toSeconds();
+  @Option(
+      names = "--session-seconds",
+      paramLabel = "TIME",
+      converter = UnitConverters.Seconds.class,
+      description = "Time after which an idle session expires, such as 600 or 10m.")
+  Duration sessionLifetime = Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos());
 
   @Option(names = "--sessions", description = "Maximum number of sessions.")
   int sessions = GroupSettings.defaults().maxSessions();
 
-  @Option(names = "--lease-millis", description = "Maximum lease duration; 0 disables leases.")
-  long leaseMillis;
+  @Option(
+      names = "--lease-millis",
+      paramLabel = "TIME",
+      converter = UnitConverters.Millis.class,
+      description = "Maximum lease duration, such as 500 or 2s; 0 disables leases.")
+  Duration lease = Duration.ZERO;
 
   GroupSettings settings() {
     return new GroupSettings(
-        TimeUnit.SECONDS.toNanos(sessionSeconds),
+        sessionLifetime.toNanos(),
         sessions,
         GroupSettings.defaults().maxRepliesPerSession(),
-        TimeUnit.MILLISECONDS.toNanos(leaseMillis),
+        lease.toNanos(),
         // The restored group keeps the level of the backup. Every server accepts the default.
         GroupSettings.defaults().featureLevel());
   }

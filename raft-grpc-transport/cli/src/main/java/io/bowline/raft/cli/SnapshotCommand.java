@@ -32,14 +32,18 @@ final class SnapshotCommand {
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
-  @Command(description = "Prints each snapshot's metadata, reading only its header.")
+  @Command(
+      mixinStandardHelpOptions = true,
+      description = "Prints each snapshot's metadata, reading only its header.")
   int info(
       @Parameters(paramLabel = "DIR", description = "A data directory, or a backup file.")
           Path directory) {
     return inspect(directory, false);
   }
 
-  @Command(description = "Reads each snapshot completely and verifies all checksums.")
+  @Command(
+      mixinStandardHelpOptions = true,
+      description = "Reads each snapshot completely and verifies all checksums.")
   int verify(
       @Parameters(paramLabel = "DIR", description = "A data directory, or a backup file.")
           Path directory) {

@@ -3,26 +3,26 @@ package io.bowline.raft.cli;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /** The {@code --watch} option, which repeats a read-only command every second. */
 final class WatchOption {
-  private static final long FOREVER_SECONDS = TimeUnit.DAYS.toSeconds(3_650);
+  private static final Duration FOREVER = Duration.ofDays(3_650);
 
   @Option(
       names = "--watch",
       arity = "0..1",
       fallbackValue = "-1",
-      paramLabel = "SECONDS",
-      description = "Refresh every second for SECONDS, or until Ctrl-C if no value is given.")
-  long seconds;
+      paramLabel = "TIME",
+      converter = UnitConverters.Seconds.class,
+      description = "Refresh every second until Ctrl-C, or for TIME, such as 30s.")
+  Duration limit = Duration.ZERO;
 
   /** Returns how long a continuous command runs; practically forever if no duration was given. */
   Duration duration() {
-    return Duration.ofSeconds(seconds > 0 ? seconds : FOREVER_SECONDS);
+    return limit.isNegative() || limit.isZero() ? FOREVER : limit;
   }
 
   /**
@@ -37,11 +37,11 @@ final class WatchOption {
       Survey unused = remote.survey(admin);
       while (true) {
         Survey survey = remote.survey(admin);
-        if (seconds != 0 && !remote.isJson() && CommandLine.Help.Ansi.AUTO.enabled()) {
+        if (!limit.isZero() && !remote.isJson() && CommandLine.Help.Ansi.AUTO.enabled()) {
           System.out.print("\033[H\033[2J");
         }
         int code = printer.applyAsInt(survey);
-        if (seconds == 0 || System.nanoTime() - begin > duration().minusSeconds(1).toNanos()) {
+        if (limit.isZero() || System.nanoTime() - begin > duration().minusSeconds(1).toNanos()) {
           return code;
         }
         Thread.sleep(1_000);

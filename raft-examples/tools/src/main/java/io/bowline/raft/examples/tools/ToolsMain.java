@@ -29,7 +29,7 @@ final class ToolsMain {
   }
 
   static CommandLine commandLine() {
-    return new CommandLine(new ToolsMain());
+    return OperatorCommands.commandLine(new ToolsMain());
   }
 
   /**
