@@ -45,7 +45,7 @@ public final class GrpcClientTransport implements ClientTransport {
             ? AccessControl.loopbackOnly()
             : new AccessControl(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
     this.channels =
-        new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, accessControl);
+        new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, accessControl, timer);
     this.context =
         new GrpcClientConnection.Context(
             channels,

@@ -227,6 +227,11 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     }
   }
 
+  /** Returns the number of request batches that are being left unanswered. */
+  int heldBatches() {
+    return held.size();
+  }
+
   private void answer(List<ClientRequest> batch, ReplySink replies) {
     List<ClientReply> answers = new ArrayList<>();
     for (ClientRequest request : batch) {

@@ -2,6 +2,7 @@ package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.net.DialTimeout;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
+import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.grpc.ManagedChannel;
@@ -51,6 +52,7 @@ public final class ClientChannelPool {
   /** A reference-counted channel that stays open while any stream uses it. */
   public static final class SharedChannel {
     final ManagedChannel channel;
+    final CommandBatcher batcher;
     private final String address;
     private int streams;
     private final Queue<Runnable> waiting = new ArrayDeque<>();
@@ -59,7 +61,8 @@ public final class ClientChannelPool {
     private long unsentBytes;
     private volatile long lastReceivedNanos;
 
-    private SharedChannel(String address, ManagedChannel channel) {
+    private SharedChannel(String address, ManagedChannel channel, Scheduler timer) {
+      this.batcher = new CommandBatcher(timer);
       this.address = address;
       this.channel = channel;
       this.lastReceivedNanos = System.nanoTime();
@@ -115,10 +118,12 @@ public final class ClientChannelPool {
 
   private final int maxMessageBytes;
   private final AccessControl accessControl;
+  private final Scheduler timer;
   private final Map<String, SharedChannel> channels = new HashMap<>();
   private final Map<String, Failure> failed = new LinkedHashMap<>();
 
-  public ClientChannelPool(int maxMessageBytes, AccessControl accessControl) {
+  public ClientChannelPool(int maxMessageBytes, AccessControl accessControl, Scheduler timer) {
+    this.timer = timer;
     this.accessControl = accessControl;
     this.maxMessageBytes = maxMessageBytes;
   }
@@ -132,7 +137,8 @@ public final class ClientChannelPool {
         throw new BackoffException(last.reason());
       }
       shared =
-          new SharedChannel(address, GrpcChannels.open(address, maxMessageBytes, accessControl));
+          new SharedChannel(
+              address, GrpcChannels.open(address, maxMessageBytes, accessControl), timer);
       channels.put(address, shared);
     }
     shared.streams++;

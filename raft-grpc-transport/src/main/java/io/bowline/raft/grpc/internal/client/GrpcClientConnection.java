@@ -69,6 +69,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private final AtomicBoolean holdsHandshakeSlot = new AtomicBoolean();
   private final AtomicLong unsent = new AtomicLong();
   private final Runnable drain;
+  private final CommandBatcher.Gate gate;
   private boolean callStarted;
   private boolean abandoned;
   private volatile boolean open;
@@ -99,6 +100,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
             ClientRequestCodec::byteLength,
             this);
     this.drain = sendBuffer::drain;
+    this.gate = sharedChannel.batcher.newGate(drain);
   }
 
   public void dial(Metadata headers) {
@@ -191,6 +193,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
       if (!received.replies().isEmpty()) {
         // The listener may submit new requests. Delay them so that they are sent as one batch.
         sendBuffer.hold();
+        gate.onReplies(received.replies());
         try {
           listener.replies(received.replies());
         } finally {
@@ -212,7 +215,26 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         return sendExceptOversized(batch);
       }
     }
-    return sendBuffer.offerAll(batch);
+    return enqueue(batch);
+  }
+
+  private boolean enqueue(List<ClientRequest> batch) {
+    boolean accepted = sendBuffer.offerAll(batch);
+    if (!accepted || !hasOnlyCommands(batch)) {
+      // Stop holding commands back, because other requests must not wait for them.
+      gate.open();
+      sendBuffer.drain();
+    }
+    return accepted;
+  }
+
+  private static boolean hasOnlyCommands(List<ClientRequest> batch) {
+    for (ClientRequest request : batch) {
+      if (!(request instanceof ClientRequest.Command)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -237,7 +259,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
         small.add(request);
       }
     }
-    if (!small.isEmpty() && !sendBuffer.offerAll(small)) {
+    if (!small.isEmpty() && !enqueue(small)) {
       return false;
     }
     context.timer().after(0, () -> listener.replies(refused));
@@ -252,6 +274,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   @Override
   public boolean isReady() {
     return open
+        && (sendBuffer.queuedBytes() >= TransportLimits.BATCH_BYTES || !gate.tryHold())
         && call.isReady()
         && (sendBuffer.queuedBytes() <= SMALL_MESSAGE_BYTES || sharedChannel.hasCapacity(drain));
   }
@@ -260,6 +283,13 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   public void transmit(List<ClientRequest> batch) {
     if (!sharedChannel.isSilentSince(waitingSinceNanos)) {
       waitingSinceNanos = System.nanoTime();
+    }
+    if (hasOnlyCommands(batch)) {
+      gate.onSending(batch.get(batch.size() - 1).id());
+    }
+    if (!open || sendBuffer.queuedBytes() > 0) {
+      // A closed stream awaits no reply, and the rest of a backlog has waited already.
+      gate.open();
     }
     OutgoingMessage message = ClientRequestCodec.encode(batch);
     setUnsentBytes(message.available() > SMALL_MESSAGE_BYTES ? message.available() : 0);
@@ -337,6 +367,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private void handleClosed(String reason) {
     open = false;
     sendBuffer.close();
+    gate.open();
     context.onClosed().accept(this);
     setUnsentBytes(0);
     releaseHandshakeSlot();
