@@ -46,6 +46,12 @@ final class ActiveSegment implements Closeable {
   private long lastBlock;
   private long segmentToSeal;
 
+  /**
+   * A moving average of the block sizes. It keeps an occasional small block from preallocating
+   * zeros that large blocks would overwrite at once.
+   */
+  private int averageBlockBytes;
+
   ActiveSegment(
       SegmentFiles segments,
       OpenSegment open,
@@ -145,8 +151,9 @@ final class ActiveSegment implements Closeable {
       roll();
     }
     long needed = position + BlockHeader.paddedSize(length) + (length == 0 ? 0 : BlockHeader.PAGE);
+    averageBlockBytes += (Math.min(length, MAX_PREALLOCATION_BYTES) - averageBlockBytes) / 8;
     if (needed > allocatedEnd
-        && (length < LARGE_BLOCK_BYTES
+        && (Math.max(length, averageBlockBytes) < LARGE_BLOCK_BYTES
             || maxAheadBytes == 0
             || file().roomToGrow() < segmentBytes + length)) {
       long goal =
