@@ -20,6 +20,11 @@ public final class CacheBudget {
   }
 
   long bytesPerGroup() {
-    return bytes / Math.max(1, activeGroups.get());
+    return shareOf(bytes);
+  }
+
+  /** Returns one active group's part of a host-wide amount. */
+  long shareOf(long total) {
+    return total / Math.max(1, activeGroups.get());
   }
 }

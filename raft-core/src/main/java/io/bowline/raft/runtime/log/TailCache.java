@@ -141,9 +141,10 @@ public final class TailCache {
 
   private void evict() {
     long share = budget == null ? Long.MAX_VALUE : budget.bytesPerGroup();
+    long consumedShare = budget == null ? maxConsumedBytes : budget.shareOf(maxConsumedBytes);
     // Keep the newest batch too, unless it alone exceeds this group's share and has been consumed.
     while ((size > 1 || (size == 1 && bytes > share && !isNeeded(get(0))))
-        && bytes > Math.min(maxConsumedBytes, share / 8)
+        && bytes > Math.min(consumedShare, share / 8)
         && get(0).lastIndex() <= durableIndex) {
       if (bytes <= Math.min(maxDurableBytes, share) && isNeeded(get(0))) {
         return;

@@ -154,6 +154,24 @@ public class TailCacheTest {
   }
 
   @Test
+  void activeGroupsShareTheAllowanceForConsumedEntries() {
+    long batchBytes = batch(1, 1, 1).byteLength();
+    CacheBudget host = new CacheBudget(1 << 30);
+    host.addActiveGroups(10);
+    TailCache shared = new TailCache(1 << 20, 40 * batchBytes);
+    shared.setBudget(host);
+    for (int index = 1; index <= 9; index++) {
+      shared.append(batch(index, 1, 1));
+    }
+    shared.setDurableIndex(9);
+    assertThat(shared.bytes()).isEqualTo(9 * batchBytes);
+
+    shared.setAppliedIndex(9);
+
+    assertThat(shared.bytes()).isEqualTo(4 * batchBytes);
+  }
+
+  @Test
   void newestBatchAboveTheHostShareIsEvictedOnceApplied() {
     TailCache shared = new TailCache(1 << 20);
     shared.setBudget(new CacheBudget(100));
