@@ -116,6 +116,7 @@ final class EffectRunner {
     } else if (effect instanceof Effect.Commit commit) {
       progress.setCommitIndex(commit.index());
       commitLatency.onCommitted(commit.index());
+      proposals.setCommitIndex(commit.index());
     } else if (effect instanceof Effect.WakeAt at) {
       wakeTimer.fireBy(at.deadlineNanos());
     } else if (effect instanceof Effect.ReadsReady ready) {
@@ -145,6 +146,7 @@ final class EffectRunner {
     if (effect instanceof Effect.RoleChanged change) {
       outbox.roleChanged(change);
       commitLatency.reset();
+      proposals.onRoleChanged();
       stateChanges.handle(change);
     } else if (effect instanceof Effect.Watched watched) {
       reads.onWatchReached(watched.ticket());

@@ -48,6 +48,7 @@ import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.MembershipPublisher;
 import io.bowline.raft.runtime.request.PendingProposals;
 import io.bowline.raft.runtime.request.Proposal;
+import io.bowline.raft.runtime.request.ProposalBatcher;
 import io.bowline.raft.runtime.request.ProposalTracer;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.Query;
@@ -63,6 +64,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -233,9 +235,12 @@ public final class NodeRuntime {
     CompletionBatch outcomes = new CompletionBatch(admission);
     DeadlineTimer deadlines =
         new DeadlineTimer(environment, mailbox::execute, () -> loop().expireRequests());
+    HostResources host = setup.hostResources();
+    ProposalBatcher batcher =
+        new ProposalBatcher(host == null ? new AtomicInteger() : host.replicatingGroups());
     ProposalTracker proposals =
         new ProposalTracker(
-            pending, outcomes, tickets, deadlines, metrics, mailbox::requestIteration);
+            pending, outcomes, tickets, deadlines, metrics, batcher, mailbox::requestIteration);
     this.reads =
         new ReadTracker(outcomes, tickets, deadlines, metrics, apply::read, apply::lastApplied);
     this.adminRequests =

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * 28). Afterwards they are appended, or refused with a redirect to the new leader. {@link
  * AdmissionControl} bounds their number and size.
  *
+ * <p>On a busy host, proposals may also wait for the previous batch; see {@link ProposalBatcher}.
+ *
  * <p>Owned by the Raft stage. Not thread-safe.
  */
 public final class ProposalTracker {
@@ -41,14 +43,17 @@ public final class ProposalTracker {
   private final DeadlineTimer deadlines;
   private final NodeMetrics metrics;
   private final Runnable requestIteration;
+  private final ProposalBatcher batcher;
   private final ArrayDeque<Proposal> deferred = new ArrayDeque<>();
 
-  /**
-   * The proposals collected during the current event loop iteration, to be submitted as one batch.
-   */
+  /** The proposals to be submitted as the next batch. */
   private List<Proposal> collected = new ArrayList<>();
 
   private boolean transferring;
+  private long commitIndex;
+
+  /** When the current batch was handed to the core. */
+  private long submittedNanos;
 
   /** Creates the tracker. The {@code deadlines} timer must call {@link #expire} when it fires. */
   public ProposalTracker(
@@ -57,7 +62,9 @@ public final class ProposalTracker {
       LongSupplier tickets,
       DeadlineTimer deadlines,
       NodeMetrics metrics,
+      ProposalBatcher batcher,
       Runnable requestIteration) {
+    this.batcher = batcher;
     this.pending = pending;
     this.outcomes = outcomes;
     this.tickets = tickets;
@@ -72,7 +79,8 @@ public final class ProposalTracker {
 
   /** The proposals to submit now, or null. {@link #onBatchStepped} must follow each batch. */
   public @Nullable Batch nextBatch(long now) {
-    if (isDeferring()) {
+    batcher.advance(commitIndex, now);
+    if (transferring || !deferred.isEmpty()) {
       deferOrResume();
     }
     collected.removeIf(proposal -> refuseIfExpired(proposal, now));
@@ -83,6 +91,13 @@ public final class ProposalTracker {
     for (Proposal proposal : collected) {
       bytes += proposal.payloadBytes();
     }
+    if (batcher.shouldHold(collected.size(), bytes, now)) {
+      for (Proposal held : collected) {
+        deadlines.fireBy(held.deadlineNanos);
+      }
+      return null;
+    }
+    submittedNanos = now;
     return new Batch(new Input.Propose(tickets.getAsLong(), collected.size(), bytes), collected);
   }
 
@@ -110,6 +125,19 @@ public final class ProposalTracker {
   /** Records that the core appended the proposals at consecutive indexes from {@code first}. */
   public void onAppended(EntryId first, List<? extends Proposal> proposals) {
     pending.add(first, proposals);
+    batcher.onAppended(first.index() + proposals.size() - 1, submittedNanos);
+  }
+
+  public void setCommitIndex(long index) {
+    commitIndex = index;
+  }
+
+  /** Stops holding proposals back for a batch that this node may never see committed. */
+  public void onRoleChanged() {
+    batcher.reset();
+    if (!collected.isEmpty()) {
+      requestIteration.run();
+    }
   }
 
   /** Finishes the current batch. {@code refusal} is null if the core appended it. */
@@ -136,9 +164,9 @@ public final class ProposalTracker {
     }
   }
 
-  /** Whether a leadership transfer is in progress or has left proposals still to be submitted. */
+  /** Whether a leadership transfer is in progress, or proposals are still to be submitted. */
   public boolean isDeferring() {
-    return transferring || !deferred.isEmpty();
+    return transferring || !deferred.isEmpty() || !collected.isEmpty();
   }
 
   /** Whether any appended proposal has yet to be applied or overwritten. */
@@ -184,6 +212,7 @@ public final class ProposalTracker {
     collected.clear();
     refuse(deferred, refusal);
     deferred.clear();
+    batcher.reset();
     transferring = false;
   }
 }

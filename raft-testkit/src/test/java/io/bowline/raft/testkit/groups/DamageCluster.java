@@ -29,6 +29,7 @@ import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.transport.Transport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,6 +76,7 @@ final class DamageCluster {
   Consumer<RaftHost.Builder> hostOptions = builder -> {};
   Consumer<GroupBuilder<String, Long>> groupOptions = builder -> {};
   UnaryOperator<Disk> diskWrapper = disk -> disk;
+  UnaryOperator<Transport> transportWrapper = transport -> transport;
   StorageOptions storageOptions = OPTIONS;
   BiFunction<ReferenceGroup, Integer, StateMachine<String, Long>> stateMachines =
       HashingStateMachine::new;
@@ -225,7 +227,7 @@ final class DamageCluster {
           RaftHost.builder()
               .cluster(Names.CLUSTER)
               .node(id)
-              .transport(network.transport(life, Names.address(slot)));
+              .transport(transportWrapper.apply(network.transport(life, Names.address(slot))));
       EnvironmentInjector.inject(
           builder,
           new SimulatedEnvironment(
