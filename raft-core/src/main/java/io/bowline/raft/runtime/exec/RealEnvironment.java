@@ -7,6 +7,7 @@ import io.bowline.raft.threads.DaemonThreadFactory;
 import java.security.SecureRandom;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -147,7 +148,7 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public Executor blockingLogExecutor() {
-    return executor(Stage.LOG);
+    return Objects.requireNonNull(executors.get(Stage.LOG))::executeAwaited;
   }
 
   @Override

@@ -124,6 +124,19 @@ final class StageExecutor implements Executor {
     }
   }
 
+  /**
+   * Runs a task that the caller is about to wait for. A worker of this pool runs the task itself,
+   * because all other workers may be waiting too.
+   */
+  void executeAwaited(Runnable task) {
+    if (Thread.currentThread() instanceof Worker own && own.belongsTo(this)) {
+      task.run();
+    } else {
+      execute(task);
+      activateWorker(null); // a deferred wakeup would happen only after the wait
+    }
+  }
+
   /** Enables the check for long tasks. {@code scheduler} runs each check after a delay. */
   void detachLongTasks(Consumer<Runnable> scheduler) {
     longTaskScheduler = scheduler;

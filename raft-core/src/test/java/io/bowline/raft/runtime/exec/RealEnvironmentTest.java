@@ -4,6 +4,7 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.threads.DeferredWakeups;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,31 @@ class RealEnvironmentTest {
             () ->
                 Thread.getAllStackTraces().keySet().stream()
                     .noneMatch(thread -> thread.getName().startsWith("hung-")));
+  }
+
+  @Test
+  void logThreadCanWaitForABlockingWrite() {
+    try (RealEnvironment real = new RealEnvironment("n1", null)) {
+      assertThat(
+              CompletableFuture.runAsync(() -> awaitBlockingWrite(real), real.executor(Stage.LOG)))
+          .succeedsWithin(Duration.ofSeconds(10));
+    }
+  }
+
+  @Test
+  void threadThatDefersWakeupsCanWaitForABlockingWrite() {
+    try (RealEnvironment real = new RealEnvironment("n1", null)) {
+      Thread worker =
+          CompletableFuture.supplyAsync(Thread::currentThread, real.executor(Stage.LOG)).join();
+      await().until(() -> worker.getState() == Thread.State.WAITING);
+
+      DeferredWakeups.run(() -> awaitBlockingWrite(real));
+    }
+  }
+
+  private static void awaitBlockingWrite(RealEnvironment real) {
+    assertThat(CompletableFuture.runAsync(() -> {}, real.blockingLogExecutor()))
+        .succeedsWithin(Duration.ofSeconds(5));
   }
 
   @Test
