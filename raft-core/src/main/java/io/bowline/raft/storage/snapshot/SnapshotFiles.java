@@ -16,6 +16,7 @@ import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -327,7 +328,9 @@ public final class SnapshotFiles {
     String name = name(last);
     synchronized (this) {
       if (!names.contains(name)) {
-        throw new StorageException("there is no snapshot at " + last + " any more");
+        throw new StorageException(
+            "there is no snapshot at " + last + " any more",
+            new NoSuchFileException(path(last).toString()));
       }
       readers.merge(name, 1, Integer::sum);
     }

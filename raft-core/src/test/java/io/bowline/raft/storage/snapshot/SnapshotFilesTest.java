@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
@@ -61,6 +62,20 @@ class SnapshotFilesTest {
     sent.close();
 
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(4), Snapshots.file(5));
+  }
+
+  /** A restore skips a missing snapshot, but retries a read error and finally halts the node. */
+  @Test
+  void snapshotDeletedAfterListingCountsAsMissingAndNotAsAReadError() throws Exception {
+    SnapshotFiles files = Snapshots.on(disk);
+    Snapshots.publish(files, 1, 10, 10);
+    Snapshots.publish(files, 2, 10, 10);
+    EntryId fallback = files.kept().get(1);
+    Snapshots.publish(files, 3, 10, 10);
+
+    assertThatIOException()
+        .isThrownBy(() -> files.verify(fallback, FREE))
+        .matches(CorruptFileException::caused);
   }
 
   @Test
