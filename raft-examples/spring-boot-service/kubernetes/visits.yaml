@@ -43,14 +43,16 @@ spec:
     metadata: { labels: { app: visits } }
     spec:
       terminationGracePeriodSeconds: 45
-      securityContext: { runAsNonRoot: true, fsGroup: 10001 }
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: visits } } }
       containers:
         - name: visits
-          image: bowline-visits
+          image: bowline-visits:local
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
           command: [ java, -XX:MaxRAMPercentage=60, -Dsun.net.inetaddr.ttl=1, -Dsun.net.inetaddr.negative.ttl=1, -jar, /srv/visits.jar ]
           env:
             - name: ORDINAL
@@ -63,6 +65,7 @@ spec:
             - { name: BOWLINE_MEMBERS_N3, value: "visits-3.visits-peers:4000" }
             - { name: BOWLINE_LISTEN, value: "0.0.0.0:4000" }
             - { name: BOWLINE_DIRECTORY, value: /mnt/data/visits }
+            - { name: BOWLINE_REBUILD_FROM_PEERS, value: "true" } # Can delay startup by a minute; see startupProbe.
             - { name: BOWLINE_ADMIN, value: "true" }
             - { name: BOWLINE_PLAINTEXT, value: "false" }
             - { name: BOWLINE_TLS_CERTIFICATE, value: /mnt/tls/$(BOWLINE_NODE)/tls.crt }
@@ -71,7 +74,7 @@ spec:
           ports: [ { name: raft, containerPort: 4000 }, { name: http, containerPort: 8080 } ]
           resources: { requests: { cpu: "1", memory: 1Gi }, limits: { memory: 1Gi } }
           # Probes use HTTP because the kubelet's gRPC probe lacks TLS. Liveness checks the process; readiness checks the group.
-          startupProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 1, failureThreshold: 120 }
+          startupProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 1, failureThreshold: 180 }
           livenessProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
           readinessProbe: { httpGet: { path: /actuator/health/readiness, port: 8080 }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3 }
           lifecycle:

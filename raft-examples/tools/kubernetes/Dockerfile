@@ -1,4 +1,4 @@
-# After `mvn package`, run in raft-examples/tools: docker build -f kubernetes/Dockerfile -t bowline-tools .
+# After `mvn package`, run in raft-examples/tools: docker build -f kubernetes/Dockerfile -t bowline-tools:local .
 FROM eclipse-temurin:17-jre
 COPY target/raft-examples-tools-*-all.jar /tools.jar
 USER 10001

@@ -20,10 +20,12 @@ spec:
   template:
     spec:
       restartPolicy: Never
-      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001 }
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: simulate
-          image: bowline-tools
+          image: bowline-tools:local
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
           args: [ simulate, --seeds, "1..100000", --parts, "100", --summary, /summaries ]
           resources:
             requests: { cpu: "1", memory: 2Gi }

@@ -7,10 +7,12 @@ spec:
   template:
     spec:
       restartPolicy: Never
-      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001 }
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: merge
-          image: bowline-tools
+          image: bowline-tools:local
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
           args: [ simulate, merge, /summaries ]
           resources:
             requests: { cpu: "1", memory: 2Gi }

@@ -3,11 +3,14 @@ package io.bowline.raft.examples.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -15,6 +18,7 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -131,5 +135,53 @@ class KubernetesManifestsTest {
     String misspelt = text("campaign.yaml").replace("mountPath", "mountedAt");
 
     assertThatThrownBy(() -> read(misspelt)).hasMessageContaining("mountedAt");
+  }
+
+  @Test
+  void podsMeetTheRestrictedSecurityLevelAndUseTheLocalImage() throws IOException {
+    for (String file : List.of(VISITS, "campaign.yaml", "merge.yaml")) {
+      PodSpec pod = pod(file);
+      Container container = pod.getContainers().get(0);
+
+      assertThat(container.getImagePullPolicy()).isEqualTo("IfNotPresent");
+      assertThat(text(Path.of(file).resolveSibling("Dockerfile").toString()))
+          .contains("-t " + container.getImage() + " ");
+      assertThat(pod.getSecurityContext().getRunAsNonRoot()).isTrue();
+      assertThat(pod.getSecurityContext().getSeccompProfile().getType())
+          .isEqualTo("RuntimeDefault");
+      assertThat(container.getSecurityContext().getAllowPrivilegeEscalation()).isFalse();
+      assertThat(container.getSecurityContext().getCapabilities().getDrop()).containsExactly("ALL");
+      assertThat(pod.getVolumes())
+          .allMatch(
+              volume -> volume.getProjected() != null || volume.getPersistentVolumeClaim() != null);
+    }
+  }
+
+  @Test
+  void certManagerIssuesANodeCertificateForEachMountedSecret() throws IOException {
+    Map<String, String> specs = new HashMap<>();
+    for (Object document : new Yaml().loadAll(text(VISITS.replace("visits", "certificates")))) {
+      JsonNode spec = STRICT.valueToTree(document).path("spec");
+      specs.put(spec.path("secretName").asText(), spec.toString());
+    }
+
+    assertThat(pod(VISITS).getVolumes().get(0).getProjected().getSources())
+        .map(source -> source.getSecret().getName())
+        .hasSize(3)
+        .allSatisfy(
+            secret ->
+                assertThat(specs.get(secret))
+                    .contains(
+                        secret.replace("visits-", "bowline://visits/node/"),
+                        "server auth",
+                        "client auth"));
+  }
+
+  private static PodSpec pod(String file) throws IOException {
+    List<Object> resources = read(text(file));
+    Object last = resources.get(resources.size() - 1);
+    return last instanceof Job job
+        ? job.getSpec().getTemplate().getSpec()
+        : ((StatefulSet) last).getSpec().getTemplate().getSpec();
   }
 }
