@@ -66,7 +66,8 @@ public interface ClientTransport extends AutoCloseable {
     void writable();
 
     /**
-     * Called before {@link #closed} if the node rejected the client's certificate or token.
+     * Called before {@link #closed} if the node rejected the client's certificate or token, or the
+     * client rejected the node's certificate.
      *
      * @param reason the cause and the remedy
      */

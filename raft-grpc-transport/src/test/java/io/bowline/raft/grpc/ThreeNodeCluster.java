@@ -71,7 +71,7 @@ final class ThreeNodeCluster implements AutoCloseable {
               .commands(Codec.utf8())
               .replies(Codec.int64())
               .directory(directory.resolve(host.node().value()))
-              .bootstrap(members));
+              .bootstrapOrResume(members));
     }
   }
 

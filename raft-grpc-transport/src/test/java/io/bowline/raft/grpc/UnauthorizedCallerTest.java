@@ -146,7 +146,7 @@ class UnauthorizedCallerTest {
         .until(
             () ->
                 !transportWarnings
-                    .containing("has refused this node", "node 'n1'", "valid from 20")
+                    .containing("rejected this side's certificate", "node 'n1'", "valid from 20")
                     .isEmpty());
   }
 

@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.tls.ConnectionFailures;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
@@ -341,6 +342,8 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
               + " rejected this client ("
               + reason
               + "): check the client's certificate and token");
+    } else if (!open && ConnectionFailures.isCertificateRejection(status)) {
+      listener.credentialsRejected("the TLS handshake with " + address + " failed: " + reason);
     }
     handleClosed(reason);
   }

@@ -1,10 +1,8 @@
 package io.bowline.raft.grpc.internal.tls;
 
-import com.google.common.base.Throwables;
 import io.bowline.raft.grpc.Authenticator;
 import io.bowline.raft.grpc.Authorizer;
 import io.bowline.raft.grpc.Caller;
-import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.transport.LocalNode;
@@ -15,14 +13,11 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -147,18 +142,7 @@ public final class AccessControl {
 
   /** Explains why the TLS handshake of an accepted connection failed. */
   public String describeHandshakeFailure(Throwable cause) {
-    if (isNoTls(Throwables.getCausalChain(cause))) {
-      return "the remote side uses plaintext or an unknown protocol";
-    }
-    return "the remote side was refused, or has refused this node ("
-        + NetworkInputChecks.sanitize(cause)
-        + "); "
-        + Objects.requireNonNull(tls).describeOwn();
-  }
-
-  private static boolean isNoTls(List<Throwable> causes) {
-    return causes.stream()
-        .anyMatch(cause -> cause.getClass().getSimpleName().equals("NotSslRecordException"));
+    return ConnectionFailures.describeIncoming(cause, Objects.requireNonNull(tls));
   }
 
   /** Returns the days until the local certificate chain expires; infinite without a certificate. */
@@ -297,36 +281,8 @@ public final class AccessControl {
     }
   }
 
-  /** Describes why an outgoing stream closed, with certificate details if TLS may be the cause. */
+  /** Describes why an outgoing stream closed. */
   public String describe(Status status, boolean wasOpen) {
-    List<Throwable> causes =
-        status.getCause() == null ? List.of() : Throwables.getCausalChain(status.getCause());
-    if (isNoTls(causes)) {
-      return "the remote side uses plaintext, but this side uses TLS";
-    }
-    Optional<Throwable> refusedHere =
-        causes.stream().filter(CertificateException.class::isInstance).findFirst();
-    if (refusedHere.isPresent()) {
-      return String.valueOf(refusedHere.get().getMessage());
-    }
-    // A rejected certificate can look like an ordinary disconnect, because the connection may
-    // close before the TLS alert arrives.
-    boolean mayBeTlsFailure =
-        !wasOpen
-            && status.getCode() == Status.Code.UNAVAILABLE
-            && causes.stream().noneMatch(ConnectException.class::isInstance);
-    return formatStatus(status) + (tls != null && mayBeTlsFailure ? "; " + tls.describeOwn() : "");
-  }
-
-  private static String formatStatus(Status status) {
-    StringBuilder text = new StringBuilder(status.getCode().toString());
-    if (status.getDescription() != null) {
-      text.append(": ").append(status.getDescription());
-    }
-    Throwable cause = status.getCause();
-    if (cause != null && cause.getMessage() != null) {
-      text.append(" (").append(cause.getMessage()).append(')');
-    }
-    return text.toString();
+    return ConnectionFailures.describeOutgoing(status, wasOpen, tls);
   }
 }
