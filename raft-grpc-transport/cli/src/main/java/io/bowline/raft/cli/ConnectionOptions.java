@@ -3,17 +3,15 @@ package io.bowline.raft.cli;
 import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
-import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.proto.AdminOutcome;
-import io.bowline.raft.model.ConfigException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
@@ -46,17 +44,6 @@ final class ConnectionOptions {
   @Nullable List<String> nodes;
 
   @Option(
-      names = "--tls",
-      scope = ScopeType.INHERIT,
-      paramLabel = "DIR",
-      defaultValue = "${env:BOWLINE_TLS}",
-      description = "Directory with tls.crt, tls.key and ca.crt. Default: $$BOWLINE_TLS.")
-  @Nullable Path tls;
-
-  @Option(names = "--plaintext", scope = ScopeType.INHERIT, description = "Connect without TLS.")
-  boolean plaintext;
-
-  @Option(
       names = "--group",
       paramLabel = "ID",
       scope = ScopeType.INHERIT,
@@ -77,6 +64,8 @@ final class ConnectionOptions {
       scope = ScopeType.INHERIT,
       description = "Output format: table, or json (one object per line).")
   Format output = Format.table;
+
+  @Mixin TlsOptions security = new TlsOptions(System.getenv());
 
   @Spec(Spec.Target.MIXEE)
   CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -111,15 +100,9 @@ final class ConnectionOptions {
   }
 
   GrpcAdmin connect() {
-    if (plaintext) {
-      return GrpcAdmin.plaintext();
-    } else if (tls == null) {
-      throw usageError("pass either --tls DIR with an admin certificate or --plaintext");
-    }
     try {
-      return GrpcAdmin.of(
-          Tls.of(tls.resolve("tls.crt"), tls.resolve("tls.key"), tls.resolve("ca.crt")));
-    } catch (ConfigException e) {
+      return security.resolve().map(GrpcAdmin::of).orElseGet(GrpcAdmin::plaintext);
+    } catch (IllegalArgumentException e) {
       throw usageError(String.valueOf(e.getMessage()));
     }
   }

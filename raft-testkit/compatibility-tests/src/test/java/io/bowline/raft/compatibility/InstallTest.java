@@ -89,6 +89,20 @@ class InstallTest {
     assertThat(commands.log()).content().contains("reply=hello from module io.bowline.raft.grpc");
   }
 
+  @Test
+  void launcherRunsFromAPathWithASpaceThroughASymbolicLink() throws Exception {
+    Path tools = Files.createDirectory(work.resolve("my tools"));
+    Path archive =
+        work.resolve("clone/raft-grpc-transport/cli/target/bowline-cli-" + VERSION + "-bin.tar.gz");
+    commands.runOrFail(tools, List.of("tar", "-xzf", archive.toString()));
+    Path launcher = Path.of("my tools", "bowline-" + VERSION, "bin", "bowline");
+    Path link = Files.createSymbolicLink(work.resolve("bowline"), launcher);
+
+    commands.runOrFail(consumer, List.of(link.toString(), "--version"));
+
+    assertThat(commands.log()).content().contains("bowline " + VERSION);
+  }
+
   /** Links the entries of a directory into another, so that downloads are not repeated. */
   private static void linkAllExcept(String excluded, Path from, Path to) throws IOException {
     Files.createDirectories(to);
