@@ -14,12 +14,17 @@ import java.net.URLClassLoader;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Key;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import javax.crypto.Cipher;
+import javax.crypto.EncryptedPrivateKeyInfo;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,6 +91,7 @@ class StarterTlsTest {
     return new SpringApplicationBuilder(BowlineAutoConfigurationTest.Service.class)
         .properties(
             "spring.main.banner-mode=off",
+            "spring.main.web-application-type=none",
             "files=" + files,
             "bowline.cluster=test",
             "bowline.node=n1",
@@ -156,6 +162,29 @@ class StarterTlsTest {
             "bowline.tls.certificate=file:${files}/n1.crt",
             "bowline.tls.key=" + files.resolve("n1.key").toUri(),
             "bowline.tls.authorities=${files}/ca.crt ")) {
+      assertClientCanWrite(context);
+    }
+  }
+
+  @Test
+  void decryptsTheKeyFileWithItsPassword() throws Exception {
+    char[] password = PASSWORD.toCharArray();
+    Key key =
+        KeyStore.getInstance(files.resolve("all.p12").toFile(), password).getKey("n1", password);
+    Cipher cipher = Cipher.getInstance("PBEWithSHA1AndDESede");
+    cipher.init(
+        Cipher.WRAP_MODE,
+        SecretKeyFactory.getInstance(cipher.getAlgorithm())
+            .generateSecret(new PBEKeySpec(password)));
+    var encrypted = new EncryptedPrivateKeyInfo(cipher.getParameters(), cipher.wrap(key));
+    writePem("encrypted.key", "ENCRYPTED PRIVATE KEY", encrypted.getEncoded());
+
+    try (var context =
+        node(
+            "bowline.tls.certificate=${files}/n1.crt",
+            "bowline.tls.key=${files}/encrypted.key",
+            "bowline.tls.key-password=" + PASSWORD,
+            "bowline.tls.authorities=${files}/ca.crt")) {
       assertClientCanWrite(context);
     }
   }
