@@ -39,10 +39,13 @@ public final class EmptyDirectoryCheck {
         found.add(name);
       }
     }
-    for (String name : DATA_DIRECTORIES) {
-      if (!disk.list(directory.resolve(name)).isEmpty()) {
-        found.add(name);
-      }
+    if (!disk.list(directory.resolve(SegmentFiles.LOG)).isEmpty()) {
+      found.add(SegmentFiles.LOG);
+    }
+    // A host directory keeps each replica's snapshots in a folder named after its incarnation.
+    if (disk.list(directory.resolve(SnapshotFiles.DIRECTORY)).stream()
+        .anyMatch(name -> name.matches(".*\\.snapshot|[0-9a-f]{32}"))) {
+      found.add(SnapshotFiles.DIRECTORY);
     }
     return found;
   }
@@ -53,12 +56,16 @@ public final class EmptyDirectoryCheck {
    */
   public static List<String> findDataOrUnrelatedFiles(Disk disk, Path directory)
       throws IOException {
-    List<String> data = findData(disk, directory);
-    return disk.list(directory).stream()
-        .filter(
-            name ->
-                data.contains(name)
-                    || !(EXPECTED_NAMES.contains(name) || DATA_DIRECTORIES.contains(name)))
-        .toList();
+    List<String> found = new ArrayList<>();
+    for (String name : disk.list(directory)) {
+      boolean isHarmless =
+          DATA_DIRECTORIES.contains(name)
+              ? disk.list(directory.resolve(name)).isEmpty()
+              : EXPECTED_NAMES.contains(name);
+      if (!isHarmless) {
+        found.add(name);
+      }
+    }
+    return found;
   }
 }
