@@ -20,10 +20,6 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <!-- The test supplies the paths of the browser and driver, so nothing is downloaded. -->
-    <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.55.0</version><scope>test</scope>
-      <exclusions><exclusion><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId></exclusion></exclusions></dependency>
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
@@ -33,4 +29,15 @@
         <tarLongFileMode>posix</tarLongFileMode>
       </configuration></execution></executions></plugin>
   </plugins></build>
+  <profiles><profile>
+    <!-- A build with -Ddist omits the examples, and Maven resolves test dependencies even if it skips the tests. -->
+    <id>examples-and-tests</id>
+    <activation><property><name>!dist</name></property></activation>
+    <dependencies>
+      <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+      <!-- The test supplies the paths of the browser and driver, so nothing is downloaded. -->
+      <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.55.0</version><scope>test</scope>
+      <exclusions><exclusion><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId></exclusion></exclusions></dependency>
+    </dependencies>
+  </profile></profiles>
 </project>
