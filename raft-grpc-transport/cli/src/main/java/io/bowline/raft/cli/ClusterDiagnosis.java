@@ -90,7 +90,8 @@ final class ClusterDiagnosis {
   private void reportUnreachable(Survey.Answer answer, List<GroupCondition> groups) {
     String remedy;
     if (GroupCondition.isUntrusted(answer)) {
-      remedy = "the node is running, so check its certificate chain and the CA file in --tls";
+      remedy =
+          "the node is running, so check its certificate chain and CA, and those of this command";
     } else if (groups.stream().allMatch(GroupCondition::hasLeader)) {
       remedy = "start it, or replace the member";
     } else {

@@ -25,7 +25,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   private static final Pattern HALTED = Pattern.compile("(the node|it) has halted: ");
 
   private static final Pattern CERTIFICATE_REJECTED =
-      Pattern.compile("the certificate of .* is refused");
+      Pattern.compile("the certificate of .* is refused|rejected this side's certificate");
 
   static boolean isHalted(GroupView view) {
     return HALTED.matcher(view.getTrouble()).lookingAt();
@@ -36,7 +36,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     return view.hasMayFail() && !isHalted(view);
   }
 
-  /** Returns whether the node is running, but this command does not trust its certificate. */
+  /** Returns whether the node is running, but one side rejected the other's certificate. */
   static boolean isUntrusted(Survey.Answer answer) {
     return CERTIFICATE_REJECTED.matcher(answer.failure()).find();
   }
