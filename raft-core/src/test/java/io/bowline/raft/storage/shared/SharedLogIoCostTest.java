@@ -12,13 +12,17 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Counts the bytes that the shared log writes. */
 class SharedLogIoCostTest extends SharedLogTestBase {
   private static final int LARGE_BYTES = 256 << 10;
 
-  private long writtenBytes;
+  /** The bytes written to each file. The disk reserve is a file too, and grows with the log. */
+  private final Map<DiskFile, Long> writtenBytes = new HashMap<>();
 
   private final Disk disk =
       new ForwardingDisk(new FileDisk()) {
@@ -27,7 +31,7 @@ class SharedLogIoCostTest extends SharedLogTestBase {
           return new ForwardingDiskFile(file) {
             @Override
             public void write(ByteBuffer source, long position) throws IOException {
-              writtenBytes += source.remaining();
+              writtenBytes.merge(file, (long) source.remaining(), Long::sum);
               file.write(source, position);
             }
 
@@ -51,14 +55,15 @@ class SharedLogIoCostTest extends SharedLogTestBase {
     try {
       RaftStorage storage = createReplica(log, A);
       append(storage, 1, 1, 4, LARGE_BYTES);
-      writtenBytes = 0;
+      writtenBytes.clear();
 
       for (long index = 5; index < 25; index += 2) {
         append(storage, index, 1, 1, 100);
         append(storage, index + 1, 1, 1, LARGE_BYTES);
       }
 
-      assertThat(writtenBytes).isBetween(10L * LARGE_BYTES, 11L * LARGE_BYTES);
+      assertThat(Collections.max(writtenBytes.values()))
+          .isBetween(10L * LARGE_BYTES, 11L * LARGE_BYTES);
     } finally {
       log.close();
     }
