@@ -111,9 +111,8 @@ final class DirectoryRebuilder {
   }
 
   <T> T open(Target target, Opener<T> opener) throws RaftException {
-    continueRebuild(target);
     try {
-      return opener.open();
+      return continueAndOpen(target, opener);
     } catch (RaftException first) {
       if (maxWait == null || !isCorruption(first)) {
         throw first;
@@ -121,13 +120,18 @@ final class DirectoryRebuilder {
     }
     // Read everything again, because a faulty cable or memory can garble one read of intact data.
     try {
-      return opener.open();
+      return continueAndOpen(target, opener);
     } catch (RaftException second) {
       if (!isCorruption(second)) {
         throw second;
       }
       beginRebuild(target, second);
     }
+    return continueAndOpen(target, opener);
+  }
+
+  /** Either step can find corruption, because an interrupted rebuild reopens the new files. */
+  private <T> T continueAndOpen(Target target, Opener<T> opener) throws RaftException {
     continueRebuild(target);
     return opener.open();
   }

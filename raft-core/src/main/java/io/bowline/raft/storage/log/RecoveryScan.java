@@ -172,6 +172,12 @@ final class RecoveryScan {
     SegmentHeader header = scan.header();
     if (header != null && header.number() == number && restartsAfterSnapshot(number, header)) {
       restartAt(header);
+    } else if (header == null && number > 1 && tailNumber == 0 && newestSnapshotFileIndex > 0) {
+      // Only the lost header could tell whether compaction removed the earlier files. Reporting
+      // them as missing would blame the operator and prevent a rebuild.
+      corruptions.add(
+          corruptSegment(
+              number, "the header that records the start of the log is unreadable", null));
     } else if (number != tailNumber + 1) {
       corruptions.add(
           corruptSegment(

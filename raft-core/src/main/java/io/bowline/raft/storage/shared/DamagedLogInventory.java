@@ -23,8 +23,8 @@ import java.util.Set;
  * because peers cannot report a group that exists only on this host.
  *
  * <p>Unlike recovery, this scan continues after a corrupt block, and even takes replica IDs from
- * it. That is safe because no data is served from the result: an ID that was misread only prevents
- * the rebuild.
+ * it. That is safe because no data is served from the result: an ID that was misread can at worst
+ * prevent the rebuild.
  */
 public final class DamagedLogInventory {
   private static final int BLOCK_EPOCH_OFFSET = 8;
@@ -33,6 +33,14 @@ public final class DamagedLogInventory {
   private final Set<Incarnation> withData = new LinkedHashSet<>();
   private final Set<Incarnation> destroyed = new LinkedHashSet<>();
   private final Map<Incarnation, GroupId> groups = new LinkedHashMap<>();
+
+  private final Set<Incarnation> seen = new LinkedHashSet<>();
+
+  /**
+   * IDs found in an intact block or in two records. A replica with data has several records, so any
+   * other ID is itself corrupt, and no peer could ever account for it.
+   */
+  private final Set<Incarnation> confirmed = new LinkedHashSet<>();
 
   private DamagedLogInventory(SharedLogManifest manifest) {
     this.manifest = manifest;
@@ -108,13 +116,16 @@ public final class DamagedLogInventory {
       if (length < 0 || length > end - at || owner.high() == 0) {
         return;
       }
+      if (!seen.add(owner) || intact) {
+        confirmed.add(owner);
+      }
       if (kind == RecordKind.DESTROYED.code() && length == 0) {
         destroyed.add(owner);
       } else if (kind == RecordKind.IDENTITY.code() && intact) {
         byte[] content = new byte[length];
         file.read(ByteBuffer.wrap(content), at);
         groups.put(owner, MetadataCodec.identity(content, manifest, owner).group());
-      } else if (owns(owner) && (kind == RecordKind.BALLOT.code() || (intact && isLog(kind)))) {
+      } else if (owns(owner) && (kind == RecordKind.BALLOT.code() || isLog(kind))) {
         withData.add(owner);
       }
       at += length;
@@ -136,7 +147,7 @@ public final class DamagedLogInventory {
   public Map<Incarnation, String> replicas() {
     Map<Incarnation, String> replicas = new LinkedHashMap<>();
     for (Incarnation owner : withData) {
-      if (!destroyed.contains(owner)) {
+      if (confirmed.contains(owner) && !destroyed.contains(owner)) {
         GroupId group = groups.get(owner);
         replicas.put(owner, group == null ? "replica " + owner : "group '" + group + "'");
       }
