@@ -2,6 +2,7 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.groups.CorruptionRun;
 import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -90,6 +91,11 @@ public record RunPlan(
    */
   boolean hasLivenessRun() {
     return allowsExtraRuns() && LivenessRun.isSelectedFor(seed);
+  }
+
+  /** Returns whether this plan also checks that bit rot heals, in a separate cluster. */
+  boolean hasCorruptionRun() {
+    return allowsExtraRuns() && CorruptionRun.isSelectedFor(seed);
   }
 
   private boolean allowsExtraRuns() {

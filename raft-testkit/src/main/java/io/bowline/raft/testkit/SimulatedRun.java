@@ -19,6 +19,7 @@ import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
+import io.bowline.raft.testkit.groups.CorruptionRun;
 import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.groups.RestoredHostRun;
@@ -190,6 +191,9 @@ public final class SimulatedRun {
       }
       if (served instanceof Ledger && plan.hasLivenessRun()) {
         long unused = new LivenessRun(plan.seed(), null).run(simulation.marks());
+      }
+      if (served instanceof Ledger && plan.hasCorruptionRun()) {
+        long unused = new CorruptionRun(plan.seed(), null).run(simulation.marks());
       }
     } catch (SimulationFailure seen) {
       failure = seen;

@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.NodeCoverage;
 import io.bowline.raft.testkit.disk.DiskCoverage;
 import io.bowline.raft.testkit.faults.FaultMark;
+import io.bowline.raft.testkit.groups.CorruptionCoverage;
 import io.bowline.raft.testkit.groups.LivenessCoverage;
 import io.bowline.raft.testkit.groups.MultiGroupCoverage;
 import io.bowline.raft.testkit.network.NetworkCoverage;
@@ -44,6 +45,7 @@ final class RequiredCoverage {
               LeadershipTransferCoverage.values(),
               FaultMark.values(),
               LivenessCoverage.values(),
+              CorruptionCoverage.values(),
               MultiGroupCoverage.values())
           .flatMap(Stream::of)
           .toList();
@@ -60,7 +62,9 @@ final class RequiredCoverage {
     boolean small = plan.nodes() == 1 || plan.nodes() == 2;
     for (Mark mark : ALL) {
       boolean isLeftOut =
-          (mark instanceof MultiGroupCoverage || mark instanceof LivenessCoverage)
+          (mark instanceof MultiGroupCoverage
+                  || mark instanceof LivenessCoverage
+                  || mark instanceof CorruptionCoverage)
               && plan.nodes() != 0;
       if (!small
           && !isLeftOut

@@ -1,0 +1,24 @@
+package io.bowline.raft.testkit.groups;
+
+import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Mark;
+import java.util.List;
+
+/** Rare events that a {@link CorruptionRun} is meant to provoke. */
+public enum CorruptionCoverage implements Mark {
+  GROUP_DIRECTORY_REPAIRED,
+  HOST_DIRECTORY_REPAIRED,
+  GROUP_DIRECTORY_REBUILT,
+  HOST_DIRECTORY_REBUILT,
+  CRASH_DURING_REPAIR,
+  CRASH_WHILE_SETTING_ASIDE,
+  CRASH_WHILE_CREATING_REPLICAS,
+  CRASH_WHILE_REPLACING,
+  REBUILD_DURING_REBUILD,
+  START_FAILED_ON_READ_ERROR;
+
+  @Override
+  public List<FaultArea> needs() {
+    return List.of(FaultArea.values());
+  }
+}
