@@ -156,7 +156,11 @@ final class DirectoryRebuilder {
                 + journal.root()
                 + " away to allow further rebuilds");
       }
-      log(target).warn(null, "asking the leaders for a rebuild: " + damage.getMessage());
+      log(target)
+          .warn(
+              null,
+              "the data directory is corrupt; asking the group leaders to approve a rebuild: "
+                  + damage.getMessage());
       RebuildDecision decision =
           awaitDecision(target, target.layout().inspect().including(journal.replicas()));
       if (decision.obstacle() != null) {

@@ -66,8 +66,11 @@ public final class BackupJob {
   }
 
   private void onSnapshotOutcome(SnapshotOutcome outcome) {
-    if (!(outcome instanceof SnapshotOutcome.Taken)) {
-      complete(new NotWritten(Reason.NO_SNAPSHOT, outcome.toString()));
+    if (outcome instanceof SnapshotOutcome.NotTaken failure) {
+      complete(
+          new NotWritten(
+              Reason.NO_SNAPSHOT,
+              "no snapshot could be taken (" + failure.reason() + "): " + failure.detail()));
       return;
     }
     try {

@@ -135,7 +135,7 @@ public final class RealEnvironment implements NodeEnvironment {
     }
     StageExecutor executor = executors.get(stage);
     if (executor == null) {
-      throw new IllegalArgumentException("no executor for stage " + stage);
+      throw new IllegalArgumentException("the host has no thread pool for tasks of type " + stage);
     }
     return executor;
   }

@@ -31,7 +31,7 @@ final class StatusTables {
     }
     Table nodes =
         new Table(
-            "GROUP NODE ROLE TERM LEADER LAST-INDEX LAST-TERM COMMIT APPLIED LOG SNAPSHOT SESSIONS HEALTH");
+            "GROUP NODE ROLE TERM LEADER COMMIT APPLIED LAST-INDEX LAST-TERM LOG SNAPSHOT SESSIONS HEALTH");
     List<String> notes = new ArrayList<>();
     for (List<Survey.Seen> reports : survey.groups().values()) {
       GroupCondition group = new GroupCondition(survey, reports);
@@ -63,10 +63,10 @@ final class StatusTables {
         lower(view.getRole()),
         view.getTerm(),
         view.getLeader(),
-        view.getLastIndex(),
-        view.getLastTerm() == 0 ? "" : view.getLastTerm(),
         view.getCommitIndex(),
         view.getApplied(),
+        view.getLastIndex(),
+        view.getLastTerm() == 0 ? "" : view.getLastTerm(),
         Table.formatBytes(view.getLogBytes()),
         view.getSnapshotIndex() == 0
             ? ""

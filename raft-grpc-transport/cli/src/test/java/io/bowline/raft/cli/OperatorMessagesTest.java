@@ -77,7 +77,8 @@ class OperatorMessagesTest {
     assertThat(run("doctor --only").out()).doesNotContain("bowline recover");
     assertThat(run("admin remove n3 --within 1s").out())
         .contains("NOT_LEADER", "has no leader", "n2 at", "n3 at");
-    awaitOutput("status", "LAST-INDEX +LAST-TERM.*\\Rg +n1 +\\S+ +\\d+ +\\S+ +[1-9]\\d* +[1-9]");
+    awaitOutput(
+        "status", "LAST-INDEX +LAST-TERM.*\\Rg +n1 +\\S+ +\\d+ +\\S+( +\\d+){2} +[1-9]\\d* +[1-9]");
   }
 
   private String address(int node) {
