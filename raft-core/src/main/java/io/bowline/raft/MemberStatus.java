@@ -36,7 +36,20 @@ public record MemberStatus(
     Optional<String> trouble,
     boolean storesEntries) {
 
-  /** Creates the status of a member that stores entries if it is alive. */
+  /**
+   * Creates the status of a member that stores entries if it is alive.
+   *
+   * @param member see the record
+   * @param alive see the record
+   * @param lastHeard see the record
+   * @param matchIndex see the record
+   * @param applied see the record
+   * @param lagEntries see the record
+   * @param lagBytes see the record
+   * @param replication see the record
+   * @param transfer see the record
+   * @param trouble see the record
+   */
   public MemberStatus(
       Member member,
       boolean alive,

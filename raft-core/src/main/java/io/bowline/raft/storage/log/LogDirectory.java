@@ -61,7 +61,7 @@ public final class LogDirectory {
    *     (durability.md rule D-i)
    * @param namedIndex the index of the newest snapshot file, even if corrupt; compaction cannot
    *     have passed it (durability.md rule F7)
-   * @throws StorageException if the log is corrupt or incomplete
+   * @throws io.bowline.raft.disk.StorageException if the log is corrupt or incomplete
    */
   public void read(
       Identity owner,
@@ -83,7 +83,8 @@ public final class LogDirectory {
    *
    * @param durableBlock the highest block number that the ballot file records as durable
    * @param snapshot the last entry of the newest intact snapshot
-   * @throws StorageException if segments belong to another directory or contradict each other
+   * @throws io.bowline.raft.disk.StorageException if segments belong to another directory or
+   *     contradict each other
    */
   public RecoverableLog findIntactPrefix(Identity owner, long durableBlock, EntryId snapshot)
       throws IOException {
