@@ -55,6 +55,16 @@ class TlsFilesTest {
   }
 
   @Test
+  void keyTextInPlaceOfAPathIsNotQuoted() throws Exception {
+    PemFiles files = ca.issue(directory, N1);
+    Path text = Path.of("-----BEGIN PRIVATE KEY----- c2VjcmV0 -----END PRIVATE KEY-----");
+
+    assertThatThrownBy(() -> Tls.of(files.certificate(), text, files.authorities()))
+        .hasMessageNotContaining("c2VjcmV0")
+        .hasMessageContaining("key is PEM text");
+  }
+
+  @Test
   void startFailsWithAnotherNodesCertificate() throws Exception {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().listen("127.0.0.1:0").tls(ca.issue(directory, N1).tls());

@@ -116,11 +116,15 @@ public record BowlineProperties(
       }
     }
 
-    /** Omits the password. */
+    /** Omits the password, and PEM text that was given in place of a location. */
     @Override
     public String toString() {
       return "TlsFiles[certificate=%s, key=%s, authorities=%s, bundle=%s, mapNames=%s]"
-          .formatted(certificate, key, authorities, bundle, mapNames);
+          .formatted(redact(certificate), redact(key), redact(authorities), bundle, mapNames);
+    }
+
+    private static String redact(String location) {
+      return location.contains("-----BEGIN ") ? "(PEM text)" : location;
     }
   }
 

@@ -133,6 +133,15 @@ class BowlineAutoConfigurationTest {
   }
 
   @Test
+  void tlsPropertiesDoNotPrintKeyText() {
+    String pem = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----";
+
+    assertThat(new BowlineProperties.TlsFiles(pem, pem, "ca.crt").toString())
+        .doesNotContain("c2VjcmV0")
+        .contains("authorities=ca.crt");
+  }
+
+  @Test
   void otherBeansCanUseTheGroupWhileTheyInitialize() throws IOException {
     try (var context =
         application("bowline.start=bootstrap", "bowline.timeout=1m")

@@ -26,6 +26,11 @@ record CredentialFile(String setting, ByteBuffer content, @Nullable String readE
   private static final int JKS_MAGIC = 0xFEEDFEED;
 
   static CredentialFile read(String field, Path path) {
+    if (path.toString().contains("-----BEGIN ")) {
+      // Do not quote the value, which may contain a private key.
+      return new CredentialFile(
+          field, ByteBuffer.allocate(0), "is PEM text: save it in a file and set that file's path");
+    }
     String setting = field + "=" + path;
     try (InputStream in = Files.newInputStream(path)) {
       ByteBuffer content = ByteBuffer.wrap(in.readNBytes(MAX_FILE_BYTES));
