@@ -67,7 +67,7 @@ public final class CorruptionRun {
    *
    * @param marks receives the coverage points reached
    * @return the trace hash
-   * @throws SimulationFailure if a check fails
+   * @throws io.bowline.raft.testkit.simulation.SimulationFailure if a check fails
    */
   public long run(Marks marks) {
     cluster.hosts.forEach(host -> simulation.run(host::supervise));

@@ -70,7 +70,7 @@ public final class ManyGroupsRun {
    *
    * @param marks receives the coverage points reached
    * @return the trace hash
-   * @throws SimulationFailure if a check fails
+   * @throws io.bowline.raft.testkit.simulation.SimulationFailure if a check fails
    */
   public long run(Marks marks) {
     cluster.hosts.forEach(SimulatedHost::start);
