@@ -1,11 +1,10 @@
 package io.bowline.raft.disk;
 
-import java.nio.file.NoSuchFileException;
 import java.io.Closeable;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
