@@ -209,7 +209,12 @@ final class ClusterDiagnosis {
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
     reportIf(
         Rank.AVAILABILITY,
-        best.getMayFail() < 1,
+        voters == 1,
+        "group %s has only one voter, so it survives no failure: add two more",
+        id);
+    reportIf(
+        Rank.AVAILABILITY,
+        voters != 1 && best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
             + "any unreachable or lagging voters, or add a voter",
         id,

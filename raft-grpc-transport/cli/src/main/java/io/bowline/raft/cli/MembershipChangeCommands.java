@@ -68,6 +68,11 @@ abstract class MembershipChangeCommands {
 
   private int change(ChangeOptions options, Function<GroupView, WishStep.Builder> step)
       throws InterruptedException {
+    return changeAtOnce(options, group -> List.of(step.apply(group).build()));
+  }
+
+  private int changeAtOnce(ChangeOptions options, Function<GroupView, List<WishStep>> steps)
+      throws InterruptedException {
     Wish.Builder change = Wish.newBuilder().setForce(options.force).setWithinBytes(options.bytes);
     if (options.expectedIndex != null) {
       change.setAt(options.expectedIndex);
@@ -75,7 +80,8 @@ abstract class MembershipChangeCommands {
     return remote.printOutcome(
         sendToLeader(
             group ->
-                AdminRequest.newBuilder().setChange(change.clone().addSteps(step.apply(group)))));
+                AdminRequest.newBuilder()
+                    .setChange(change.clone().addAllSteps(steps.apply(group)))));
   }
 
   private static WishStep.Builder step(WishStep.Kind kind, String id) {
@@ -123,12 +129,13 @@ abstract class MembershipChangeCommands {
     return change(options, step(WishStep.Kind.ADD_LEARNER, id, address));
   }
 
-  @Command(name = "promote", description = "Promotes a learner to voter.")
+  @Command(name = "promote", description = "Promotes learners to voters, in one change.")
   public int promote(
-      @Parameters(paramLabel = "ID", description = "Node ID.") String id,
+      @Parameters(paramLabel = "ID", arity = "1..*", description = "Node IDs.") List<String> ids,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    return change(options, step(WishStep.Kind.PROMOTE, id));
+    return changeAtOnce(
+        options, group -> ids.stream().map(id -> step(WishStep.Kind.PROMOTE, id).build()).toList());
   }
 
   @Command(name = "demote", description = "Demotes a voter to learner.")

@@ -91,7 +91,8 @@ final class SnapshotCommand {
       facts
           .add("id", meta.id())
           .add(
-              "membership", meta.membership().id() + " " + meta.membership().membership().members())
+              "membership",
+              meta.membership().id() + " " + meta.membership().membership().describe())
           .add("level", meta.membership().membership().settings().featureLevel());
     }
     String damage = found.damage();

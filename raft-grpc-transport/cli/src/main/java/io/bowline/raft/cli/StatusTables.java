@@ -90,7 +90,8 @@ final class StatusTables {
                     label
                         + " refused "
                         + sum.getCount()
-                        + " times with reason "
+                        + (sum.getCount() == 1 ? " request" : " requests")
+                        + " with reason "
                         + sum.getReason()
                         + ", last: "
                         + sum.getLast()));
