@@ -73,8 +73,7 @@ final class ClientRequestBatch<C, R> {
       return;
     }
     FoundingId confirmedId = greetings.told(group);
-    if (bootstrapId.equals(confirmedId)
-        && batch.stream().noneMatch(ClientRequest.Greet.class::isInstance)) {
+    if (bootstrapId.equals(confirmedId) && !containsHandshake(batch)) {
       execute(batch, greetings.name());
       return;
     }
@@ -96,6 +95,15 @@ final class ClientRequestBatch<C, R> {
     // Call execute() even if the batch held only a handshake. The JVM then loads the request
     // handling classes now, instead of delaying the first requests after this node becomes leader.
     execute(accepted, greetings.name());
+  }
+
+  private static boolean containsHandshake(List<ClientRequest> batch) {
+    for (ClientRequest request : batch) {
+      if (request instanceof ClientRequest.Greet) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void handleHandshake(

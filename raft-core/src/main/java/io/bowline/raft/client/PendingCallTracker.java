@@ -113,7 +113,7 @@ final class PendingCallTracker {
       return List.of();
     }
     List<PendingCall> taken = completed;
-    completed = new ArrayList<>();
+    completed = new ArrayList<>(taken.size());
     budget.release(taken.size(), completedBytes);
     completedBytes = 0;
     return taken;

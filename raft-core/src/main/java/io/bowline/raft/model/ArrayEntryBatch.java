@@ -33,7 +33,7 @@ final class ArrayEntryBatch {
   /** Validates and indexes the frames in a non-empty byte range. */
   static ArrayEntryBatch decode(byte[] bytes, int from, int to) throws CorruptFrameException {
     CRC32C crc = new CRC32C();
-    int[] offsets = new int[16];
+    int[] offsets = new int[countFrames(bytes, from, to) + 1];
     int frames = 0;
     int at = from;
     boolean memberships = false;
@@ -42,14 +42,20 @@ final class ArrayEntryBatch {
       if (frames > 0) {
         requireOrder(bytes, offsets[frames - 1], at);
       }
-      if (frames + 2 > offsets.length) {
-        offsets = Arrays.copyOf(offsets, offsets.length * 2);
-      }
       offsets[frames++] = at;
       at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
     }
     offsets[frames] = at;
     return new ArrayEntryBatch(bytes, offsets, 0, frames, Frame.index(bytes, from), memberships);
+  }
+
+  /** Counts frames by their unvalidated lengths. The result is exact if all frames are valid. */
+  private static int countFrames(byte[] bytes, int from, int to) {
+    int frames = 0;
+    for (long at = from; at + Frame.HEADER_BYTES <= to; frames++) {
+      at += Frame.HEADER_BYTES + Integer.toUnsignedLong(Frame.payloadLength(bytes, (int) at));
+    }
+    return frames;
   }
 
   private static EntryType requireValidFrame(byte[] bytes, int from, int at, int to, CRC32C crc)

@@ -329,6 +329,15 @@ public final class EntryBatch {
     public ByteBuffer payload() {
       return ArrayEntryBatch.payload(bytes(), at);
     }
+
+    /**
+     * Reads a little-endian long at a byte offset within this entry's payload, without allocating.
+     *
+     * @throws IndexOutOfBoundsException if the eight bytes are not all within the payload
+     */
+    public long payloadLong(int offset) {
+      return Frame.payloadLong(bytes(), at, offset);
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.bowline.raft.model;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
@@ -119,5 +120,11 @@ public final class Frame {
   /** Returns the payload CRC32C stored in the header. */
   public static int payloadCrc(byte[] b, int at) {
     return (int) INT.get(b, at + PAYLOAD_CRC);
+  }
+
+  /** Reads a little-endian long at a byte offset within the payload. */
+  static long payloadLong(byte[] b, int at, int offset) {
+    Objects.checkFromIndexSize(offset, Long.BYTES, payloadLength(b, at));
+    return (long) LONG.get(b, at + HEADER_BYTES + offset);
   }
 }

@@ -61,7 +61,13 @@ public final class Payload {
 
   @Override
   public int hashCode() {
-    return view().hashCode();
+    // Equals view().hashCode(). Replicas compare hashes of their cached replies, so the value must
+    // stay the same across releases.
+    int hash = 1;
+    for (int i = offset + length - 1; i >= offset; i--) {
+      hash = 31 * hash + bytes[i];
+    }
+    return hash;
   }
 
   @Override

@@ -16,6 +16,14 @@ class PayloadTest {
   private static final Payload OWN = Payload.of(new byte[] {'b', 'c', 'd'});
 
   @Test
+  void hashEqualsThatOfByteBufferAsInEarlierReleases() {
+    Payload payload = Payload.of(new byte[] {9, -128, 1, 127, -1, 9}, 1, 4);
+
+    assertThat(payload.hashCode()).isEqualTo(payload.view().hashCode());
+    assertThat(Payload.EMPTY.hashCode()).isEqualTo(Payload.EMPTY.view().hashCode());
+  }
+
+  @Test
   void equalityDependsOnlyOnContent() {
     assertThat(PART).isEqualTo(OWN).hasSameHashCodeAs(OWN);
     assertThat(PART).isNotEqualTo(Payload.of(LETTERS, 0, 3));

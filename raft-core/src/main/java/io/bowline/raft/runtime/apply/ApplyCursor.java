@@ -12,6 +12,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.Proposal;
+import io.bowline.raft.runtime.session.SessionHeaderView;
 import io.bowline.raft.runtime.session.SessionTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -46,8 +47,13 @@ final class ApplyCursor implements Applier.Commands {
   private boolean awaitsReply;
   private boolean exhausted;
   private boolean decoding;
-  private @Nullable SessionHeader header;
-  private @Nullable ByteBuffer command;
+
+  /**
+   * Whether the current command belongs to a session, in which case {@link #header} describes it.
+   */
+  private boolean hasSession;
+
+  private final SessionHeaderView header = new SessionHeaderView();
   private long commands;
   private int duplicates;
   private int expired;
@@ -85,13 +91,12 @@ final class ApplyCursor implements Applier.Commands {
     while (entries.next()) {
       EntryType type = entries.type();
       if (type == EntryType.COMMAND) {
-        return command(entries.payload(), null);
+        return beginCommand(false);
       }
       if (type == EntryType.SESSION_COMMAND) {
-        ByteBuffer payload = entries.payload();
-        SessionHeader sessionHeader = SessionHeader.decode(payload);
-        if (isFresh(sessionHeader)) {
-          return command(payload.slice(), sessionHeader);
+        header.read(entries);
+        if (isFresh(header)) {
+          return beginCommand(true);
         }
       } else {
         applyInternalEntry(type);
@@ -101,9 +106,8 @@ final class ApplyCursor implements Applier.Commands {
     return false;
   }
 
-  private boolean command(ByteBuffer payload, @Nullable SessionHeader sessionHeader) {
-    command = payload;
-    header = sessionHeader;
+  private boolean beginCommand(boolean inSession) {
+    hasSession = inSession;
     decoding = false;
     awaitsReply = true;
     commands++;
@@ -149,7 +153,7 @@ final class ApplyCursor implements Applier.Commands {
    * Checks the command against its client session, and returns whether it must be applied. If not,
    * the proposer will receive the cached reply (for a duplicate) or a refusal.
    */
-  private boolean isFresh(SessionHeader sessionHeader) {
+  private boolean isFresh(SessionHeaderView sessionHeader) {
     SessionTable.Verdict verdict = sessions.lookup(sessionHeader, entries.time());
     if (verdict == SessionTable.Verdict.Plain.FRESH) {
       return true;
@@ -179,8 +183,8 @@ final class ApplyCursor implements Applier.Commands {
                   + sessionHeader.session());
       deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
     } else { // session expired; an earlier attempt may have been applied
-      deferredCompletions.add(
-          () -> outcomes.refused(proposal, new Refusal.SessionExpired(sessionHeader.session())));
+      Refusal refusal = new Refusal.SessionExpired(sessionHeader.session());
+      deferredCompletions.add(() -> outcomes.refused(proposal, refusal));
     }
     return false;
   }
@@ -231,10 +235,11 @@ final class ApplyCursor implements Applier.Commands {
 
   @Override
   public ByteBuffer command() {
-    if (!awaitsReply || command == null) {
+    if (!awaitsReply) {
       throw new IllegalStateException("command() is valid only between next() and reply()");
     }
-    return command.duplicate();
+    ByteBuffer payload = entries.payload();
+    return hasSession ? payload.position(SessionHeader.BYTES).slice() : payload;
   }
 
   @Override
@@ -246,7 +251,7 @@ final class ApplyCursor implements Applier.Commands {
   public void reply(Object reply) {
     if (!awaitsReply) {
       throw new IllegalStateException(
-          command == null
+          commands == 0
               ? "reply() was called without a command: call next() first"
               : "the state machine gave a second reply to the command at index "
                   + index()
@@ -255,10 +260,9 @@ final class ApplyCursor implements Applier.Commands {
     awaitsReply = false;
     decoding = false;
     Payload encoded = null;
-    SessionHeader sessionHeader = header;
-    if (sessionHeader != null) {
+    if (hasSession) {
       encoded = encode(reply);
-      sessions.record(sessionHeader, entries.index(), encoded);
+      sessions.record(header, entries.index(), encoded);
     }
     if (proposals != null) {
       int at = (int) (entries.index() - firstIndex);
@@ -338,7 +342,7 @@ final class ApplyCursor implements Applier.Commands {
 
   /** The index of the entry that was being applied when the state machine threw. */
   long failedAt() {
-    return command == null ? firstIndex : entries.index();
+    return commands == 0 ? firstIndex : entries.index();
   }
 
   /**

@@ -59,10 +59,10 @@ public final class SessionRecords {
     }
   }
 
-  void putReply(SessionState session, long sequence, Verdict.Duplicate cached) {
+  void putReply(SessionState session, long sequence, long index, Payload reply) {
     if (enabled) {
       RecordKey name = new RecordKey(REPLY, session.id, sequence);
-      records.put(name, StateRecord.put(name.key(), encode(cached)));
+      records.put(name, StateRecord.put(name.key(), encode(new Verdict.Duplicate(index, reply))));
     }
   }
 

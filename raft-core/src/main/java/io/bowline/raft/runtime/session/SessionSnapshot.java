@@ -42,9 +42,10 @@ public final class SessionSnapshot {
     private final long lastUsed;
     private final long lowestWanted;
     private final long highest;
-    private final Verdict.@Nullable Duplicate[] ring;
+    private final @Nullable Payload[] ring;
+    private final long[] indexes;
 
-    CapturedSession(SessionState source, long highest, Verdict.@Nullable Duplicate[] ring) {
+    CapturedSession(SessionState source, long highest, @Nullable Payload[] ring, long[] indexes) {
       this.id = source.id;
       this.key = source.key;
       this.name = source.name;
@@ -52,6 +53,7 @@ public final class SessionSnapshot {
       this.lowestWanted = source.lowestWanted;
       this.highest = highest;
       this.ring = ring;
+      this.indexes = indexes;
     }
 
     /** The cached replies, in sequence order. */
@@ -59,9 +61,10 @@ public final class SessionSnapshot {
       List<Reply> kept = new ArrayList<>();
       for (long ahead = 0; ahead < ring.length && ahead <= highest - lowestWanted; ahead++) {
         long sequence = lowestWanted + ahead;
-        Verdict.Duplicate cached = ring[(int) (sequence & (ring.length - 1))];
+        int slot = (int) (sequence & (ring.length - 1));
+        Payload cached = ring[slot];
         if (cached != null) {
-          kept.add(new Reply(sequence, cached));
+          kept.add(new Reply(sequence, new Verdict.Duplicate(indexes[slot], cached)));
         }
       }
       return kept;

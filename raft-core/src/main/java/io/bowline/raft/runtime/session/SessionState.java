@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.session;
 
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
@@ -36,11 +37,14 @@ final class SessionState {
   /** The highest sequence number that has been answered. */
   private long highest;
 
-  private Verdict.@Nullable Duplicate[] ring = new Verdict.@Nullable Duplicate[INITIAL_RING_SIZE];
+  private @Nullable Payload[] ring = new Payload[INITIAL_RING_SIZE];
+
+  /** The log index of each cached reply's command, at the same array position as the reply. */
+  private long[] indexes = new long[INITIAL_RING_SIZE];
 
   /**
-   * Whether a snapshot also refers to the array of cached replies. If so, the array must be copied
-   * before it is modified.
+   * Whether a snapshot also refers to {@link #ring} and {@link #indexes}. If so, they must be
+   * copied before they are modified.
    */
   private boolean shared;
 
@@ -99,29 +103,31 @@ final class SessionState {
   }
 
   Verdict.@Nullable Duplicate get(long sequence) {
-    return sequence > highest ? null : ring[slot(sequence)];
+    Payload reply = sequence > highest ? null : ring[slot(sequence)];
+    return reply == null ? null : new Verdict.Duplicate(indexes[slot(sequence)], reply);
   }
 
   /** Returns the size of the cached replies to commands with lower sequence numbers. */
   long bytesBelow(long sequence) {
     long below = bytes;
     for (long later = highest; later >= sequence; later--) {
-      Verdict.Duplicate cached = ring[slot(later)];
-      below -= cached == null ? 0 : cached.reply().length();
+      Payload cached = ring[slot(later)];
+      below -= cached == null ? 0 : cached.length();
     }
     return below;
   }
 
   /** Caches a reply and returns its hash. */
-  long put(long sequence, Verdict.Duplicate cached) {
+  long put(long sequence, long index, Payload cached) {
     while (sequence - lowestWanted >= ring.length) {
       grow();
     }
     copyRingIfShared();
-    long hash = hash(sequence, cached);
+    long hash = hash(sequence, index, cached);
     ring[slot(sequence)] = cached;
+    indexes[slot(sequence)] = index;
     replyHashes[slot(sequence)] = hash;
-    bytes += cached.reply().length();
+    bytes += cached.length();
     highest = Math.max(highest, sequence);
     return hash;
   }
@@ -134,11 +140,11 @@ final class SessionState {
     long discarded = 0;
     for (long sequence = lowestWanted; sequence < wanted && sequence <= highest; sequence++) {
       int slot = slot(sequence);
-      Verdict.Duplicate cached = ring[slot];
+      Payload cached = ring[slot];
       if (cached != null) {
         copyRingIfShared();
         discarded += replyHashes[slot];
-        bytes -= cached.reply().length();
+        bytes -= cached.length();
         ring[slot] = null;
       }
     }
@@ -152,25 +158,29 @@ final class SessionState {
    */
   SessionSnapshot.CapturedSession capture() {
     shared = true;
-    return new SessionSnapshot.CapturedSession(this, highest, ring);
+    return new SessionSnapshot.CapturedSession(this, highest, ring, indexes);
   }
 
   private void copyRingIfShared() {
     if (shared) {
       ring = ring.clone();
+      indexes = indexes.clone();
       shared = false;
     }
   }
 
   private void grow() {
     shared = false;
-    Verdict.@Nullable Duplicate[] old = ring;
+    @Nullable Payload[] old = ring;
+    long[] oldIndexes = indexes;
     long[] oldHashes = replyHashes;
-    ring = new Verdict.@Nullable Duplicate[old.length * 2];
+    ring = new Payload[old.length * 2];
+    indexes = new long[ring.length];
     replyHashes = new long[ring.length];
     for (long sequence = lowestWanted; sequence <= highest; sequence++) {
       int from = (int) (sequence & (old.length - 1));
       ring[slot(sequence)] = old[from];
+      indexes[slot(sequence)] = oldIndexes[from];
       replyHashes[slot(sequence)] = oldHashes[from];
     }
   }
@@ -183,8 +193,8 @@ final class SessionState {
     return mix(mix(mixedKey + lastUsed) + lowestWanted);
   }
 
-  private long hash(long sequence, Verdict.Duplicate cached) {
-    return mix(mix(mixedId + sequence) + mix(cached.index()) + cached.reply().hashCode());
+  private long hash(long sequence, long index, Payload cached) {
+    return mix(mix(mixedId + sequence) + mix(index) + cached.hashCode());
   }
 
   /**

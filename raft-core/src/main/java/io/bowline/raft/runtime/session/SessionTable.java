@@ -208,6 +208,11 @@ public final class SessionTable {
    * duplicate. In either case the session counts as recently used.
    */
   public Verdict lookup(SessionHeader header, long timeNanos) {
+    return lookup(SessionHeaderView.of(header), timeNanos);
+  }
+
+  /** Like {@link #lookup(SessionHeader, long)}, but allocates nothing for a new command. */
+  public Verdict lookup(SessionHeaderView header, long timeNanos) {
     expire(timeNanos);
     SessionState session = use(header, timeNanos);
     if (session == null) {
@@ -254,15 +259,19 @@ public final class SessionTable {
    * the same reply. Must be called before the next {@link #lookup}.
    */
   public void record(SessionHeader header, long index, Payload reply) {
+    record(SessionHeaderView.of(header), index, reply);
+  }
+
+  /** Like {@link #record(SessionHeader, long, Payload)}, for a header that was read in place. */
+  public void record(SessionHeaderView header, long index, Payload reply) {
     SessionState session = newest;
     if (session == null || session.id != header.session()) {
       throw new IllegalStateException(
-          "record() was called without a preceding lookup() for " + header);
+          "record() was called without a preceding lookup() for session " + header.session());
     }
-    Verdict.Duplicate cached = new Verdict.Duplicate(index, reply);
     bytes.beforeChange(session);
-    hash += session.put(header.sequence(), cached);
-    records.putReply(session, header.sequence(), cached);
+    hash += session.put(header.sequence(), index, reply);
+    records.putReply(session, header.sequence(), index, reply);
     bytes.afterChange(session, settings.maxReplyBytes());
     evictLargestExcept(session);
   }
@@ -307,7 +316,7 @@ public final class SessionTable {
     for (SessionState session = lruSentinel.next; session != lruSentinel; session = session.next) {
       records.markChanged(session);
       for (SessionSnapshot.Reply reply : session.capture().replies()) {
-        records.putReply(session, reply.sequence(), reply.cached());
+        records.putReply(session, reply.sequence(), reply.cached().index(), reply.cached().reply());
       }
     }
   }
@@ -322,7 +331,7 @@ public final class SessionTable {
     session.useOrder = ++useCounter;
     session.lowestWanted = lowestWanted;
     for (SessionSnapshot.Reply reply : replies) {
-      hash += session.put(reply.sequence(), reply.cached());
+      hash += session.put(reply.sequence(), reply.cached().index(), reply.cached().reply());
     }
     hash += session.hash();
     session.linkBefore(lruSentinel);
@@ -354,12 +363,12 @@ public final class SessionTable {
     return hash;
   }
 
-  private @Nullable SessionState use(SessionHeader header, long timeNanos) {
+  private @Nullable SessionState use(SessionHeaderView header, long timeNanos) {
     SessionState session = newest;
     if (session == null || session.id != header.session()) {
       session = sessions.get(header.session());
     }
-    if (session == null || !session.key.equals(header.key())) {
+    if (session == null || !header.hasKey(session.key)) {
       return null; // a request with the wrong key must not keep the session alive
     }
     use(session, timeNanos);

@@ -9,20 +9,24 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.request.AdmissionControl;
 import io.bowline.raft.runtime.request.AdmissionControlTest;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.session.SessionTableTest;
+import java.lang.reflect.Method;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ApplyCursorTest {
   private static final GroupSettings ONE_SESSION = new GroupSettings(1_000, 1, 16, 0, 1);
 
-  /** An applier that fails if it is called. */
-  private static final Applier UNUSED_APPLIER =
+  /** An applier whose replies are byte arrays. The tests advance the cursor themselves. */
+  private static final Applier RAW_REPLIES =
       new Applier() {
         @Override
         public void apply(Commands commands) {
@@ -31,7 +35,7 @@ class ApplyCursorTest {
 
         @Override
         public byte[] encodeReply(Object reply) {
-          throw new AssertionError(reply);
+          return (byte[]) reply;
         }
       };
 
@@ -53,10 +57,50 @@ class ApplyCursorTest {
     CompletionBatch outcomes =
         new CompletionBatch(new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0));
 
-    boolean hasCommand =
-        new ApplyCursor(batch, null, sessions, UNUSED_APPLIER, outcomes, null).next();
+    boolean hasCommand = new ApplyCursor(batch, null, sessions, RAW_REPLIES, outcomes, null).next();
 
     assertThat(hasCommand).isFalse();
     assertThat(sessions.size()).isOne();
+  }
+
+  @Test
+  void applyingSessionCommandAllocatesOnlyItsReply() throws ReflectiveOperationException {
+    int count = 1_000;
+    SessionTable sessions = new SessionTable(ONE_SESSION);
+    SessionKey key = SessionTableTest.key(1);
+    assertThat(sessions.open(1, new SessionOpening(key, ""), 0)).isNull();
+    EntryBatch.Builder batch =
+        EntryBatch.builder(new EntryId(2, 1), count, (long) count * SessionHeader.BYTES, 0);
+    for (int sequence = 1; sequence <= count; sequence++) {
+      batch.add(
+          EntryType.SESSION_COMMAND, new SessionHeader(1, key, sequence, sequence), Payload.EMPTY);
+    }
+    CompletionBatch outcomes =
+        new CompletionBatch(new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0));
+    ApplyCursor cursor =
+        new ApplyCursor(batch.build(), null, sessions, RAW_REPLIES, outcomes, null);
+    byte[] reply = new byte[8];
+    for (int i = 0; i < 2 && cursor.next(); i++) { // The first commands load classes.
+      cursor.reply(reply);
+    }
+    // Uses reflection because this module does not read jdk.management.
+    Object threads =
+        Class.forName("java.lang.management.ManagementFactory")
+            .getMethod("getThreadMXBean")
+            .invoke(null);
+    Method allocatedBytes =
+        Class.forName("com.sun.management.ThreadMXBean")
+            .getMethod("getCurrentThreadAllocatedBytes");
+
+    long before = (long) allocatedBytes.invoke(threads);
+    int applied = 0;
+    for (; cursor.next(); applied++) {
+      cursor.reply(reply);
+    }
+    long allocated = (long) allocatedBytes.invoke(threads) - before;
+
+    assertThat(applied).isEqualTo(count - 2);
+    // One Payload takes 24 bytes, or 32 without compressed pointers.
+    assertThat(allocated / applied).isLessThan(40);
   }
 }
