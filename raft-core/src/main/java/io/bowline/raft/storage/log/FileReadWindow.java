@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -11,15 +12,28 @@ final class FileReadWindow {
 
   private final DiskFile file;
   private final long size;
+  private final int minReadBytes;
   private byte[] bytes;
   private ByteBuffer view;
   private long start;
   private int length;
 
   FileReadWindow(DiskFile file) throws IOException {
+    this(file, BYTES, 0);
+  }
+
+  /**
+   * Returns a window that is cheap to create for each step, and whose reads bypass the page cache.
+   */
+  static FileReadWindow forScrubbing(DiskFile file) throws IOException {
+    return new FileReadWindow(file, 2 * StoredFile.MIN_READ_BYTES, StoredFile.MIN_READ_BYTES);
+  }
+
+  private FileReadWindow(DiskFile file, int capacity, int minReadBytes) throws IOException {
+    this.minReadBytes = minReadBytes;
     this.file = file;
     this.size = file.size();
-    this.bytes = new byte[(int) Math.min(BYTES, size)];
+    this.bytes = new byte[(int) Math.min(capacity, size + minReadBytes)];
     this.view = wrap(bytes);
   }
 
@@ -48,16 +62,19 @@ final class FileReadWindow {
     int kept = offset >= start && offset < start + length ? (int) (start + length - offset) : 0;
     byte[] before = bytes;
     int from = positionOf(offset);
-    if (needed > view.capacity()) {
+    int capacity = Math.max(needed, kept + minReadBytes);
+    if (capacity > view.capacity()) {
       // The allocation is bounded, because the requested range lies within the file.
-      bytes = new byte[needed];
+      bytes = new byte[capacity];
       view = wrap(bytes);
     }
     System.arraycopy(before, kept == 0 ? 0 : from, bytes, 0, kept);
     start = offset;
     length = kept;
-    view.clear().limit((int) Math.min(view.capacity(), size - offset)).position(kept);
-    length += file.read(view, offset + kept);
+    view.clear()
+        .limit((int) Math.min(view.capacity(), size - offset + minReadBytes))
+        .position(kept);
+    length = (int) Math.min(kept + file.read(view, offset + kept), size - offset);
     view.limit(length);
   }
 

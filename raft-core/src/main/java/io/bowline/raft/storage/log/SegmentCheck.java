@@ -29,7 +29,7 @@ record SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) implement
       return new Verified(offset, true);
     }
     try (DiskFile file = disk.open(path())) {
-      return verify(new FileReadWindow(file), offset, end);
+      return verify(FileReadWindow.forScrubbing(file), offset, end);
     } catch (IOException e) {
       // Test for compaction last, because it may delete or reuse the file during either read.
       if ((hasFooter && e instanceof CorruptFileException && passesRecovery())

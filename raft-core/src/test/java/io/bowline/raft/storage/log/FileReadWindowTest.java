@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,6 +57,29 @@ class FileReadWindowTest {
     assertThat(read).isEqualTo(3 * MIB);
     assertLoads(window, content, 3 * MIB, MIB);
     assertLoads(window, content, 5, 10);
+  }
+
+  @Test
+  void scrubbingUsesSmallBufferAndReadsThatBypassPageCache() throws IOException {
+    byte[] content = Snapshots.content(1, MIB + 10);
+    DiskFile file = new CrashDisk().create(Path.of("/file"));
+    file.write(ByteBuffer.wrap(content), 0);
+    FileReadWindow window =
+        FileReadWindow.forScrubbing(
+            new ForwardingDiskFile(file) {
+              @Override
+              public int read(ByteBuffer target, long position) throws IOException {
+                assertThat(target.remaining()).isGreaterThanOrEqualTo(StoredFile.MIN_READ_BYTES);
+                return super.read(target, position);
+              }
+            });
+
+    for (int offset = 0; offset < content.length; offset += 50_000) {
+      assertLoads(window, content, offset, Math.min(100_000, content.length - offset));
+    }
+
+    assertThat(window.bytes().length).isLessThan(MIB / 4);
+    assertThat(window.load(MIB, 11)).isFalse();
   }
 
   @Test
