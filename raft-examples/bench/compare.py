@@ -73,7 +73,8 @@ def logs_of(cell, commit):
 def start():
     """All clusters, anew and warm: until then, compilers take more of the machine than they do."""
     clusters = [Cluster(name) for name in (*commits, 'this')]
-    for cell, share in (('WRITE:32:64', 0.4), ('READ:32:256', 0.2), ('WRITE:1024:256', 0.4)):
+    for cell, share in (('WRITE:32:64', 0.4), ('READ:32:256', 0.2), ('WRITE:1024:256', 0.4),
+                        *((cell, 0.1) for cell in cells)):
         for cluster in clusters:
             cluster.ask(cell, prewarm * share * len(clusters))
         for cluster in clusters:

@@ -70,7 +70,9 @@ final class BenchMain implements Callable<Integer> {
   @Option(
       names = "--prewarm",
       defaultValue = "10",
-      description = "Warm-up seconds for each new cluster.")
+      description =
+          "Warm-up seconds for each new cluster, and the maximum seconds to wait for the JIT "
+              + "compilers before each window.")
   double prewarm;
 
   @Option(
@@ -131,6 +133,11 @@ final class BenchMain implements Callable<Integer> {
     rows.forEach(row -> System.out.println(row.markdown()));
     System.out.println(GcStats.HEADER);
     rows.forEach(row -> System.out.println(row.gcStats().markdown(row.cell())));
+    System.out.println(ResourceCounts.HEADER);
+    for (WorkloadResult row : rows) {
+      Cell cell = row.cell();
+      System.out.println(row.counts().markdown(cell.name() + " x " + cell.outstanding()));
+    }
     System.out.println(gaps.summary());
   }
 
@@ -152,11 +159,11 @@ final class BenchMain implements Callable<Integer> {
       WorkloadRunner meter = new WorkloadRunner(cluster, warmup, seconds, bar::stepBy);
       meter.prewarm(prewarm);
       for (int n : outstanding) {
-        rows.add(meter.measure(new Cell(Cell.Op.WRITE, payload, n)));
+        rows.add(meter.measure(new Cell(Cell.Op.WRITE, payload, n), prewarm));
       }
       if (payload == payloads.get(0)) {
         for (int n : outstanding) {
-          rows.add(meter.measure(new Cell(Cell.Op.READ, 0, n)));
+          rows.add(meter.measure(new Cell(Cell.Op.READ, 0, n), prewarm));
         }
       }
       return cluster.totalFsyncs();

@@ -77,6 +77,7 @@ final class BenchNode {
           question ->
               switch (question) {
                 case "snapshot" -> node.snapshot().join().toString();
+                case ResourceCounts.COMMAND -> ResourceCounts.report(disk);
                 case "memory" ->
                     "live=" + GcStats.liveHeapBytes() + " direct=" + GcStats.directBytes();
                 default -> report(node.status().join(), disk);

@@ -38,12 +38,14 @@ final class MultiGroupBenchNode {
 
   private final RaftHost host;
   private final SerialFsyncDisk disk;
+  private final CountingDisk counts;
   private final Set<GroupId> serving = ConcurrentHashMap.newKeySet();
   private final AtomicLong elections = new AtomicLong();
 
-  private MultiGroupBenchNode(RaftHost host, SerialFsyncDisk disk) {
+  private MultiGroupBenchNode(RaftHost host, SerialFsyncDisk disk, CountingDisk counts) {
     this.host = host;
     this.disk = disk;
+    this.counts = counts;
   }
 
   static GroupId group(int number) {
@@ -57,7 +59,8 @@ final class MultiGroupBenchNode {
             .mapToObj(i -> Member.voter(NodeId.of("n" + (i + 1)), addresses.get(i)))
             .toArray(Member[]::new);
     Member self = members[Integer.parseInt(args[0])];
-    SerialFsyncDisk disk = new SerialFsyncDisk(new FileDisk());
+    CountingDisk counts = new CountingDisk(new FileDisk());
+    SerialFsyncDisk disk = new SerialFsyncDisk(counts);
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(ClusterId.of("bench"))
@@ -65,7 +68,7 @@ final class MultiGroupBenchNode {
             .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
             .disk(disk);
     try (RaftHost host = (args[4].equals("balanced") ? builder.balanceLeaders() : builder).open()) {
-      MultiGroupBenchNode node = new MultiGroupBenchNode(host, disk);
+      MultiGroupBenchNode node = new MultiGroupBenchNode(host, disk, counts);
       Map<GroupId, Membership> groups = new TreeMap<>();
       IntStream.range(0, Integer.parseInt(args[2]))
           .forEach(number -> groups.put(group(number), Membership.of(members)));
@@ -120,6 +123,9 @@ final class MultiGroupBenchNode {
   private String handleCommand(String question) {
     switch (question) {
       case "slow", "fast" -> disk.setSlow(question.equals("slow"));
+      case ResourceCounts.COMMAND -> {
+        return ResourceCounts.report(counts);
+      }
       case "heap" -> {
         return "heap=" + GcStats.liveHeapBytes();
       }

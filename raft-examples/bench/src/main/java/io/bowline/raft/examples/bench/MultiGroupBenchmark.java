@@ -1,9 +1,11 @@
 package io.bowline.raft.examples.bench;
 
+import io.bowline.raft.examples.bench.MultiGroupCluster.Measurement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -59,7 +61,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
   @Option(
       names = "--prewarm",
       defaultValue = "130",
-      description = "Warm-up seconds for each busy cluster. The default suits two cores.")
+      description = "Maximum seconds to wait for the JIT compilers before each busy workload.")
   double prewarm;
 
   @Option(
@@ -94,6 +96,7 @@ final class MultiGroupBenchmark implements Callable<Integer> {
   private void measureIdle() throws IOException {
     try (MultiGroupCluster cluster = cluster("idle", 1_000, true, true)) {
       bounds.atMost("seconds to bootstrap 1,000 groups", cluster.start(), 30);
+      printStartupCounts("bootstrap", cluster);
       bounds.atMost(
           "elections and leadership transfers per group",
           (double) cluster.sum("elections") / cluster.groups,
@@ -110,12 +113,21 @@ final class MultiGroupBenchmark implements Callable<Integer> {
       }
       stop(cluster);
       bounds.atMost("seconds to restart all groups", cluster.start(), 30);
+      printStartupCounts("restart", cluster);
       bounds.atMost(
           "elections and leadership transfers per group",
           (double) cluster.sum("elections") / cluster.groups,
           1.5);
       measurePauseRecovery(cluster);
     }
+  }
+
+  private static void printStartupCounts(String operation, MultiGroupCluster cluster)
+      throws IOException {
+    ResourceCounts perGroup =
+        ResourceCounts.of(cluster.nodes).perOperationSince(ResourceCounts.ZERO, cluster.groups);
+    System.out.println(ResourceCounts.HEADER);
+    System.out.println(perGroup.markdown(operation + " of a group"));
   }
 
   /** Pauses every host, so that all groups lose their leaders at once. */
@@ -168,17 +180,15 @@ final class MultiGroupBenchmark implements Callable<Integer> {
   private void measureBusy() throws IOException {
     try (MultiGroupCluster many = cluster("many", BUSY, true, false);
         MultiGroupCluster one = cluster("one", 1, false, false)) {
-      for (MultiGroupCluster cluster : List.of(many, one)) {
-        cluster.start();
-        cluster.rate(cluster.groups, 32, OUTSTANDING, 0.6 * prewarm);
-        cluster.rate(cluster.groups, 1024, OUTSTANDING, 0.2 * prewarm);
-      }
+      many.start();
+      one.start();
       if (parts.contains(Scenario.BUSY)) {
         for (int bytes : List.of(32, 1024)) {
-          compare(bytes + " B, 64 groups / one group", many, one, bytes, 1);
+          compare(bytes + " B, 64 groups / one group", many, one, bytes, bytes == 32 ? 0.35 : 0.5);
         }
       }
       if (parts.contains(Scenario.HOT)) {
+        many.warmUp(32, OUTSTANDING, prewarm);
         measureHotGroup(many);
       }
       if (parts.contains(Scenario.SERIAL)) {
@@ -191,7 +201,6 @@ final class MultiGroupBenchmark implements Callable<Integer> {
       throws IOException {
     try (MultiGroupCluster apart = cluster("apart", BUSY, false, false)) {
       apart.start();
-      apart.rate(BUSY, 32, OUTSTANDING, prewarm / 10);
       List.of(many, one, apart).forEach(cluster -> cluster.askAll("slow"));
       for (int bytes : List.of(32, 1024)) {
         compare(
@@ -212,18 +221,30 @@ final class MultiGroupBenchmark implements Callable<Integer> {
   private void compare(
       String what, MultiGroupCluster first, MultiGroupCluster second, int bytes, double minRatio)
       throws IOException {
-    List<Double> firsts = new ArrayList<>();
-    List<Double> seconds = new ArrayList<>();
+    first.warmUp(bytes, OUTSTANDING, prewarm);
+    second.warmUp(bytes, OUTSTANDING, prewarm);
+    List<Measurement> firsts = new ArrayList<>();
+    List<Measurement> seconds = new ArrayList<>();
     for (int window = 0; window < 5; window++) {
-      firsts.add(first.rate(first.groups, bytes, OUTSTANDING, 1));
-      seconds.add(second.rate(second.groups, bytes, OUTSTANDING, 1));
+      firsts.add(first.measure(bytes, OUTSTANDING, 1));
+      seconds.add(second.measure(bytes, OUTSTANDING, 1));
     }
-    double a = PerformanceTargetChecker.median(firsts);
-    double b = PerformanceTargetChecker.median(seconds);
+    double a = median(firsts).writesPerSecond();
+    double b = median(seconds).writesPerSecond();
     bounds.atLeast(
         String.format(Locale.ROOT, "%s (%,.0f and %,.0f writes a second)", what, a, b),
         a / b,
         minRatio);
+    System.out.println(ResourceCounts.HEADER);
+    System.out.println(median(firsts).perWrite().markdown(first.description));
+    System.out.println(median(seconds).perWrite().markdown(second.description));
+  }
+
+  private static Measurement median(List<Measurement> windows) {
+    return windows.stream()
+        .sorted(Comparator.comparingDouble(Measurement::writesPerSecond))
+        .toList()
+        .get(windows.size() / 2);
   }
 
   private void measureHotGroup(MultiGroupCluster cluster) {

@@ -15,6 +15,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,6 +27,7 @@ final class MultiGroupCluster implements AutoCloseable {
 
   final LocalCluster nodes;
   final int groups;
+  final String description;
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final Map<Integer, RaftClient<byte[], Long>> clients = new TreeMap<>();
 
@@ -35,6 +37,10 @@ final class MultiGroupCluster implements AutoCloseable {
       throws IOException {
     LocalCluster.wipe(directory);
     this.groups = groups;
+    this.description =
+        groups == 1
+            ? "one group"
+            : groups + " groups, " + (isShared ? "shared log" : "separate logs");
     this.nodes =
         new LocalCluster(
             directory,
@@ -140,30 +146,48 @@ final class MultiGroupCluster implements AutoCloseable {
         .count();
   }
 
-  /**
-   * Returns writes per second with {@code outstanding} calls divided among the first {@code busy}
-   * groups.
-   */
-  double rate(int busy, int payloadBytes, int outstanding, double seconds) throws IOException {
-    List<ClosedLoop> loops =
-        IntStream.range(0, busy)
-            .mapToObj(group -> new ClosedLoop(client(group), Cell.Op.WRITE, payloadBytes))
-            .toList();
-    loops.forEach(loop -> loop.start(outstanding / busy));
+  /** Writes until the JIT compilers are quiet, but for at most {@code maxSeconds}. */
+  void warmUp(int payloadBytes, int outstanding, double maxSeconds) throws IOException {
+    ClosedLoop loop = startWrites(payloadBytes, outstanding);
+    JitWarmup.awaitQuiet(nodes, maxSeconds);
+    drain(loop);
+  }
+
+  record Measurement(double writesPerSecond, ResourceCounts perWrite) {}
+
+  /** Measures one window with {@code outstanding} writes in flight over all groups. */
+  Measurement measure(int payloadBytes, int outstanding, double seconds) throws IOException {
+    ResourceCounts countsBefore = ResourceCounts.of(nodes);
+    ClosedLoop loop = startWrites(payloadBytes, outstanding);
     Sleeper.seconds(seconds / 4);
-    long before = loops.stream().mapToLong(loop -> loop.committed.sum()).sum();
+    long before = loop.committed.sum();
     long began = System.nanoTime();
     Sleeper.seconds(seconds);
-    double rate =
-        (loops.stream().mapToLong(loop -> loop.committed.sum()).sum() - before)
-            * 1e9
-            / (System.nanoTime() - began);
-    loops.forEach(loop -> loop.drain(0));
-    if (!loops.stream().allMatch(loop -> loop.drain(60))) {
+    double rate = (loop.committed.sum() - before) * 1e9 / (System.nanoTime() - began);
+    drain(loop);
+    return new Measurement(
+        rate, ResourceCounts.of(nodes).perOperationSince(countsBefore, loop.committed.sum()));
+  }
+
+  /**
+   * Sends each write to a random group, as hashed keys do. A separate loop per group would keep
+   * that group's writes together, and so overstate the batch size.
+   */
+  private ClosedLoop startWrites(int payloadBytes, int outstanding) {
+    List<RaftClient<byte[], Long>> all = IntStream.range(0, groups).mapToObj(this::client).toList();
+    byte[] payload = new byte[payloadBytes];
+    ThreadLocalRandom.current().nextBytes(payload);
+    ClosedLoop loop =
+        new ClosedLoop(() -> all.get(ThreadLocalRandom.current().nextInt(groups)).submit(payload));
+    loop.start(outstanding);
+    return loop;
+  }
+
+  private void drain(ClosedLoop loop) throws IOException {
+    if (!loop.drain(60)) {
       throw new IOException(
           "some client calls never completed: see the server log " + nodes.log(0));
     }
-    return rate;
   }
 
   @Override

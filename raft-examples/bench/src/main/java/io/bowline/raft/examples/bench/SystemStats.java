@@ -30,16 +30,27 @@ final class SystemStats {
     double sum = 0;
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       for (Path thread : threads.toList()) {
-        String stat = stat(thread);
+        String stat = readThreadFile(thread, "stat");
         sum += COMPILER.matcher(stat).lookingAt() ? seconds(stat) : 0;
       }
     }
     return sum;
   }
 
-  private static String stat(Path thread) {
+  /** Returns the voluntary and involuntary context switches of the process's live threads. */
+  static long contextSwitches(long pid) throws IOException {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+      return threads
+          .flatMap(thread -> readThreadFile(thread, "status").lines())
+          .filter(line -> line.contains("ctxt_switches:"))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+          .sum();
+    }
+  }
+
+  private static String readThreadFile(Path thread, String name) {
     try {
-      return Files.readString(thread.resolve("stat"));
+      return Files.readString(thread.resolve(name));
     } catch (IOException e) {
       return ""; // The thread has exited.
     }

@@ -15,6 +15,7 @@ import java.util.Locale;
  * @param diskLimit raw disk operations per second; 0 for reads
  * @param echoLimit raw gRPC operations per second
  * @param gcStats allocation and GC statistics
+ * @param counts the servers' work per operation
  */
 record WorkloadResult(
     Cell cell,
@@ -29,7 +30,8 @@ record WorkloadResult(
     List<Long> outcomes,
     double diskLimit,
     double echoLimit,
-    GcStats gcStats) {
+    GcStats gcStats,
+    ResourceCounts counts) {
   /** Percentiles of the latency in microseconds. */
   record Micros(double p50, double p99, double p999) {}
 
@@ -53,7 +55,8 @@ record WorkloadResult(
         outcomes,
         cell.op() == Cell.Op.WRITE ? disk : 0,
         echo,
-        gcStats);
+        gcStats,
+        counts);
   }
 
   private boolean isDiskBound() {
@@ -100,6 +103,9 @@ record WorkloadResult(
         .put("entries_per_fsync", entriesPerFsync)
         .put("server_cpu_s_per_million", cpuSecondsPerMillion)
         .put("jit_cores", compilerCores)
+        .put("grpc_messages_per_op", counts.messages())
+        .put("context_switches_per_op", counts.contextSwitches())
+        .put("fsyncs_per_op", counts.fsyncs())
         .put("rss_bytes", residentBytes)
         .put("written_bytes_per_op", bytesPerOp)
         .put("zero_bytes_per_op", zerosPerOp)

@@ -38,12 +38,17 @@ final class WorkloadRunner {
   /**
    * Measures the workload. The result does not yet include the raw disk and gRPC throughput, which
    * the caller adds for comparison.
+   *
+   * @param maxJitSeconds how long to extend the warm-up while the JIT compilers are busy
    */
-  WorkloadResult measure(Cell cell) throws IOException {
+  WorkloadResult measure(Cell cell, double maxJitSeconds) throws IOException {
     warm(cell);
     ClosedLoop loop = new ClosedLoop(cluster.client, cell.op(), cell.payloadBytes());
     loop.start(cell.outstanding());
     sleepWithProgress(warmupSeconds / 2);
+    JitWarmup.awaitQuiet(cluster.nodes, maxJitSeconds);
+    long countedFrom = loop.committed.sum();
+    ResourceCounts countsBefore = ResourceCounts.of(cluster.nodes);
     BenchCluster.Usage before = cluster.usage();
     long committedBefore = loop.committed.sum();
     loop.measure(true);
@@ -54,6 +59,9 @@ final class WorkloadRunner {
     long operations = loop.committed.sum() - committedBefore;
     double elapsed = (System.nanoTime() - begin) / 1e9;
     BenchCluster.Usage used = cluster.usage().minus(before);
+    long counted = loop.committed.sum() - countedFrom;
+    ResourceCounts counts =
+        ResourceCounts.of(cluster.nodes).perOperationSince(countsBefore, counted);
     Histogram latency = loop.latencies();
     if (!loop.drain(DRAIN_SECONDS)) {
       throw new IOException(
@@ -77,7 +85,8 @@ final class WorkloadRunner {
         0,
         GcStats.of(
             used.allocated().dividedBy(operations),
-            cluster.pauses(beginMillis, beginMillis + (long) (elapsed * 1e3))));
+            cluster.pauses(beginMillis, beginMillis + (long) (elapsed * 1e3))),
+        counts);
   }
 
   private void warm(Cell cell) {
