@@ -30,7 +30,12 @@ public final class ControlCharacters {
   }
 
   static boolean occurIn(String text) {
-    return text.chars().anyMatch(ControlCharacters::isControl);
+    for (int i = 0; i < text.length(); i++) {
+      if (isControl(text.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static boolean isControl(int c) {

@@ -2,6 +2,7 @@ package io.bowline.raft.model;
 
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A random 128-bit ID assigned when a data directory is created. A node that restarts on an empty
@@ -20,6 +21,17 @@ public record Incarnation(long high, long low) {
     }
     return new Incarnation(
         Long.parseUnsignedLong(text, 0, 16, 16), Long.parseUnsignedLong(text, 16, 32, 16));
+  }
+
+  // Written out because the generated methods are slow until the JIT has optimized them.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Incarnation that && high == that.high && low == that.low;
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * Long.hashCode(high) + Long.hashCode(low);
   }
 
   @Override

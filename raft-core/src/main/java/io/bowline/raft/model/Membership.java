@@ -229,7 +229,10 @@ public record Membership(
     for (Member member : members) {
       size +=
           3 + utf8(member.id().value()).length + utf8(member.address()).length + 1 + 16 + 1 + 12;
-      size += 1 + member.attributes().stream().mapToInt(a -> 1 + utf8(a).length).sum();
+      size++;
+      for (String attribute : member.attributes()) {
+        size += 1 + utf8(attribute).length;
+      }
     }
     ByteBuffer out = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
     out.putShort((short) FORMAT).putShort((short) members.size());

@@ -1,5 +1,7 @@
 package io.bowline.raft.model;
 
+import org.jspecify.annotations.Nullable;
+
 /** A node's name within its cluster: 1 to 63 characters from {@code [A-Za-z0-9._-]}. */
 public record NodeId(String value) implements Comparable<NodeId> {
   /** Throws {@link IllegalArgumentException} if the name is invalid. */
@@ -15,6 +17,17 @@ public record NodeId(String value) implements Comparable<NodeId> {
   @Override
   public int compareTo(NodeId other) {
     return value.compareTo(other.value);
+  }
+
+  // Written out because the generated methods are slow until the JIT has optimized them.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof NodeId that && value.equals(that.value);
+  }
+
+  @Override
+  public int hashCode() {
+    return value.hashCode();
   }
 
   @Override

@@ -54,6 +54,12 @@ public final class DeferredWakeups {
     return true;
   }
 
+  /** Returns whether this thread is inside {@link #run}. */
+  public static boolean isActive() {
+    DeferredWakeups current = CURRENT.get();
+    return current != null && current.depth > 0;
+  }
+
   /** Runs all deferred wake-ups, even if one throws. */
   private void wakeAll() {
     while (!deferred.isEmpty()) {

@@ -20,6 +20,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.peer.PeerAddresses;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.threads.DeferredWakeups;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
@@ -187,7 +188,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       return;
     }
     queuedMessages.incrementAndGet();
-    post(
+    postInline(
         () -> {
           queuedMessages.decrementAndGet();
           protocol.onMessage(link, message);
@@ -207,6 +208,19 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     if (!stopped) {
       tasks.add(task);
       wake();
+    }
+  }
+
+  /**
+   * Like {@link #post}, but runs an idle stage on a network thread that is delivering a batch. The
+   * replies of all groups in that batch then leave in one message.
+   */
+  private void postInline(Runnable task) {
+    if (!environment.allowsInlineExecution() || !DeferredWakeups.isActive()) {
+      post(task);
+    } else if (!stopped) {
+      tasks.add(task);
+      wakeOnCallingThread();
     }
   }
 

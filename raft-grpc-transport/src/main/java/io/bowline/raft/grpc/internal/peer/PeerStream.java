@@ -331,7 +331,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
       context.warnings.warn(
           "a peer is not reading", name(), "closing the stream because its send queue is full");
       abort("the peer is not reading");
-    } else {
+    } else if (!sendBuffer.offer(packet)) { // offer() batches, but add() ignores the limit
       sendBuffer.add(List.of(packet));
     }
   }

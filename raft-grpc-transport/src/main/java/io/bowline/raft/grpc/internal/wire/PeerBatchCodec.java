@@ -7,6 +7,7 @@ import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.grpc.proto.PeerPacket;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
@@ -28,6 +29,8 @@ public final class PeerBatchCodec {
 
   private static final int HELLO_BYTES = 1024;
   private static final int RUN_BYTES = 33;
+  private static final int MEMBER_BYTES = 34;
+  private static final int REMOVAL_BYTES = 24;
   private static final int PACKET_TAG =
       tag(PeerBatch.PACKETS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
 
@@ -73,7 +76,17 @@ public final class PeerBatchCodec {
       return 0;
     }
     Membership record = self.founding().record();
-    return 3L * self.address().length() + (record == null ? 0 : record.encode().length);
+    return 3L * self.address().length() + (record == null ? 0 : maxEncodedBytes(record));
+  }
+
+  /** Bounds the variable part of a membership without encoding it. A char takes at most 3 bytes. */
+  private static long maxEncodedBytes(Membership membership) {
+    long bytes = (long) REMOVAL_BYTES * membership.removed().size();
+    for (Member member : membership.members()) {
+      bytes += MEMBER_BYTES + member.id().value().length() + 3L * member.address().length();
+      bytes += (1L + Member.MAX_ATTRIBUTE_BYTES) * member.attributes().size();
+    }
+    return bytes;
   }
 
   /** Wraps the packets in one message, which is encoded when gRPC writes it. */
