@@ -172,7 +172,8 @@ public final class SessionRecords {
   public static ByteBuffer value(StateRecord record) {
     byte[] value = record.value();
     if (value == null) {
-      throw new IllegalArgumentException("a stored record has no value");
+      throw new IllegalArgumentException(
+          "a stored record has no value: DurableState.stored must omit deleted records");
     }
     return ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.bench;
 
+import io.bowline.raft.examples.lab.ProgressBars;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,8 +10,6 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
-import me.tongfei.progressbar.ProgressBarBuilder;
-import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -207,13 +206,6 @@ final class BenchMain implements Callable<Integer> {
   private ProgressBar progress() {
     int cells = (payloads.size() + 1) * outstanding.size();
     double total = cells * (warmup + seconds) + (payloads.size() + 1) * prewarm;
-    return new ProgressBarBuilder()
-        .setTaskName("bench")
-        .setInitialMax((long) (total * 1000))
-        .setUnit(" s", 1000)
-        .setUpdateIntervalMillis(500)
-        .setMaxRenderedLength(100)
-        .setStyle(ProgressBarStyle.ASCII)
-        .build();
+    return ProgressBars.builder("bench", (long) (total * 1000)).setUnit(" s", 1000).build();
   }
 }
