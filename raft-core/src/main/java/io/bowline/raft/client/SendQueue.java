@@ -327,8 +327,8 @@ final class SendQueue {
   /**
    * Puts the calls that were marked for retry at the front of their queues, in order. A request to
    * open a session goes to the back instead, because a group at its session limit may keep refusing
-   * it. At the front it would starve queries, since a new connection carries only one request for
-   * the leader at a time until one succeeds.
+   * it. At the front it would starve queries: a new connection sends one request at a time until
+   * one succeeds, and would keep sending this one.
    */
   void enqueueRetries() {
     for (int i = toRetry.size() - 1; i >= 0; i--) {
