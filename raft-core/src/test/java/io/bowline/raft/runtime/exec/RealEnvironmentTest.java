@@ -32,7 +32,7 @@ class RealEnvironmentTest {
   }
 
   @Test
-  void hungTasksDoNotStarveAnyStage() throws InterruptedException {
+  void everyThreadPoolRunsNewTasksWhileEarlierOnesHang() throws InterruptedException {
     CompletableFuture<Boolean> released = new CompletableFuture<>();
     CountDownLatch served = new CountDownLatch(Stage.values().length);
     try (RealEnvironment real = new RealEnvironment("hung", null)) {

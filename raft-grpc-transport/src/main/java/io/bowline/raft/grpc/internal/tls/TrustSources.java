@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the sources of the trusted CAs. */
+/** Loads the CAs to trust from a certificate file, a trust store or a user's trust manager. */
 public final class TrustSources {
   /**
    * The basis for validating chains.
