@@ -67,7 +67,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -550,17 +549,19 @@ public final class NodeRuntime {
     }
   }
 
-  /** Whether it is certain that no other node can become the leader. */
+  /**
+   * Whether this replica is the only voter in its latest membership. That membership need not be
+   * known as committed: a node without state never leads, so it would never learn that.
+   */
   private boolean isSoleVoter(CoreStatus status) {
     // The lost entries may have added voters, unless a later membership is known or this node has
     // never met a peer.
     long knownAt =
         Math.max(
-            status.committed().id().index(),
+            status.membershipIndex(),
             committedAtStart == null ? 0 : committedAtStart.last().index());
     return (knownAt >= compactedAtStart || storage.remembered().isEmpty())
-        && Stream.of(status.effective(), status.committed().membership())
-            .flatMap(membership -> membership.members().stream())
+        && status.effective().members().stream()
             .filter(member -> member.role().votes())
             .allMatch(member -> ownReplica.incarnation().equals(member.incarnation()));
   }
