@@ -7,7 +7,9 @@ import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +23,9 @@ public final class SnapshotInspector {
    * @param last its last entry, according to the file name
    * @param meta its metadata, or null if the first chunk is unreadable
    * @param damage a description of the corruption, or null if none was found in the part read
-   * @param file the snapshot file; in a host directory, its parent is named after the incarnation
    */
   public record Found(
-      EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage, Path file) {
-    /** Creates a result whose file name is derived from {@code last}. */
-    public Found(EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {
-      this(last, bytes, meta, damage, Path.of(SnapshotNames.name(last)));
-    }
-  }
+      EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {}
 
   private SnapshotInspector() {}
 
@@ -40,9 +36,18 @@ public final class SnapshotInspector {
    * @throws StorageException if the directory cannot be listed
    */
   public static List<Found> look(Path directory, boolean verifies) throws StorageException {
+    return List.copyOf(lookByFile(directory, verifies).values());
+  }
+
+  /**
+   * Like {@link #look}, with each snapshot's file as its key. In a host directory, the file's
+   * parent is named after the replica's incarnation.
+   */
+  public static Map<Path, Found> lookByFile(Path directory, boolean verifies)
+      throws StorageException {
     FileDisk disk = new FileDisk();
     Path root = directory.resolve(SnapshotFiles.DIRECTORY);
-    List<Found> all = new ArrayList<>();
+    Map<Path, Found> all = new LinkedHashMap<>();
     try {
       List<Path> replicas = new ArrayList<>(List.of(root));
       disk.list(root).stream()
@@ -51,7 +56,7 @@ public final class SnapshotInspector {
       for (Path replica : replicas) {
         SnapshotFiles files = new SnapshotFiles(disk, replica, 0);
         files.close(); // A closed store can be read, but deletes no old file.
-        files.kept().forEach(last -> all.add(look(files, last, verifies)));
+        files.kept().forEach(last -> all.put(files.path(last), look(files, last, verifies)));
       }
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be read", e);
@@ -67,9 +72,9 @@ public final class SnapshotInspector {
       if (verifies) {
         reader.verify();
       }
-      return new Found(last, bytes, meta, null, files.path(last));
+      return new Found(last, bytes, meta, null);
     } catch (IOException e) {
-      return new Found(last, bytes, meta, String.valueOf(e.getMessage()), files.path(last));
+      return new Found(last, bytes, meta, String.valueOf(e.getMessage()));
     }
   }
 }

@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
@@ -21,6 +22,7 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,6 +189,12 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
   private final class HoldingDisk extends ForwardingDisk {
     HoldingDisk() {
       super(files);
+    }
+
+    /** Leaves out the reserve, whose growth depends on how the writes happen to be batched. */
+    @Override
+    public DiskFile open(Path file) throws IOException {
+      return file.endsWith(DiskReserve.NAME) ? files.open(file) : super.open(file);
     }
 
     @Override

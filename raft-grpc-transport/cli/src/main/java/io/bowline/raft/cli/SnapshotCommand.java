@@ -9,7 +9,7 @@ import io.bowline.raft.storage.snapshot.SnapshotInspector.Found;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -54,9 +54,9 @@ final class SnapshotCommand {
     if (Files.isRegularFile(directory)) {
       return verifyBackup(directory);
     }
-    List<Found> all;
+    Map<Path, Found> all;
     try {
-      all = SnapshotInspector.look(directory, verifies);
+      all = SnapshotInspector.lookByFile(directory, verifies);
     } catch (StorageException e) {
       EscapingPrinter.printError(spec, e.getMessage());
       return UNREADABLE;
@@ -65,14 +65,14 @@ final class SnapshotCommand {
       EscapingPrinter.printError(spec, directory + " holds no snapshot");
       return UNREADABLE;
     }
-    all.forEach(found -> print(found, verifies));
-    return all.stream().allMatch(found -> found.damage() == null) ? INTACT : CORRUPT;
+    all.forEach((file, found) -> print(file, found, verifies));
+    return all.values().stream().allMatch(found -> found.damage() == null) ? INTACT : CORRUPT;
   }
 
   private int verifyBackup(Path file) {
     try {
       SnapshotMeta meta = BackupFormat.verify(new FileDisk(), file.toRealPath());
-      print(new Found(meta.last(), Files.size(file), meta, null, file), true);
+      print(file, new Found(meta.last(), Files.size(file), meta, null), true);
       return INTACT;
     } catch (IOException e) {
       EscapingPrinter.printError(spec, file + ": " + e.getMessage());
@@ -80,13 +80,13 @@ final class SnapshotCommand {
     }
   }
 
-  private static void print(Found found, boolean verifies) {
+  private static void print(Path file, Found found, boolean verifies) {
     SnapshotMeta meta = found.meta();
     ResultFields facts =
         new ResultFields()
             .add("snapshot", found.last())
             .add("bytes", found.bytes())
-            .add("file", found.file());
+            .add("file", file);
     if (meta != null) {
       facts
           .add("id", meta.id())

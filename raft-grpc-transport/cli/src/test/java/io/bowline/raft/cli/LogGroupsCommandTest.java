@@ -159,7 +159,8 @@ class LogGroupsCommandTest {
         .hasSize(2)
         .allMatch(found -> found.damage() == null);
 
-    for (Path file : List.of(backup, SnapshotInspector.look(temp, false).get(0).file())) {
+    for (Path file :
+        List.of(backup, SnapshotInspector.lookByFile(temp, false).keySet().iterator().next())) {
       byte[] bytes = Files.readAllBytes(file);
       bytes[70] ^= 1;
       Files.write(file, bytes);
