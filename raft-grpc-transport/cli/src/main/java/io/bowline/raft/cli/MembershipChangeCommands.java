@@ -131,11 +131,18 @@ abstract class MembershipChangeCommands {
 
   @Command(name = "promote", description = "Promotes learners to voters, in one change.")
   public int promote(
-      @Parameters(paramLabel = "ID", arity = "1..*", description = "Node IDs.") List<String> ids,
+      @Parameters(
+              paramLabel = "ID",
+              index = "0",
+              arity = "1",
+              split = ",",
+              description = "Node IDs.")
+          List<String> ids,
       @Mixin ChangeOptions options)
       throws InterruptedException {
     return changeAtOnce(
-        options, group -> ids.stream().map(id -> step(WishStep.Kind.PROMOTE, id).build()).toList());
+        options,
+        group -> ids.stream().map(id -> step(WishStep.Kind.PROMOTE, id.strip()).build()).toList());
   }
 
   @Command(name = "demote", description = "Demotes a voter to learner.")

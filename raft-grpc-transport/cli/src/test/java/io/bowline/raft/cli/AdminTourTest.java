@@ -129,6 +129,7 @@ class AdminTourTest {
         1,
         "n4 of group orders is running but is not a member");
     tour.assertSucceeds("add-learner n4 " + fourth, "n4 LEARNER");
+    tour.assertRefused("promote n4,n9", "UNKNOWN_MEMBER");
     tour.assertSucceeds("promote n4", "n4 VOTER");
     tour.assertSucceeds("demote n4", "n4 LEARNER");
     tour.assertSucceeds("describe n4 -1 zone=b");
