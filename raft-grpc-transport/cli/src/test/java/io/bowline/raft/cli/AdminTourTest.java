@@ -95,7 +95,7 @@ class AdminTourTest {
     tour.assertSucceeds("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
-    CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 6");
+    CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 20");
     // Give the events command time to subscribe; it does not signal when it is ready.
     await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
     tour.assertSucceeds("transfer n2", "n2 leads");
@@ -104,7 +104,7 @@ class AdminTourTest {
     tour.assertSucceeds("snapshot", "a snapshot of");
     tour.note("meanwhile, in another terminal");
     tour.recordAndAssert(
-        "admin events --watch 6",
+        "admin events --watch 20",
         events.join(),
         0,
         "leadership",

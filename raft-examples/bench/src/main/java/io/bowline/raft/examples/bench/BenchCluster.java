@@ -167,6 +167,7 @@ final class BenchCluster implements AutoCloseable {
     arguments.addAll(cluster.addresses());
     List<String> flags = new ArrayList<>(jvmFlags);
     flags.replaceAll(flag -> flag.replace(NODE_PATH_PLACEHOLDER, cluster.data(number).toString()));
+    flags.add(SystemStats.KEEP_COMPILER_THREADS);
     flags.add(GcStats.flag(gcLog(cluster, number)));
     return LocalCluster.java(flags, BenchNode.class.getName(), arguments);
   }

@@ -57,7 +57,9 @@ final class MultiGroupCluster implements AutoCloseable {
                           cluster.wasStarted(number) ? "resume" : "bootstrap"));
               arguments.addAll(cluster.addresses());
               return LocalCluster.java(
-                  Stream.concat(Stream.of("-Xmx1g"), jvm.stream()).toList(),
+                  Stream.concat(
+                          Stream.of("-Xmx1g", SystemStats.KEEP_COMPILER_THREADS), jvm.stream())
+                      .toList(),
                   MultiGroupBenchNode.class.getName(),
                   arguments);
             });

@@ -74,9 +74,6 @@ final class ReadModeBenchmark implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     List<String> flags = new ArrayList<>(jvm);
     flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
-    // Keep JIT compiler threads alive. Their CPU time is subtracted from the server's, which is
-    // impossible once a thread has exited.
-    flags.add("-XX:-UseDynamicNumberOfCompilerThreads");
     PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {

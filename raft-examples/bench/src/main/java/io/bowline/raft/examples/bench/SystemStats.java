@@ -13,6 +13,9 @@ import java.util.stream.Stream;
 
 /** Reads process and file system statistics on Linux. */
 final class SystemStats {
+  /** A flag for measured JVMs, because a compiler thread's CPU time is lost when it exits. */
+  static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
+
   // /proc reports CPU time in ticks of USER_HZ, which is 100 per second on Linux.
   private static final double TICKS_PER_SECOND = 100;
   private static final Pattern COMPILER = Pattern.compile("\\d+ \\(C[12] Compiler");
