@@ -39,10 +39,9 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * scanning, so the result does not depend on which module or internal package holds them.
  */
 final class ApiScanner {
-  /** Exported packages of the modules that compile without a module descriptor. */
+  /** Exported packages of the jars that have no module descriptor. */
   private static final Set<String> AUTOMATIC_EXPORTS =
       Set.of(
-          "io.bowline.raft.codec",
           "io.bowline.raft.grpc",
           "io.bowline.raft.micrometer",
           "io.bowline.raft.opentelemetry",
