@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connects {@code RaftClient}s to nodes over gRPC. The transport keeps one connection per address,
- * and each client has its own stream on it.
+ * and its clients share one stream on it, with separate flow control.
  *
  * <p>Thread-safe. Share one instance among all clients of a process.
  */
@@ -199,8 +199,8 @@ public final class GrpcClientTransport implements ClientTransport {
      * Authenticates with a bearer token, for nodes that have an {@link Authenticator}. Requires
      * TLS.
      *
-     * @param current called for each new stream, and must not block. A token that is not printable
-     *     ASCII fails the connection attempt and is neither sent nor logged
+     * @param current called whenever a client connects to a node, and must not block. A token that
+     *     is not printable ASCII fails the connection attempt and is neither sent nor logged
      */
     public Builder token(Supplier<String> current) {
       token = current;

@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.grpc.internal.admin.AdminService;
-import io.bowline.raft.grpc.internal.client.ClientService;
+import io.bowline.raft.grpc.internal.client.InboundClientStream;
 import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
 import io.bowline.raft.grpc.internal.limit.NettyAcceptor;
 import io.bowline.raft.grpc.internal.limit.NettyFrameInspector;
@@ -84,7 +84,7 @@ final class GrpcListener {
             .addTransportFilter(NettyFrameInspector.attributes())
             .addStreamTracerFactory(StreamAdmission.malformedStreamTracers())
             .addService(peerService(context, admission))
-            .addService(ClientService.define(context, admission))
+            .addService(InboundClientStream.define(context, admission))
             .addService(admin.define(context, admission))
             .addService(
                 ServerInterceptors.intercept(

@@ -9,8 +9,8 @@ import io.bowline.raft.model.Problems;
  *
  * @param connections maximum open connections, 4 to 1,000,000, capped at a quarter of the process's
  *     file descriptor limit. One remote address may use a quarter of them
- * @param streams maximum open streams (one per {@code RaftClient}), 16 to 10,000,000. One remote
- *     address may use three quarters of them
+ * @param streams maximum open streams (each {@code RaftClient} counts as one), 16 to 10,000,000.
+ *     One remote address may use three quarters of them
  * @param requests maximum unanswered requests, 16 to 16,777,216, shared evenly among the active
  *     streams. Reading pauses on a stream that has reached its share. Keep this below {@code
  *     maxPendingProposals}, because refusing a request costs more than delaying it

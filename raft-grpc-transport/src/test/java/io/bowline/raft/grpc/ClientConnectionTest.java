@@ -37,6 +37,7 @@ class ClientConnectionTest {
     final Queue<String> closed = new ConcurrentLinkedQueue<>();
     volatile boolean opened;
     volatile int writable;
+    volatile Runnable onReplies = () -> {};
 
     @Override
     public void opened() {
@@ -45,6 +46,7 @@ class ClientConnectionTest {
 
     @Override
     public void replies(List<ClientReply> batch) {
+      onReplies.run();
       replies.addAll(batch);
     }
 

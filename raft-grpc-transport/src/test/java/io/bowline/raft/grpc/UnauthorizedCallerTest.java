@@ -33,9 +33,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -131,6 +133,36 @@ class UnauthorizedCallerTest {
     assertThat(observed).containsPattern("valid from 20.* to 20");
     await().until(() -> !tlsWarnings.containing("is refused", "valid from 20", why).isEmpty());
     assertThat(node.requests).hasValue(0);
+  }
+
+  @Test
+  void clientsOnASharedStreamAreEachCheckedWithTheirOwnToken() throws Exception {
+    TestHost node =
+        node(
+            "n1",
+            builder ->
+                builder
+                    .authenticator(
+                        token -> Optional.of(token).filter(name -> !name.equals("expired")))
+                    .authorizer((caller, group) -> caller.name().equals("shop")));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+    Queue<String> tokens = new ArrayDeque<>(List.of("shop", "blog", "expired"));
+    GrpcClientTransport clients =
+        clients(GrpcClientTransport.builder().tls(none).token(tokens::remove));
+    RecordingListener shop = new RecordingListener();
+    RecordingListener blog = new RecordingListener();
+    RecordingListener expired = new RecordingListener();
+    String address = node.transport.address();
+    var connections = List.of(clients.connect(address, shop), clients.connect(address, blog));
+    clients.connect(address, expired);
+    await().until(() -> shop.opened && blog.opened && !expired.closed.isEmpty());
+
+    connections.forEach(c -> c.send(List.of(ClientConnectionTest.command(1, 1))));
+
+    await().until(() -> !shop.replies.isEmpty() && !blog.replies.isEmpty());
+    assertThat(expired.closed.element()).endsWith("UNAUTHENTICATED: refused");
+    assertThat(blog.replies.element().toString()).contains("client 'blog' may not use group");
+    assertThat(node.requests).hasValue(1);
   }
 
   @Test

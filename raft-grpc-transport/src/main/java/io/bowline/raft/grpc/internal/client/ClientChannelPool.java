@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares gRPC channels among all clients of one transport: one channel per address, with one stream
- * per client. The clients also share the reconnect backoff of an unreachable address. Thread-safe.
+ * Shares gRPC channels among all clients of one transport: one channel per address, with one
+ * logical stream (a lane of its {@link LaneMultiplexer}) per client. The clients also share the
+ * reconnect backoff of an unreachable address. Thread-safe.
  */
 public final class ClientChannelPool {
   private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -52,6 +53,7 @@ public final class ClientChannelPool {
   /** A reference-counted channel that stays open while any stream uses it. */
   public static final class SharedChannel {
     final ManagedChannel channel;
+    final LaneMultiplexer lanes;
     final CommandBatcher batcher;
     private final String address;
     private int streams;
@@ -63,6 +65,7 @@ public final class ClientChannelPool {
 
     private SharedChannel(String address, ManagedChannel channel, Scheduler timer) {
       this.batcher = new CommandBatcher(timer);
+      this.lanes = new LaneMultiplexer(channel);
       this.address = address;
       this.channel = channel;
       this.lastReceivedNanos = System.nanoTime();

@@ -5,31 +5,21 @@ import io.bowline.raft.grpc.Caller;
 import io.bowline.raft.grpc.internal.limit.AcceptedStream;
 import io.bowline.raft.grpc.internal.limit.ConnectionMemoryAccount;
 import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
-import io.bowline.raft.grpc.internal.limit.StreamAdmission;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.peer.TransportContext;
-import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
-import io.bowline.raft.grpc.internal.wire.HelloValidator;
+import io.bowline.raft.grpc.internal.wire.EncodedBatch;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
-import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
-import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientHello;
-import io.bowline.raft.grpc.proto.ReplyBatch;
-import io.bowline.raft.grpc.proto.ServerHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,27 +29,37 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of one client's stream. It receives batches of requests and sends batches of
- * replies in any order. If the client stops reading replies, this class stops reading requests,
+ * The server side of one client's stream or lane. It receives batches of requests and sends batches
+ * of replies in any order. If the client stops reading replies, this class stops reading requests,
  * which bounds memory use.
  *
  * <p>gRPC callbacks run on the connection's event loop. Replies may be sent from any thread.
  */
-public final class ClientService extends ServerCall.Listener<byte[]>
-    implements ReplySink, StreamSendBuffer.Sink<ClientReply> {
+final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientReply> {
+  /** Carries the batches of one client: a whole gRPC stream, or one lane of a shared stream. */
+  interface Call {
+    /** Asks for the next batch. Runs on the connection's event loop. */
+    void requestNext();
+
+    boolean isReady();
+
+    void sendMessage(OutgoingMessage batch);
+
+    void close(Status status);
+  }
+
   private final TransportContext context;
-  private final ServerCall<byte[], OutgoingMessage> call;
+  private final Call call;
 
   private final StreamSendBuffer<ClientReply> sendBuffer;
   private final Greetings greetings;
   private final AcceptedStream inbound;
   private final RequestFlowControl flowControl;
   private final ConnectionMemoryAccount.UnsentBytes unsent;
-  private boolean helloReceived;
-  private volatile int maxReplyBytes;
+  private final int maxReplyBytes;
 
-  private ClientService(
-      TransportContext context, ServerCall<byte[], OutgoingMessage> call, AcceptedStream inbound) {
+  ClientService(TransportContext context, Call call, AcceptedStream inbound, ClientHello hello) {
+    this.maxReplyBytes = hello.getMaxReplyBytes();
     this.inbound = inbound;
     this.context = context;
     this.call = call;
@@ -73,7 +73,7 @@ public final class ClientService extends ServerCall.Listener<byte[]>
             inbound,
             context.limits,
             this::deliverToHost,
-            () -> call.request(1),
+            call::requestNext,
             sendBuffer::queuedBytes);
     this.unsent = inbound.connection.account().newUnsentBytes();
   }
@@ -89,46 +89,17 @@ public final class ClientService extends ServerCall.Listener<byte[]>
         : "#" + Hashing.sha256().hashString(plain, StandardCharsets.UTF_8);
   }
 
-  public static ServerServiceDefinition define(
-      TransportContext context, StreamAdmission admission) {
-    return ServerServiceDefinition.builder(RpcMethods.CLIENT)
-        .addMethod(
-            RpcMethods.serverMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS),
-            admission.guard(
-                AccessControl.Endpoint.CLIENT,
-                (call, headers, inbound) -> {
-                  ClientService service = new ClientService(context, call, inbound);
-                  inbound.setCloseHandler(
-                      reason -> service.end(Status.FAILED_PRECONDITION, reason));
-                  call.sendHeaders(new Metadata());
-                  call.setOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
-                  call.request(1);
-                  return service;
-                }))
-        .build();
+  /** Handles a batch that follows the hello. Throws IOException if it is malformed. */
+  void onBatch(EncodedBatch batch) throws IOException {
+    ClientRequestCodec.Received received = ClientRequestCodec.decode(batch);
+    if (received.hello() != null) {
+      throw new IOException("the client sent a duplicate hello (handshake message)");
+    }
+    onRequests(received, batch.length());
   }
 
-  @Override
-  public void onMessage(byte[] bytes) {
-    try {
-      ClientRequestCodec.Received received = ClientRequestCodec.decode(bytes);
-      ClientHello hello = received.hello();
-      if (helloReceived == (hello != null)) {
-        throw new IOException(
-            helloReceived
-                ? "the client sent a duplicate hello (handshake message)"
-                : "received requests before the client's hello (handshake message)");
-      }
-      if (hello == null || handleHello(hello)) {
-        flowControl.onMessage(received, bytes.length);
-      }
-    } catch (IOException e) {
-      String reason = NetworkInputChecks.sanitize(e);
-      warn("invalid message from a client", reason);
-      end(Status.INVALID_ARGUMENT, reason);
-    } catch (RuntimeException | Error e) {
-      onFailure(e);
-    }
+  void onRequests(ClientRequestCodec.Received received, int bytes) {
+    flowControl.onMessage(received, bytes);
   }
 
   private void warn(String event, String reason) {
@@ -184,50 +155,13 @@ public final class ClientService extends ServerCall.Listener<byte[]>
 
   private void close(Status status, String reason) {
     try {
-      call.close(status.withDescription(reason), new Metadata());
+      call.close(status.withDescription(reason));
     } catch (IllegalStateException closed) {
       sendBuffer.close();
     }
   }
 
-  /**
-   * Validates and answers the client's hello, the first message on the stream. Returns false if the
-   * client was rejected and the stream closed.
-   */
-  private boolean handleHello(ClientHello hello) {
-    if (hello.getProtocol() != HelloValidator.PROTOCOL) {
-      String reason =
-          "the client uses protocol "
-              + hello.getProtocol()
-              + ", but "
-              + context.local.node()
-              + " uses "
-              + HelloValidator.PROTOCOL
-              + ": run compatible versions";
-      warn("refused a client", reason);
-      end(Status.FAILED_PRECONDITION, reason);
-      return false;
-    }
-    if (!inbound.onHello()) {
-      return false;
-    }
-    maxReplyBytes = hello.getMaxReplyBytes();
-    helloReceived = true;
-    // Sending directly cannot race with the send buffer, which has no replies to send yet.
-    call.sendMessage(
-        new OutgoingProtobuf(
-            ReplyBatch.newBuilder()
-                .setHello(
-                    ServerHello.newBuilder()
-                        .setProtocol(HelloValidator.PROTOCOL)
-                        .setCluster(context.local.cluster().value())
-                        .setNode(context.local.node().value())
-                        .setMaxRequestBytes(Frame.MAX_PAYLOAD_BYTES))
-                .build()));
-    return true;
-  }
-
-  private void end(Status status, String reason) {
+  void end(Status status, String reason) {
     flowControl.end();
     sendBuffer.abandon(() -> close(status, reason));
   }
@@ -310,27 +244,19 @@ public final class ClientService extends ServerCall.Listener<byte[]>
     flowControl.onReplies(0, 0);
   }
 
-  @Override
-  public void onReady() {
+  void onReady() {
     unsent.onFlushed(sendBuffer.queuedBytes());
     sendBuffer.drain();
   }
 
-  @Override
-  public void onHalfClose() {
-    sendBuffer.finish(() -> call.close(Status.OK, new Metadata()));
+  void onHalfClose() {
+    sendBuffer.finish(() -> call.close(Status.OK));
   }
 
-  @Override
-  public void onCancel() {
+  void onClosed() {
     flowControl.end();
     unsent.release();
     greetings.end();
     sendBuffer.close();
-  }
-
-  @Override
-  public void onComplete() {
-    onCancel();
   }
 }

@@ -5,25 +5,19 @@ import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
-import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.tls.ConnectionFailures;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
-import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
-import io.bowline.raft.grpc.internal.wire.RpcMethods;
-import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ServerHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
-import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,11 +26,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * One client's stream to one node. Many requests can be in flight, and replies are matched by
- * request ID and may arrive in any order, so a slow command does not delay others. Thread-safe.
+ * One client's logical stream to one node, carried by a {@link LaneMultiplexer}. Many requests can
+ * be in flight, and replies are matched by request ID and may arrive in any order, so a slow
+ * command does not delay others. Thread-safe.
  */
-public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
-    implements ClientTransport.Connection, StreamSendBuffer.Sink<ClientRequest> {
+public final class GrpcClientConnection
+    implements LaneMultiplexer.Listener,
+        ClientTransport.Connection,
+        StreamSendBuffer.Sink<ClientRequest> {
 
   /**
    * If a stream closes after waiting at least this long, and nothing arrived on its shared channel
@@ -64,15 +61,13 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   private final ClientTransport.Listener listener;
   private final ClientChannelPool.SharedChannel sharedChannel;
 
-  private final ClientCall<OutgoingMessage, byte[]> call;
+  private final LaneMultiplexer.Lane lane;
   private final StreamSendBuffer<ClientRequest> sendBuffer;
-  private final AtomicBoolean closeReported = new AtomicBoolean();
+  private volatile boolean closed;
   private final AtomicBoolean holdsHandshakeSlot = new AtomicBoolean();
   private final AtomicLong unsent = new AtomicLong();
   private final Runnable drain;
   private final CommandBatcher.Gate gate;
-  private boolean callStarted;
-  private boolean abandoned;
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
@@ -91,9 +86,13 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     this.address = address;
     this.listener = listener;
     this.sharedChannel = sharedChannel;
-    this.call =
-        sharedChannel.channel.newCall(
-            RpcMethods.clientMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS), GrpcChannels.OPTIONS);
+    this.lane =
+        sharedChannel.lanes.newLane(
+            ClientHello.newBuilder()
+                .setProtocol(HelloValidator.PROTOCOL)
+                .setMaxReplyBytes(context.maxReplyBytes())
+                .build(),
+            this);
     this.sendBuffer =
         new StreamSendBuffer<>(
             context.queueBytes(),
@@ -112,7 +111,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private void startQueued(Metadata headers) {
     if (context.channels().isRetired(sharedChannel)) {
-      abandon("the shared connection was abandoned");
+      lane.cancel("the shared connection was abandoned", null);
     }
     start(headers);
   }
@@ -131,39 +130,22 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
 
   private void start(Metadata headers) {
     holdsHandshakeSlot.set(true);
-    boolean starts;
-    synchronized (call) {
-      starts = !abandoned;
-      callStarted = starts;
-      if (starts) {
-        call.start(this, headers);
-      }
-    }
-    if (!starts) {
+    if (closed) {
       releaseHandshakeSlot();
       return;
     }
-    // Accept replies without limit, because the node only sends replies to this client's requests.
-    call.request(Integer.MAX_VALUE);
-    call.sendMessage(
-        new OutgoingProtobuf(
-            ClientBatch.newBuilder()
-                .setHello(
-                    ClientHello.newBuilder()
-                        .setProtocol(HelloValidator.PROTOCOL)
-                        .setMaxReplyBytes(context.maxReplyBytes()))
-                .build()));
+    lane.start(headers);
     int seconds = context.channels().timeoutSeconds(address);
     context.timer().after(TimeUnit.SECONDS.toNanos(seconds), () -> checkHelloTimeout(seconds));
   }
 
   private void checkHelloTimeout(int seconds) {
-    if (!open && !closeReported.get()) {
+    if (!open && !closed) {
       String reason = "the handshake timed out: the node sent no hello within " + seconds + " s";
       if (sharedChannel.isSilentSince(waitingSinceNanos)) {
         context.channels().markUnreachable(sharedChannel, reason, true);
       }
-      call.cancel(reason, null);
+      lane.cancel(reason, null);
     }
   }
 
@@ -179,30 +161,25 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   }
 
   @Override
-  public void onMessage(byte[] bytes) {
+  public void onBatch(ClientReplyCodec.Received received) {
     sharedChannel.recordReceived();
-    try {
-      ClientReplyCodec.Received received = ClientReplyCodec.decode(bytes);
-      ServerHello hello = received.hello();
-      if (hello != null && !open) {
-        maxRequestBytes = hello.getMaxRequestBytes();
-        open = true;
-        context.channels().markReachable(sharedChannel);
-        releaseHandshakeSlot();
-        listener.opened();
+    ServerHello hello = received.hello();
+    if (hello != null && !open) {
+      maxRequestBytes = hello.getMaxRequestBytes();
+      open = true;
+      context.channels().markReachable(sharedChannel);
+      releaseHandshakeSlot();
+      listener.opened();
+    }
+    if (!received.replies().isEmpty()) {
+      // The listener may submit new requests. Delay them so that they are sent as one batch.
+      sendBuffer.hold();
+      gate.onReplies(received.replies());
+      try {
+        listener.replies(received.replies());
+      } finally {
+        sendBuffer.release();
       }
-      if (!received.replies().isEmpty()) {
-        // The listener may submit new requests. Delay them so that they are sent as one batch.
-        sendBuffer.hold();
-        gate.onReplies(received.replies());
-        try {
-          listener.replies(received.replies());
-        } finally {
-          sendBuffer.release();
-        }
-      }
-    } catch (IOException e) {
-      call.cancel("invalid reply from the node: " + e.getMessage(), e);
     }
   }
 
@@ -276,7 +253,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   public boolean isReady() {
     return open
         && (sendBuffer.queuedBytes() >= TransportLimits.BATCH_BYTES || !gate.tryHold())
-        && call.isReady()
+        && lane.isReady()
         && (sendBuffer.queuedBytes() <= SMALL_MESSAGE_BYTES || sharedChannel.hasCapacity(drain));
   }
 
@@ -294,7 +271,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
     }
     OutgoingMessage message = ClientRequestCodec.encode(batch);
     setUnsentBytes(message.available() > SMALL_MESSAGE_BYTES ? message.available() : 0);
-    call.sendMessage(message);
+    lane.sendMessage(message);
     if (!open) {
       // The stream closed during the send, so release the bytes that were counted above.
       setUnsentBytes(0);
@@ -315,7 +292,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   /** Cancels this stream after an unexpected exception. Other streams are unaffected. */
   @Override
   public void onFailure(Throwable why) {
-    call.cancel("requests could not be sent: " + NetworkInputChecks.sanitize(why.toString()), why);
+    lane.cancel("requests could not be sent: " + NetworkInputChecks.sanitize(why.toString()), why);
   }
 
   @Override
@@ -325,7 +302,7 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   }
 
   @Override
-  public void onClose(Status status, Metadata trailers) {
+  public void onClose(Status status) {
     String reason = context.accessControl().describe(status, open);
     boolean isUnreached =
         status.getCode() == Status.Code.UNAVAILABLE
@@ -351,32 +328,18 @@ public final class GrpcClientConnection extends ClientCall.Listener<byte[]>
   @Override
   public void close() {
     retireIfSilent();
-    abandon("closed by the client");
-  }
-
-  private void abandon(String reason) {
-    boolean started;
-    synchronized (call) { // gRPC forbids cancelling a call before it has started.
-      abandoned = true;
-      started = callStarted;
-    }
-    if (started) {
-      call.cancel(reason, null);
-    } else {
-      handleClosed(reason + " before the stream started");
-    }
+    lane.cancel("closed by the client", null);
   }
 
   private void handleClosed(String reason) {
+    closed = true;
     open = false;
     sendBuffer.close();
     gate.open();
     context.onClosed().accept(this);
     setUnsentBytes(0);
     releaseHandshakeSlot();
-    if (closeReported.compareAndSet(false, true)) {
-      context.channels().release(sharedChannel);
-      listener.closed("the connection to " + address + " is closed: " + reason);
-    }
+    context.channels().release(sharedChannel);
+    listener.closed("the connection to " + address + " is closed: " + reason);
   }
 }

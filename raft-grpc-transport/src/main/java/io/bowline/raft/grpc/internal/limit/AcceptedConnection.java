@@ -91,7 +91,7 @@ public final class AcceptedConnection {
     return Objects.requireNonNull(account);
   }
 
-  boolean isClosed() {
+  public boolean isClosed() {
     return closed;
   }
 
@@ -175,6 +175,23 @@ public final class AcceptedConnection {
     awaitingHello.add(stream);
     scheduleHelloCheck();
     return stream;
+  }
+
+  /**
+   * Registers a further lane of a shared client stream. Returns null if a stream limit is reached.
+   */
+  @Nullable AcceptedStream openLane(Caller caller) {
+    return !closed && tryAddStream(admission.clients)
+        ? new AcceptedStream(this, AcceptedStream.ADDITIONAL_LANE, caller)
+        : null;
+  }
+
+  /** Charges a lane that failed authentication to the same rate limit as such a stream. */
+  void onLaneUnauthenticated() {
+    if (!frames.allowFrame(FrameRateLimiter.HEADERS, 0)) {
+      admission.addressLimiter.penalize(origin());
+      close("too many clients failed authentication");
+    }
   }
 
   private boolean tryAddStream(ConnectionResourcePool target) {
@@ -262,10 +279,14 @@ public final class AcceptedConnection {
     }
     if (streams.remove(stream.id, stream)) {
       stream.release();
-      Objects.requireNonNull(pool).removeStream();
-      if (pool == admission.clients) {
-        admission.addressLimiter.tryAddStreams(origin(), -1);
-      }
+      removeStream();
+    }
+  }
+
+  void removeStream() {
+    Objects.requireNonNull(pool).removeStream();
+    if (pool == admission.clients) {
+      admission.addressLimiter.tryAddStreams(origin(), -1);
     }
   }
 

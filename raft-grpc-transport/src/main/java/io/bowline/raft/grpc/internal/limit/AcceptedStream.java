@@ -4,12 +4,17 @@ import io.bowline.raft.grpc.Caller;
 import java.util.function.Consumer;
 
 /**
- * One stream of an {@link AcceptedConnection}: its authenticated caller and the received bytes
- * charged to it. Confined to the connection's event loop.
+ * One stream or lane of an {@link AcceptedConnection}: its authenticated caller and the received
+ * bytes charged to it. Confined to the connection's event loop.
  */
 public final class AcceptedStream {
   /** Size of gRPC's message prefix: the compression flag and the length. */
   private static final int PREFIX_BYTES = 5;
+
+  /**
+   * The ID of a lane that counts against the stream limits, but has no HTTP/2 stream of its own.
+   */
+  static final int ADDITIONAL_LANE = -1;
 
   public final AcceptedConnection connection;
   final int id;
@@ -24,6 +29,22 @@ public final class AcceptedStream {
     this.connection = connection;
     this.id = id;
     this.caller = caller;
+  }
+
+  /**
+   * Returns the first lane of this stream, which uses the stream's caller and its place in the
+   * budget.
+   */
+  public AcceptedStream openFirstLane() {
+    return new AcceptedStream(connection, id, caller);
+  }
+
+  /** Releases the resources of a lane. Call it once. */
+  public void closeLane() {
+    release();
+    if (id == ADDITIONAL_LANE) {
+      connection.removeStream();
+    }
   }
 
   long ageNanos() {
@@ -47,7 +68,8 @@ public final class AcceptedStream {
     return connection.onHello(this);
   }
 
-  void addReceived(long bytes) {
+  /** Charges received bytes to the connection's memory budget. A negative count releases them. */
+  public void addReceived(long bytes) {
     if (!released) {
       received += bytes;
       connection.account().addReceived(bytes);

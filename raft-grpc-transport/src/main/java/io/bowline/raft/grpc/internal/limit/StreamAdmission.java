@@ -13,6 +13,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import java.lang.management.ManagementFactory;
 import java.util.Objects;
 import java.util.Set;
@@ -98,15 +99,7 @@ public final class StreamAdmission {
         AcceptedStream inbound =
             accepted.openStream(endpoint.usesClientPool() ? clients : reservedPool, caller);
         return inbound == null
-            ? reject(
-                call,
-                endpoint,
-                Status.ABORTED,
-                "stream limit reached ("
-                    + budget.streams()
-                    + " in total, three quarters of that per address, "
-                    + AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO
-                    + " per connection before their first message)")
+            ? reject(call, endpoint, Status.ABORTED, streamLimitReason())
             : new AccountingListener<>(service.serve(call, headers, inbound), inbound);
       } catch (AccessControl.RejectedException refused) {
         return reject(call, endpoint, Status.UNAUTHENTICATED, String.valueOf(refused.getMessage()));
@@ -114,18 +107,51 @@ public final class StreamAdmission {
     };
   }
 
+  /** Admits a further lane of a shared client stream by the same rules as a stream. */
+  public AcceptedStream admitLane(ServerCall<?, ?> call, Metadata headers) throws StatusException {
+    AcceptedConnection accepted =
+        Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
+    AccessControl.Endpoint endpoint = AccessControl.Endpoint.CLIENT;
+    try {
+      AcceptedStream lane =
+          accepted.openLane(accessControl.authenticate(endpoint, call.getAttributes(), headers));
+      if (lane == null) {
+        throw reportRefusal(call, endpoint, Status.ABORTED, streamLimitReason()).asException();
+      }
+      return lane;
+    } catch (AccessControl.RejectedException refused) {
+      accepted.onLaneUnauthenticated();
+      String reason = String.valueOf(refused.getMessage());
+      throw reportRefusal(call, endpoint, Status.UNAUTHENTICATED, reason)
+          .withCause(refused)
+          .asException();
+    }
+  }
+
+  private String streamLimitReason() {
+    return "stream limit reached ("
+        + budget.streams()
+        + " in total, three quarters of that per address, "
+        + AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO
+        + " per connection before their first message)";
+  }
+
   /** Ends a call before anything is read from it. */
   <A> ServerCall.Listener<A> reject(
       ServerCall<A, ?> call, AccessControl.Endpoint endpoint, Status status, String reason) {
+    call.close(reportRefusal(call, endpoint, status, reason), new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  /** Logs a refusal and returns the status to send to the caller. */
+  private Status reportRefusal(
+      ServerCall<?, ?> call, AccessControl.Endpoint endpoint, Status status, String reason) {
     AcceptedConnection accepted =
         Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
     if (!accepted.isClosed()) {
       warnings.warnUntrusted("refused " + endpoint.description, accepted.origin().name, reason);
     }
-    call.close(
-        status.withDescription(accessControl.reasonForCaller(call.getAttributes(), reason)),
-        new Metadata());
-    return new ServerCall.Listener<>() {};
+    return status.withDescription(accessControl.reasonForCaller(call.getAttributes(), reason));
   }
 
   /**

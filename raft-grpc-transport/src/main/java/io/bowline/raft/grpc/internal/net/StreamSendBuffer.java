@@ -110,15 +110,19 @@ public final class StreamSendBuffer<T> {
 
   /** Queues items regardless of the limit. The caller must bound them. */
   public void add(List<? extends T> items) {
+    enqueue(items);
+    drain();
+  }
+
+  /** Like {@link #add}, but leaves it to the caller to {@link #drain} the queue. */
+  public void enqueue(List<? extends T> items) {
     long bytes = byteLength(items);
     synchronized (queue) {
-      if (closed || onFinished != null) {
-        return;
+      if (!closed && onFinished == null) {
+        queue.addAll(items);
+        queuedBytes += bytes;
       }
-      queue.addAll(items);
-      queuedBytes += bytes;
     }
-    drain();
   }
 
   private long byteLength(List<? extends T> items) {

@@ -203,9 +203,15 @@ public final class ClientReplyCodec {
 
   /** Decodes a reply batch. Throws IOException if it is malformed. */
   public static Received decode(byte[] bytes) throws IOException {
+    return decode(EncodedBatch.of(bytes));
+  }
+
+  /** Like {@link #decode(byte[])}, for a batch within a larger message. */
+  public static Received decode(EncodedBatch batch) throws IOException {
+    byte[] bytes = batch.array;
     ServerHello hello = null;
     List<ClientReply> replies = new ArrayList<>();
-    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    CodedInputStream in = batch.reader();
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REPLY_TAG) {

@@ -243,10 +243,16 @@ public final class ClientRequestCodec {
 
   /** Decodes a request batch. The payloads refer to {@code bytes} without copying. */
   public static Received decode(byte[] bytes) throws IOException {
+    return decode(EncodedBatch.of(bytes));
+  }
+
+  /** Like {@link #decode(byte[])}, for a batch within a larger message. */
+  public static Received decode(EncodedBatch batch) throws IOException {
+    byte[] bytes = batch.array;
     ClientHello hello = null;
     boolean opensSessions = false;
     List<ClientRequest> requests = new ArrayList<>();
-    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    CodedInputStream in = batch.reader();
     try {
       Inherited inherited = Inherited.NONE;
       int count = 0;

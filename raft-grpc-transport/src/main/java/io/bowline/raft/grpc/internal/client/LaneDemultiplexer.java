@@ -1,0 +1,273 @@
+package io.bowline.raft.grpc.internal.client;
+
+import io.bowline.raft.grpc.internal.limit.AcceptedStream;
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
+import io.bowline.raft.grpc.internal.peer.TransportContext;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.EncodedBatch;
+import io.bowline.raft.grpc.internal.wire.LaneCodec;
+import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
+import io.bowline.raft.grpc.proto.ClientHello;
+import io.bowline.raft.grpc.proto.LaneControl;
+import io.bowline.raft.grpc.proto.ReplyBatch;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Serves the lanes of a shared client stream. Each lane is admitted like a stream and has its own
+ * {@link ClientService}. The batches of a paused lane wait here, within its {@link LaneWindow}.
+ *
+ * <p>Confined to the connection's event loop, except that lanes send and close from any thread.
+ * Replies that are queued before the event loop gets to them leave as one message.
+ */
+final class LaneDemultiplexer {
+  /** With more unsent control frames, the client is not reading, so reading from it pauses too. */
+  private static final int MAX_UNSENT_CONTROLS = 16;
+
+  /** Estimated heap size of an unsent control frame. */
+  private static final int CONTROL_BYTES = 512;
+
+  private final TransportContext context;
+  private final ServerCall<byte[], OutgoingMessage> call;
+  private final AcceptedStream stream;
+  private final ReplyBatch serverHello;
+  private final Consumer<Throwable> fail;
+  private final LaneWriter writer;
+  private final Map<Long, Lane> lanes = new HashMap<>();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private int unsentControls;
+  private boolean paused;
+  private boolean stopped;
+
+  LaneDemultiplexer(
+      TransportContext context,
+      ServerCall<byte[], OutgoingMessage> call,
+      AcceptedStream stream,
+      ReplyBatch serverHello,
+      Consumer<Throwable> fail) {
+    this.context = context;
+    this.call = call;
+    this.stream = stream;
+    this.serverHello = serverHello;
+    this.fail = fail;
+    this.writer = new LaneWriter(call::isReady, call::sendMessage, fail);
+  }
+
+  /** Opens lane 0 for the client that opened the stream, and starts reading. */
+  void start(ClientHello hello) {
+    lanes.put(0L, new Lane(0, stream.openFirstLane(), hello));
+    readNext();
+  }
+
+  void onMessage(byte[] bytes) throws IOException {
+    for (LaneCodec.Received frame : LaneCodec.decode(bytes)) {
+      if (stopped || stream.connection.isClosed()) {
+        return;
+      }
+      Lane lane = lanes.get(frame.lane());
+      EncodedBatch batch = frame.batch();
+      if (frame.control().hasOpen()) {
+        open(frame.lane(), frame.control());
+      } else if (lane != null && batch != null) {
+        lane.onBatch(batch);
+      } else if (lane != null && frame.control().hasClose()) {
+        lane.end();
+      }
+    }
+    readNext();
+  }
+
+  private void readNext() {
+    paused = unsentControls > MAX_UNSENT_CONTROLS;
+    stream.setRetainedBytes(paused ? (long) unsentControls * CONTROL_BYTES : 0);
+    if (!paused) {
+      call.request(1);
+    }
+  }
+
+  private void open(long id, LaneControl control) throws IOException {
+    if (lanes.containsKey(id)) {
+      throw new IOException("lane " + id + " is already open");
+    }
+    Metadata headers = new Metadata();
+    if (!control.getAuthorization().isEmpty()) {
+      headers.put(AccessControl.AUTHORIZATION, control.getAuthorization());
+    }
+    try {
+      Lane lane = new Lane(id, context.admission.admitLane(call, headers), control.getOpen());
+      lanes.put(id, lane);
+      lane.sendMessage(new OutgoingProtobuf(serverHello));
+    } catch (StatusException refused) {
+      sendClose(id, refused.getStatus());
+    }
+  }
+
+  private void sendClose(long id, Status status) {
+    String reason = NetworkInputChecks.sanitize(Objects.toString(status.getDescription(), ""));
+    sendControl(id, LaneControl.newBuilder().setClose(status.getCode().value()).setReason(reason));
+  }
+
+  private void sendControl(long id, LaneControl.Builder control) {
+    unsentControls++;
+    send(LaneCodec.control(id, control, () -> unsentControls--));
+  }
+
+  private void send(LaneCodec.Outgoing frame) {
+    writer.enqueue(frame);
+    if (drainScheduled.compareAndSet(false, true)) {
+      stream.connection.socket.execute(
+          () -> {
+            drainScheduled.set(false);
+            writer.drain();
+          });
+    }
+  }
+
+  void onReady() {
+    writer.onReady();
+    if (paused) {
+      readNext();
+    }
+  }
+
+  /** Stops delivering requests and sending replies, because the stream is about to close. */
+  void stop() {
+    stopped = true;
+    writer.close();
+    List.copyOf(lanes.values()).forEach(Lane::end);
+  }
+
+  void onClosed() {
+    stop();
+    List.copyOf(lanes.values()).forEach(Lane::release);
+  }
+
+  private final class Lane implements ClientService.Call {
+    private final long id;
+    private final AcceptedStream inbound;
+    private final ClientService service;
+    private final LaneWindow window = new LaneWindow();
+    private final Queue<EncodedBatch> waiting = new ArrayDeque<>(1);
+
+    /** The cost of the batches that were delivered since the last credit. */
+    private int deliveredBytes;
+
+    private boolean requested = true;
+    private boolean delivering;
+
+    // Set under this lane's lock, so that no batch is queued after the lane has ended.
+    private volatile boolean sending;
+    private volatile boolean ended;
+
+    Lane(long id, AcceptedStream inbound, ClientHello hello) {
+      this.id = id;
+      this.inbound = inbound;
+      this.service = new ClientService(context, this, inbound, hello);
+    }
+
+    void onBatch(EncodedBatch batch) throws IOException {
+      if (!window.tryAcquire(batch.length())) {
+        throw new IOException("lane " + id + " exceeded its flow-control window");
+      } else if (!ended) {
+        waiting.add(batch);
+        inbound.addReceived(LaneWindow.cost(batch.length()));
+        deliverWaiting();
+      }
+    }
+
+    @Override
+    public void requestNext() {
+      if (deliveredBytes >= LaneWindow.CREDIT_BYTES) {
+        window.release(deliveredBytes);
+        sendControl(id, LaneControl.newBuilder().setCredit(deliveredBytes));
+        deliveredBytes = 0;
+      }
+      requested = true;
+      if (!delivering) {
+        deliverWaiting();
+      }
+    }
+
+    private void deliverWaiting() {
+      delivering = true;
+      try {
+        while (requested && !ended && !waiting.isEmpty()) {
+          EncodedBatch batch = waiting.remove();
+          int cost = LaneWindow.cost(batch.length());
+          requested = false;
+          deliveredBytes += cost;
+          inbound.addReceived(-cost);
+          service.onBatch(batch);
+        }
+      } catch (IOException | RuntimeException | Error e) {
+        fail.accept(e);
+      } finally {
+        delivering = false;
+      }
+    }
+
+    @Override
+    public boolean isReady() {
+      return !sending && !ended;
+    }
+
+    @Override
+    public synchronized void sendMessage(OutgoingMessage batch) {
+      if (!ended) {
+        sending = true;
+        send(LaneCodec.batch(id, batch, this::onFlushed));
+      }
+    }
+
+    private void onFlushed() {
+      sending = false;
+      if (ended) {
+        release();
+      } else {
+        service.onReady();
+      }
+    }
+
+    @Override
+    public void close(Status status) {
+      if (!ended) {
+        stream.connection.socket.execute(
+            () -> {
+              end();
+              sendClose(id, status);
+            });
+      }
+    }
+
+    /** Ends the lane. It counts against the budgets until its last batch is flushed. */
+    void end() {
+      synchronized (this) {
+        ended = true;
+      }
+      waiting.clear();
+      service.end(Status.CANCELLED, "the lane is closed");
+      if (!sending) {
+        release();
+      }
+    }
+
+    void release() {
+      if (lanes.remove(id, this)) {
+        inbound.closeLane();
+        service.onClosed();
+      }
+    }
+  }
+}

@@ -1,0 +1,368 @@
+package io.bowline.raft.grpc.internal.client;
+
+import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
+import io.bowline.raft.grpc.internal.peer.GrpcChannels;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
+import io.bowline.raft.grpc.internal.wire.EncodedBatch;
+import io.bowline.raft.grpc.internal.wire.LaneCodec;
+import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
+import io.bowline.raft.grpc.proto.ClientBatch;
+import io.bowline.raft.grpc.proto.ClientHello;
+import io.bowline.raft.grpc.proto.LaneControl;
+import io.bowline.raft.grpc.proto.ServerHello;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries all clients of one channel on one gRPC stream, each in its own lane.
+ *
+ * <p>The first lane opens the stream and asks to share it. Other lanes wait for the answer. If the
+ * node does not support sharing, each lane gets a stream of its own. A stream ends with its last
+ * lane.
+ *
+ * <p>Thread-safe. This object's lock guards the assignment of lanes to streams. It is never held
+ * during a call to gRPC or to a listener.
+ */
+final class LaneMultiplexer {
+  /** Receives the events of one lane. */
+  interface Listener {
+    void onBatch(ClientReplyCodec.Received batch);
+
+    void onReady();
+
+    /** Called once, after the last batch. */
+    void onClose(Status status);
+  }
+
+  /** gRPC's limit on headers. A longer token gets its own stream, so that it fails alone. */
+  private static final int MAX_AUTHORIZATION_LENGTH = 8 << 10;
+
+  private final Channel channel;
+
+  /** The stream that new lanes join. */
+  private @Nullable OutboundStream current;
+
+  private boolean sharingUnsupported;
+
+  LaneMultiplexer(Channel channel) {
+    this.channel = channel;
+  }
+
+  Lane newLane(ClientHello hello, Listener listener) {
+    return new Lane(hello, listener);
+  }
+
+  private void assign(Lane lane, boolean mayShare) {
+    Runnable next;
+    synchronized (this) {
+      boolean share = mayShare && !sharingUnsupported;
+      OutboundStream stream = current;
+      if (lane.closed) {
+        return;
+      } else if (!share || stream == null) {
+        OutboundStream created = new OutboundStream();
+        created.add(lane);
+        current = share ? created : stream;
+        next = () -> created.start(lane, share);
+      } else if (stream.shared) {
+        stream.add(lane);
+        stream.enqueue(
+            lane,
+            LaneControl.newBuilder().setOpen(lane.hello).setAuthorization(lane.authorization));
+        next = stream.writer::drain;
+      } else {
+        stream.waiting.removeIf(other -> other.closed);
+        stream.waiting.add(lane);
+        return;
+      }
+    }
+    next.run();
+  }
+
+  /** One client's part of a stream. Its first received batch holds the node's hello. */
+  final class Lane {
+    private final ClientHello hello;
+    private final Listener listener;
+    private volatile String authorization = "";
+    private volatile @Nullable OutboundStream stream;
+    private volatile long id;
+    private volatile boolean closed;
+
+    /** Whether a batch is waiting for credit or has yet to be flushed. */
+    private volatile boolean sending;
+
+    private final LaneWindow window = new LaneWindow();
+
+    // The remaining fields and the window are guarded by this lane's lock.
+
+    /** The batch that is waiting for credit. */
+    private @Nullable OutgoingMessage pending;
+
+    private boolean delivering;
+
+    /** Set if the lane closed while it was delivering a batch. Reported after that batch. */
+    private @Nullable Status deferredClose;
+
+    private Lane(ClientHello hello, Listener listener) {
+      this.hello = hello;
+      this.listener = listener;
+    }
+
+    /** Opens the lane with the authorization in these headers, unless it is already cancelled. */
+    void start(Metadata headers) {
+      authorization = Objects.toString(headers.get(AccessControl.AUTHORIZATION), "");
+      assign(this, authorization.length() <= MAX_AUTHORIZATION_LENGTH);
+    }
+
+    boolean isReady() {
+      OutboundStream own = stream;
+      return own != null && !closed && (own.shared ? !sending : own.call.isReady());
+    }
+
+    /** Sends a batch. Call it only after the node's hello, and only if the lane is ready. */
+    void sendMessage(OutgoingMessage batch) {
+      OutboundStream own = Objects.requireNonNull(stream);
+      if (own.shared) {
+        sending = true;
+        synchronized (this) {
+          pending = batch;
+        }
+        sendPending(own.writer, 0);
+      } else {
+        own.call.sendMessage(batch);
+      }
+    }
+
+    private void sendPending(LaneWriter writer, int credit) {
+      synchronized (this) {
+        window.release(credit);
+        if (pending == null || !window.tryAcquire(pending.available())) {
+          return;
+        }
+        writer.enqueue(LaneCodec.batch(id, pending, this::onReady));
+        pending = null;
+      }
+      writer.drain();
+    }
+
+    private void onReady() {
+      sending = false;
+      listener.onReady();
+    }
+
+    private void onBatch(ClientReplyCodec.Received batch) {
+      synchronized (this) {
+        if (closed) {
+          return;
+        }
+        delivering = true;
+      }
+      try {
+        listener.onBatch(batch);
+      } catch (RuntimeException | Error e) {
+        cancel("replies could not be delivered", e);
+      }
+      Status status;
+      synchronized (this) {
+        delivering = false;
+        status = deferredClose;
+      }
+      if (status != null) {
+        listener.onClose(status);
+      }
+    }
+
+    /** Closes this lane. Its listener may be notified on the calling thread. */
+    void cancel(String reason, @Nullable Throwable cause) {
+      close(Status.CANCELLED.withDescription(reason).withCause(cause));
+    }
+
+    private void close(Status status) {
+      Runnable next;
+      synchronized (LaneMultiplexer.this) {
+        if (closed) {
+          return;
+        }
+        closed = true;
+        OutboundStream own = stream;
+        next = own == null ? () -> {} : own.remove(this);
+      }
+      next.run();
+      synchronized (this) {
+        if (delivering) {
+          deferredClose = status;
+          return;
+        }
+      }
+      listener.onClose(status);
+    }
+  }
+
+  private final class OutboundStream extends ClientCall.Listener<byte[]> {
+    private final ClientCall<OutgoingMessage, byte[]> call =
+        channel.newCall(
+            RpcMethods.clientMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS), GrpcChannels.OPTIONS);
+    private final LaneWriter writer =
+        new LaneWriter(
+            call::isReady,
+            call::sendMessage,
+            why -> call.cancel("requests could not be sent", why));
+    private final Map<Long, Lane> lanes = new ConcurrentHashMap<>();
+
+    /** Lanes that wait for the node's hello to learn whether they can join this stream. */
+    private final List<Lane> waiting = new ArrayList<>();
+
+    private long nextId;
+    private volatile boolean started;
+    private volatile boolean shared;
+
+    void add(Lane lane) {
+      lane.id = nextId++;
+      lane.stream = this;
+      lanes.put(lane.id, lane);
+    }
+
+    /** Removes a lane. Returns the action that tells the node, to be run without the lock. */
+    Runnable remove(Lane lane) {
+      lanes.remove(lane.id);
+      if (lanes.isEmpty()) {
+        retire();
+        return this::cancelIfUnused;
+      }
+      enqueue(lane, LaneControl.newBuilder().setClose(Status.Code.CANCELLED.value()));
+      return writer::drain;
+    }
+
+    void enqueue(Lane lane, LaneControl.Builder control) {
+      writer.enqueue(LaneCodec.control(lane.id, control, () -> {}));
+    }
+
+    private void retire() {
+      if (current == this) {
+        current = null;
+      }
+    }
+
+    void start(Lane first, boolean share) {
+      Metadata headers = new Metadata();
+      if (!first.authorization.isEmpty()) {
+        headers.put(AccessControl.AUTHORIZATION, first.authorization);
+      }
+      call.start(this, headers);
+      // Accept replies without limit, because the node only replies to these clients' requests.
+      call.request(Integer.MAX_VALUE);
+      call.sendMessage(
+          new OutgoingProtobuf(
+              ClientBatch.newBuilder().setHello(first.hello.toBuilder().setShared(share)).build()));
+      started = true;
+      cancelIfUnused();
+    }
+
+    private void cancelIfUnused() {
+      // gRPC forbids starting a cancelled call, or sending on it.
+      if (started && lanes.isEmpty()) {
+        call.cancel("closed by the client", null);
+      }
+    }
+
+    @Override
+    public void onMessage(byte[] bytes) {
+      writer.batch(() -> receive(bytes));
+    }
+
+    private void receive(byte[] bytes) {
+      try {
+        if (shared) {
+          for (LaneCodec.Received frame : LaneCodec.decode(bytes)) {
+            onFrame(frame);
+          }
+          return;
+        }
+        ClientReplyCodec.Received batch = ClientReplyCodec.decode(bytes);
+        ServerHello hello = batch.hello();
+        if (hello != null) {
+          onHello(hello);
+        }
+        Lane first = lanes.get(0L);
+        if (first != null) {
+          first.onBatch(batch);
+        }
+      } catch (IOException e) {
+        call.cancel("invalid reply from the node: " + e.getMessage(), e);
+      }
+    }
+
+    private void onHello(ServerHello hello) {
+      synchronized (LaneMultiplexer.this) {
+        shared = hello.getShared();
+        if (!shared && current == this) {
+          sharingUnsupported = true;
+        }
+      }
+      takeWaiting().forEach(lane -> assign(lane, true));
+    }
+
+    private List<Lane> takeWaiting() {
+      synchronized (LaneMultiplexer.this) {
+        List<Lane> taken = List.copyOf(waiting);
+        waiting.clear();
+        return taken;
+      }
+    }
+
+    private void onFrame(LaneCodec.Received frame) throws IOException {
+      Lane lane = lanes.get(frame.lane());
+      if (lane == null) {
+        return;
+      }
+      EncodedBatch batch = frame.batch();
+      LaneControl control = frame.control();
+      if (batch != null) {
+        lane.onBatch(ClientReplyCodec.decode(batch));
+      } else if (control.hasCredit()) {
+        lane.sendPending(writer, NetworkInputChecks.nonNegativeInt("credit", control.getCredit()));
+      } else if (control.hasClose()) {
+        lane.close(Status.fromCodeValue(control.getClose()).withDescription(control.getReason()));
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (shared) {
+        writer.onReady();
+      } else {
+        lanes.values().forEach(Lane::onReady);
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      synchronized (LaneMultiplexer.this) {
+        retire();
+      }
+      writer.close();
+      lanes.values().forEach(lane -> lane.close(status));
+      for (Lane lane : takeWaiting()) {
+        if (status.getCode() == Status.Code.UNAVAILABLE) {
+          lane.close(status);
+        } else {
+          // The failure may concern only the first lane. After a refusal, the others try in
+          // parallel on streams of their own, because taking turns could exceed their timeouts.
+          assign(lane, status.getCode() == Status.Code.CANCELLED);
+        }
+      }
+    }
+  }
+}
