@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
@@ -10,7 +11,7 @@ import io.bowline.raft.grpc.internal.limit.FrameRateLimiter;
 import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.Packet;
-import io.bowline.raft.grpc.internal.wire.PacketCodec;
+import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.PeerBatch;
@@ -366,7 +367,9 @@ class FloodTest {
   }
 
   private static void send(RawHttp2Connection on, int stream, Packet packet) {
-    on.send(stream, PeerBatch.newBuilder().addPackets(PacketCodec.encode(packet)).build());
+    on.send(
+        stream,
+        assertDoesNotThrow(() -> PeerBatch.parseFrom(PeerBatchCodec.encode(List.of(packet)))));
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The state and collaborators that all connections of one host share. Thread-safe. */
 public final class TransportContext {
@@ -29,7 +30,22 @@ public final class TransportContext {
    * Routing key for outgoing messages. It includes the peer's incarnation (the ID of its data
    * directory), so a message never reaches another replica with the same node ID.
    */
-  record Route(GroupId group, Peer peer, ConnectionKind kind, boolean outbound) {}
+  record Route(GroupId group, Peer peer, ConnectionKind kind, boolean outbound) {
+    // Written out because the generated methods are slow until the JIT has optimized them.
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Route that
+          && kind == that.kind
+          && outbound == that.outbound
+          && group.equals(that.group)
+          && peer.equals(that.peer);
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * (31 * group.hashCode() + peer.hashCode()) + kind.hashCode() + (outbound ? 1 : 0);
+    }
+  }
 
   private static final long CALLBACK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 

@@ -15,28 +15,21 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
+import java.util.Arrays;
 
 /**
- * Encodes and decodes a {@code PeerPacket} that holds AppendEntries, without generated protobuf
- * code. A header of varints is followed by the log entries in their stored encoding. The fields are
- * written in the order {@code group}, {@code term}, body, which {@link PeerBatchCodec} relies on.
+ * Encodes and decodes AppendEntries without generated protobuf code. A header of varints is
+ * followed by the log entries in their stored encoding.
  */
-final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
-  private static final int GROUP_TAG =
-      tag(PeerPacket.GROUP_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
-  private static final int APPEND_TAG =
-      tag(PeerPacket.APPEND_ENTRIES_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+final class AppendEntriesCodec implements PacketBody {
+  private static final int MAX_RETAINED_FACTOR = 8;
   private static final int FRAMES_TAG =
       tag(AppendEntries.FRAMES_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
 
-  private final int group;
   private final Message.AppendEntries append;
   private final int bodyLength;
-  private final int byteLength;
 
-  AppendEntriesCodec(int group, Message.AppendEntries append) {
-    this.group = group;
+  AppendEntriesCodec(Message.AppendEntries append) {
     this.append = append;
     int frames = Math.toIntExact(append.entries().byteLength());
     this.bodyLength =
@@ -51,25 +44,20 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
             + CodedOutputStream.computeTagSize(AppendEntries.FRAMES_FIELD_NUMBER)
             + CodedOutputStream.computeUInt32SizeNoTag(frames)
             + frames;
-    this.byteLength =
-        CodedOutputStream.computeUInt32Size(PeerPacket.GROUP_FIELD_NUMBER, group)
-            + CodedOutputStream.computeUInt64Size(PeerPacket.TERM_FIELD_NUMBER, append.term())
-            + CodedOutputStream.computeTagSize(PeerPacket.APPEND_ENTRIES_FIELD_NUMBER)
-            + CodedOutputStream.computeUInt32SizeNoTag(bodyLength)
-            + bodyLength;
+  }
+
+  @Override
+  public int field() {
+    return PeerPacket.APPEND_ENTRIES_FIELD_NUMBER;
   }
 
   @Override
   public int byteLength() {
-    return byteLength;
+    return bodyLength;
   }
 
   @Override
   public void writeTo(CodedOutputStream out) throws IOException {
-    out.writeUInt32(PeerPacket.GROUP_FIELD_NUMBER, group);
-    out.writeUInt64(PeerPacket.TERM_FIELD_NUMBER, append.term());
-    out.writeUInt32NoTag(APPEND_TAG);
-    out.writeUInt32NoTag(bodyLength);
     out.writeUInt32(AppendEntries.SESSION_FIELD_NUMBER, append.replication());
     out.writeUInt64(AppendEntries.PREV_INDEX_FIELD_NUMBER, append.prev().index());
     out.writeUInt64(AppendEntries.PREV_TERM_FIELD_NUMBER, append.prev().term());
@@ -79,28 +67,15 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
     append.entries().writeTo((bytes, offset, length) -> out.write(bytes, offset, length));
   }
 
-  /** Decodes a packet. The entries refer to {@code bytes} without copying. */
-  static Packet decode(byte[] bytes, int offset, int length, @Nullable NodeId from)
-      throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(bytes, offset, length);
-    int group = 0;
-    long term = 0;
+  /** Decodes a body. The entries may refer to the received array. */
+  static Message decode(PacketEnvelope packet, NodeId from) throws IOException {
+    CodedInputStream in = packet.bodyReader();
     int replication = 0;
     long prevIndex = 0;
     long prevTerm = 0;
     long commit = 0;
     EntryBatch entries = EntryBatch.EMPTY;
-    int tag = in.readTag();
-    while (tag != APPEND_TAG) {
-      if (tag == GROUP_TAG) {
-        group = in.readUInt32();
-      } else {
-        term = number("term", in.readUInt64());
-      }
-      tag = in.readTag();
-    }
-    int limit = in.pushLimit(in.readRawVarint32());
-    for (tag = in.readTag(); tag != 0; tag = in.readTag()) {
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
         case AppendEntries.SESSION_FIELD_NUMBER ->
             replication = NetworkInputChecks.nonNegativeInt("replication", in.readUInt32());
@@ -111,25 +86,25 @@ final class AppendEntriesCodec implements PeerBatchCodec.PacketWriter {
         case AppendEntries.COMMIT_FIELD_NUMBER -> commit = number("commit", in.readUInt64());
         case AppendEntries.FRAMES_FIELD_NUMBER -> {
           int frames = in.readRawVarint32();
-          int start = offset + in.getTotalBytesRead();
+          int start = packet.bodyStart + in.getTotalBytesRead();
           in.skipRawBytes(frames);
-          entries = batch(bytes, start, start + frames);
+          entries = batch(packet.bytes, start, start + frames);
         }
         default -> in.skipField(tag);
       }
     }
-    in.popLimit(limit);
     EntryId prev = new EntryId(prevIndex, prevTerm);
-    checkBounds(term, prev, entries);
-    return new Packet.Raft(
-        group,
-        new Message.AppendEntries(
-            PeerBatchCodec.requireSender(from), term, replication, prev, entries, commit));
+    checkBounds(packet.term, prev, entries);
+    return new Message.AppendEntries(from, packet.term, replication, prev, entries, commit);
   }
 
   private static EntryBatch batch(byte[] bytes, int from, int to) throws IOException {
     try {
-      return EntryBatch.decode(bytes, from, to);
+      // A group caches its entries and counts only their own size. A small batch must therefore not
+      // keep the rest of the message, with the entries of other groups, in memory.
+      return to - from < bytes.length / MAX_RETAINED_FACTOR
+          ? EntryBatch.decode(Arrays.copyOfRange(bytes, from, to), 0, to - from)
+          : EntryBatch.decode(bytes, from, to);
     } catch (CorruptFrameException | IllegalArgumentException e) {
       throw new IOException(
           "AppendEntries contains corrupt frames: " + NetworkInputChecks.sanitize(e), e);

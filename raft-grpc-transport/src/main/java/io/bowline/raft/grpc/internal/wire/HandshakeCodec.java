@@ -24,15 +24,17 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeCodec {
   private HandshakeCodec() {}
 
-  static void encode(PeerPacket.Builder out, GroupWord message) {
+  static PacketBody encode(GroupWord message) {
     String group = message.group().value();
     if (message instanceof GroupWord.Hello hello) {
-      out.setGroupHello(
+      return PacketBody.of(
+          PeerPacket.GROUP_HELLO_FIELD_NUMBER,
           GroupHello.newBuilder()
               .setGroup(group)
               .setNumber(hello.number())
               .setSelf(encodeReplica(hello.self()))
-              .setNamed(hello.named()));
+              .setNamed(hello.named())
+              .build());
     } else if (message instanceof GroupWord.Answer answer) {
       GroupAnswer.Builder builder =
           GroupAnswer.newBuilder()
@@ -44,7 +46,7 @@ final class HandshakeCodec {
       if (remembered != null) {
         builder.setRemembered(encodeBootId(remembered));
       }
-      out.setGroupAnswer(builder);
+      return PacketBody.of(PeerPacket.GROUP_ANSWER_FIELD_NUMBER, builder.build());
     } else if (message instanceof GroupWord.Confirm confirm) {
       GroupConfirm.Builder builder =
           GroupConfirm.newBuilder().setGroup(group).setNumber(confirm.number());
@@ -52,25 +54,30 @@ final class HandshakeCodec {
       if (remembered != null) {
         builder.setRemembered(encodeBootId(remembered));
       }
-      out.setGroupConfirm(builder);
+      return PacketBody.of(PeerPacket.GROUP_CONFIRM_FIELD_NUMBER, builder.build());
     } else if (message instanceof GroupWord.Confirmed confirmed) {
-      out.setGroupConfirmed(
-          GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()));
+      return PacketBody.of(
+          PeerPacket.GROUP_CONFIRMED_FIELD_NUMBER,
+          GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()).build());
     } else if (message instanceof GroupWord.TooOld old) {
-      out.setGroupTooOld(
+      return PacketBody.of(
+          PeerPacket.GROUP_TOO_OLD_FIELD_NUMBER,
           GroupTooOld.newBuilder()
               .setGroup(group)
               .setNumber(old.number())
               .setFeatureLevel(old.featureLevel())
-              .setApplicationLevel(old.applicationLevel()));
+              .setApplicationLevel(old.applicationLevel())
+              .build());
     } else if (message instanceof GroupWord.Removed removed) {
-      out.setGroupRemoved(
+      return PacketBody.of(
+          PeerPacket.GROUP_REMOVED_FIELD_NUMBER,
           GroupRemoved.newBuilder()
               .setGroup(group)
               .setNumber(removed.number())
               .setIncarnationHigh(removed.directory().high())
               .setIncarnationLow(removed.directory().low())
-              .setIndex(removed.index()));
+              .setIndex(removed.index())
+              .build());
     } else {
       throw new AssertionError("cannot encode " + message);
     }
@@ -101,12 +108,24 @@ final class HandshakeCodec {
         .build();
   }
 
-  static GroupWord hello(GroupHello in) throws IOException {
+  static GroupWord decode(PacketEnvelope in) throws IOException {
+    return switch (in.type) {
+      case GROUP_HELLO -> hello(in.parseBody(GroupHello.parser()));
+      case GROUP_ANSWER -> answer(in.parseBody(GroupAnswer.parser()));
+      case GROUP_CONFIRM -> confirm(in.parseBody(GroupConfirm.parser()));
+      case GROUP_CONFIRMED -> confirmed(in.parseBody(GroupConfirmed.parser()));
+      case GROUP_TOO_OLD -> tooOld(in.parseBody(GroupTooOld.parser()));
+      case GROUP_REMOVED -> removed(in.parseBody(GroupRemoved.parser()));
+      default -> throw new IOException("a peer sent an unexpected packet type " + in.type);
+    };
+  }
+
+  private static GroupWord hello(GroupHello in) throws IOException {
     return new GroupWord.Hello(
         group(in.getGroup()), number(in.getNumber()), read(in.getSelf()), in.getNamed());
   }
 
-  static GroupWord answer(GroupAnswer in) throws IOException {
+  private static GroupWord answer(GroupAnswer in) throws IOException {
     return new GroupWord.Answer(
         group(in.getGroup()),
         number(in.getNumber()),
@@ -115,18 +134,18 @@ final class HandshakeCodec {
         in.hasRemembered() ? read(in.getRemembered()) : null);
   }
 
-  static GroupWord confirm(GroupConfirm in) throws IOException {
+  private static GroupWord confirm(GroupConfirm in) throws IOException {
     return new GroupWord.Confirm(
         group(in.getGroup()),
         number(in.getNumber()),
         in.hasRemembered() ? read(in.getRemembered()) : null);
   }
 
-  static GroupWord confirmed(GroupConfirmed in) throws IOException {
+  private static GroupWord confirmed(GroupConfirmed in) throws IOException {
     return new GroupWord.Confirmed(group(in.getGroup()), number(in.getNumber()));
   }
 
-  static GroupWord tooOld(GroupTooOld in) throws IOException {
+  private static GroupWord tooOld(GroupTooOld in) throws IOException {
     return new GroupWord.TooOld(
         group(in.getGroup()),
         number(in.getNumber()),
@@ -134,7 +153,7 @@ final class HandshakeCodec {
         NetworkInputChecks.nonNegativeInt("application_level", in.getApplicationLevel()));
   }
 
-  static GroupWord removed(GroupRemoved in) throws IOException {
+  private static GroupWord removed(GroupRemoved in) throws IOException {
     return new GroupWord.Removed(
         group(in.getGroup()),
         number(in.getNumber()),

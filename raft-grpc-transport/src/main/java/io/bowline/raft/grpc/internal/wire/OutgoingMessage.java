@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class OutgoingMessage extends InputStream implements KnownLength, Drainable {
   private static final int BUFFER_BYTES = 4096;
-  private static final int SMALL_BYTES = 8192;
+  private static final int SMALL_BYTES = 128 << 10;
 
   /**
-   * Per-thread buffer for encoding small messages, the common case, without allocating an array.
+   * Per-thread buffer for encoding small messages, the common case. It grows on demand, up to
+   * {@link #SMALL_BYTES}.
    */
-  private static final ThreadLocal<byte[]> SCRATCH =
-      ThreadLocal.withInitial(() -> new byte[SMALL_BYTES]);
+  private static final ThreadLocal<byte[]> SCRATCH = ThreadLocal.withInitial(() -> new byte[0]);
 
   private int remaining;
   private @Nullable ByteArrayInputStream bytes;
@@ -38,6 +38,10 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     int byteLength = remaining;
     if (byteLength <= SMALL_BYTES) {
       byte[] scratch = SCRATCH.get();
+      if (scratch.length < byteLength) {
+        scratch = new byte[Math.min(SMALL_BYTES, 2 * byteLength)];
+        SCRATCH.set(scratch);
+      }
       CodedOutputStream out = CodedOutputStream.newInstance(scratch, 0, byteLength);
       encode(out);
       out.checkNoSpaceLeft();

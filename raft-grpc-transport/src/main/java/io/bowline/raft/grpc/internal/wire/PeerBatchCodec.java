@@ -2,11 +2,9 @@ package io.bowline.raft.grpc.internal.wire;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerBatch;
-import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
@@ -94,27 +92,13 @@ public final class PeerBatchCodec {
     List<PacketWriter> writers = new ArrayList<>(packets.size());
     long total = 0;
     for (Packet packet : packets) {
-      PacketWriter writer = writer(packet);
+      PacketWriter writer = new PacketWriter(packet);
       writers.add(writer);
       total +=
-          CodedOutputStream.computeTagSize(PeerBatch.PACKETS_FIELD_NUMBER)
-              + CodedOutputStream.computeUInt32SizeNoTag(writer.byteLength())
-              + writer.byteLength();
+          CodedOutputStream.computeUInt32Size(PeerBatch.PACKETS_FIELD_NUMBER, writer.length)
+              + writer.length;
     }
     return new Batch(Math.toIntExact(total), writers);
-  }
-
-  private static PacketWriter writer(Packet packet) {
-    if (packet instanceof Packet.Raft raft) {
-      if (raft.message() instanceof Message.AppendEntries append) {
-        return new AppendEntriesCodec(raft.group(), append);
-      }
-      SnapshotCodec snapshot = SnapshotCodec.of(raft.group(), raft.message());
-      if (snapshot != null) {
-        return snapshot;
-      }
-    }
-    return new ProtobufWriter(PacketCodec.encode(packet));
   }
 
   /**
@@ -135,71 +119,14 @@ public final class PeerBatchCodec {
       }
       NetworkInputChecks.atMost("packets per message", ++count, NetworkInputChecks.MAX_ITEMS);
       int length = in.readRawVarint32();
-      int start = in.getTotalBytesRead();
-      in.skipRawBytes(length);
-      Packet packet = packet(bytes, start, length, from);
+      int limit = in.pushLimit(length);
+      Packet packet = PacketCodec.decode(new PacketEnvelope(in, bytes), length, from);
+      in.popLimit(limit);
       if (packet != null) {
         packets.add(packet);
       }
     }
     return packets;
-  }
-
-  /**
-   * Decodes one packet. Its type is read first, so that the size limit for that type can be checked
-   * before parsing allocates memory.
-   */
-  private static @Nullable Packet packet(byte[] bytes, int start, int length, @Nullable NodeId from)
-      throws IOException {
-    int body = body(bytes, start, length);
-    if (body == PeerPacket.APPEND_ENTRIES_FIELD_NUMBER) {
-      requireSender(from);
-      return AppendEntriesCodec.decode(bytes, start, length, from);
-    }
-    if (body >= SnapshotCodec.CHUNK && body <= SnapshotCodec.STATE_LOST) {
-      return SnapshotCodec.decode(bytes, start, length, from);
-    }
-    NetworkInputChecks.atMost("packet bytes", length, maxPacketBytes(body));
-    return PacketCodec.decode(PeerPacket.parser().parseFrom(bytes, start, length), from);
-  }
-
-  /**
-   * Returns the size limit for a packet of the given type. Unknown types get the same limit as
-   * handshake messages, because a later version may add new handshake messages.
-   */
-  private static int maxPacketBytes(int body) {
-    return switch (body) {
-      case 0,
-          PeerPacket.PRE_VOTE_FIELD_NUMBER,
-          PeerPacket.PRE_VOTE_REPLY_FIELD_NUMBER,
-          PeerPacket.REQUEST_VOTE_FIELD_NUMBER,
-          PeerPacket.VOTE_REPLY_FIELD_NUMBER,
-          PeerPacket.APPEND_REPLY_FIELD_NUMBER,
-          PeerPacket.HEARTBEAT_FIELD_NUMBER,
-          PeerPacket.HEARTBEAT_REPLY_FIELD_NUMBER,
-          PeerPacket.TIMEOUT_NOW_FIELD_NUMBER,
-          PeerPacket.RELEASE_FIELD_NUMBER,
-          PeerPacket.RELEASE_REPLY_FIELD_NUMBER,
-          PeerPacket.REST_FIELD_NUMBER,
-          PeerPacket.REST_REPLY_FIELD_NUMBER,
-          PeerPacket.READ_INDEX_FIELD_NUMBER,
-          PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER ->
-          NetworkInputChecks.MAX_CONTROL_MESSAGE_BYTES;
-      default -> NetworkInputChecks.MAX_HANDSHAKE_BYTES;
-    };
-  }
-
-  /** Returns the field number of the packet's body, or 0 if it has none. */
-  private static int body(byte[] bytes, int start, int length) throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      int field = WireFormat.getTagFieldNumber(tag);
-      if (field != PeerPacket.GROUP_FIELD_NUMBER && field != PeerPacket.TERM_FIELD_NUMBER) {
-        return field;
-      }
-      in.skipField(tag);
-    }
-    return 0;
   }
 
   /**
@@ -233,21 +160,31 @@ public final class PeerBatchCodec {
   }
 
   /** A packet that is ready to be written and knows its encoded length. */
-  interface PacketWriter {
-    int byteLength();
+  private static final class PacketWriter {
+    private final int group;
+    private final long term;
+    private final PacketBody body;
+    private final int bodyLength;
+    private final int length;
 
-    void writeTo(CodedOutputStream out) throws IOException;
-  }
-
-  private record ProtobufWriter(MessageLite message) implements PacketWriter {
-    @Override
-    public int byteLength() {
-      return message.getSerializedSize();
+    PacketWriter(Packet packet) {
+      if (packet instanceof Packet.Raft raft) {
+        group = raft.group();
+        term = raft.message().term();
+      } else {
+        group = packet instanceof Packet.Handshake handshake ? handshake.number() : 0;
+        term = 0;
+      }
+      body = PacketCodec.encode(packet);
+      bodyLength = body.byteLength();
+      length = PacketEnvelope.byteLength(group, term, body.field(), bodyLength);
     }
 
-    @Override
-    public void writeTo(CodedOutputStream out) throws IOException {
-      message.writeTo(out);
+    void writeTo(CodedOutputStream out) throws IOException {
+      out.writeUInt32NoTag(PACKET_TAG);
+      out.writeUInt32NoTag(length);
+      PacketEnvelope.write(out, group, term, body.field(), bodyLength);
+      body.writeTo(out);
     }
   }
 
@@ -262,8 +199,6 @@ public final class PeerBatchCodec {
     @Override
     void encode(CodedOutputStream out) throws IOException {
       for (PacketWriter writer : writers) {
-        out.writeTag(PeerBatch.PACKETS_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-        out.writeUInt32NoTag(writer.byteLength());
         writer.writeTo(out);
       }
     }

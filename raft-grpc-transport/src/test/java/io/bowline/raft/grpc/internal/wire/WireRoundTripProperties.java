@@ -9,15 +9,19 @@ import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -45,6 +49,30 @@ class WireRoundTripProperties {
   @Provide
   Arbitrary<List<ClientReply>> replies() {
     return Arbitraries.oneOf(RecordArbitraries.of(ClientReply.class)).list().ofMaxSize(10);
+  }
+
+  @Example
+  void smallAppendDoesNotRetainTheMessageThatItSharesWithALargeOne() throws IOException {
+    NodeId from = NodeId.of("n1");
+    List<Packet> packets = new ArrayList<>();
+    for (int size : List.of(10, 60_000)) {
+      EntryBatch entries =
+          EntryBatch.builder(new EntryId(1, 1), 1, size, 0)
+              .add(EntryType.COMMAND, new byte[size])
+              .build();
+      packets.add(
+          new Packet.Raft(1, new Message.AppendEntries(from, 1, 1, EntryId.ZERO, entries, 0)));
+    }
+    byte[] bytes = drained(PeerBatchCodec.encode(packets));
+
+    List<Boolean> retains = new ArrayList<>();
+    for (Packet packet : PeerBatchCodec.decode(bytes, from)) {
+      ((Message.AppendEntries) ((Packet.Raft) packet).message())
+          .entries()
+          .writeTo((array, offset, length) -> retains.add(array == bytes));
+    }
+
+    assertThat(retains).containsExactly(false, true);
   }
 
   @Property(tries = 300)
