@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.LongSupplier;
@@ -114,13 +115,14 @@ final class ActiveSegment implements Closeable {
       next = made;
       made.file().force();
     }
+    long allocated = made.file().size() & -BlockHeader.PAGE;
     segments.publishNewest(made.header().number(), lastBlock);
     segments.markSealed(open.header().number(), allocatedEnd);
     DiskFile full = open.file();
     open = made;
     next = null;
     position = BlockHeader.PAGE;
-    allocatedEnd = BlockHeader.PAGE;
+    allocatedEnd = allocated;
     full.close();
   }
 
@@ -131,6 +133,17 @@ final class ActiveSegment implements Closeable {
    * (durability.md rule D-e).
    */
   BlockBuilder allocate(int length) throws IOException {
+    try {
+      return allocateKeepingReserve(length);
+    } catch (IOException e) {
+      if (DiskReserve.isLackOfSpace(e) && segments.spare.delete()) {
+        return allocateKeepingReserve(length);
+      }
+      throw e;
+    }
+  }
+
+  private BlockBuilder allocateKeepingReserve(int length) throws IOException {
     // The cleaner must copy a segment's live records before it can delete the segment, and may
     // have to copy all live records before it reaches any dead ones.
     long live = liveBytes.getAsLong() + length;

@@ -87,6 +87,7 @@ public final class DamagedLogInventory {
   }
 
   private void scanSegment(DiskFile file) throws IOException {
+    SegmentHeader header = SegmentHeader.read(file);
     long size = file.size();
     long at = BlockHeader.PAGE;
     while (at < size) {
@@ -99,7 +100,10 @@ public final class DamagedLogInventory {
         scanRecords(file, records, size, false);
         at += BlockHeader.PAGE;
       } else {
-        scanRecords(file, records, records + block.length(), block.records(file) != null);
+        // A block of another epoch is left over from an earlier use of the file.
+        if (header == null || header.epoch() == epoch.getLong(0)) {
+          scanRecords(file, records, records + block.length(), block.records(file) != null);
+        }
         at = block.end();
       }
     }

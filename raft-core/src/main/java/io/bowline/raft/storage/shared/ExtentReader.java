@@ -8,6 +8,7 @@ import io.bowline.raft.model.EntryBatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,10 @@ final class ExtentReader implements Closeable {
     int got =
         open(SegmentFiles.segment(extent.logPosition()))
             .read(bytes, SegmentFiles.offset(extent.logPosition()));
+    if (segment < segments.manifest().firstSegment()) {
+      // The file may have been reused, and then hold another group's entries at this offset.
+      throw new NoSuchFileException(segments.path(segment).toString());
+    }
     try {
       return EntryBatch.decode(bytes.array(), 0, got).range(extent.first(), extent.last());
     } catch (CorruptFrameException | IndexOutOfBoundsException e) {

@@ -207,7 +207,12 @@ final class SegmentCleaner {
 
   private void drop() throws IOException {
     long oldest = segments.manifest().firstSegment();
-    segments.reserve.run(() -> segments.dropOldest(oldest));
+    // Reuse neither bad disk blocks nor an oversized file, and free the space if it is needed.
+    boolean reusable =
+        oldest > corruptSegment
+            && segments.sealedBytes(oldest) <= segmentBytes + BlockHeader.PAGE
+            && writer.spaceShortage() == null;
+    segments.reserve.run(() -> segments.dropOldest(oldest, reusable));
     running.set(false);
     if (writer.spaceShortage() != null) {
       writer.scheduleFlush();

@@ -8,7 +8,6 @@ import io.bowline.raft.disk.WholeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
@@ -24,6 +23,7 @@ final class SegmentFiles {
   final Disk disk;
   final Path directory;
   final DiskReserve reserve;
+  final SpareSegment spare;
 
   /** Receives the number of a segment whose entries could not be read. */
   volatile LongConsumer failedReadListener = segment -> {};
@@ -40,6 +40,7 @@ final class SegmentFiles {
     this.directory = directory;
     this.reserve = new DiskReserve(disk, directory);
     this.manifest = manifest;
+    this.spare = new SpareSegment(disk, path(0));
   }
 
   static long logPosition(long segment, long offset) {
@@ -59,7 +60,8 @@ final class SegmentFiles {
   }
 
   static String name(long segment) {
-    return String.format(Locale.ROOT, "%020d.log", segment);
+    String digits = Long.toString(segment);
+    return "0".repeat(20 - digits.length()) + digits + ".log";
   }
 
   static StorageException corruption(Path file, String what) {
@@ -83,14 +85,24 @@ final class SegmentFiles {
     return sealedBytes;
   }
 
+  synchronized long sealedBytes(long segment) {
+    return sizes.getOrDefault(segment, 0L);
+  }
+
   synchronized void markSealed(long segment, long bytes) {
     sizes.put(segment, bytes);
     sealedBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Creates a segment file with its header, replacing any leftover file. Does not fsync. */
+  /**
+   * Creates or reuses a segment file and writes its header, replacing any leftover file. The caller
+   * must fsync it.
+   */
   DiskFile create(SegmentHeader header) throws IOException {
     WholeFile.deleteIfThere(disk, path(header.number()));
+    if (spare.tryReuse(header, path(header.number()))) {
+      return disk.open(path(header.number()));
+    }
     DiskFile file = disk.create(path(header.number()));
     try {
       file.write(header.encode(), 0);
@@ -124,19 +136,22 @@ final class SegmentFiles {
   }
 
   /**
-   * Deletes the oldest segment, whose records must no longer be needed. It is removed from the
-   * manifest (the stored list of segments) first, so that a crash cannot leave a listed file
-   * missing (durability.md, host-directory rule O4).
+   * Deletes the oldest segment or keeps it as the spare. Its records must no longer be needed. It
+   * is removed from the manifest (the stored list of segments) first, so that a crash cannot leave
+   * a listed file missing (durability.md, host-directory rule O4).
    */
-  synchronized void dropOldest(long oldest) throws IOException {
+  synchronized void dropOldest(long oldest, boolean reusable) throws IOException {
     publish(manifest.withFirst(oldest + 1));
     Long bytes = sizes.remove(oldest);
     sealedBytes -= bytes == null ? 0 : bytes;
-    WholeFile.deleteIfThere(disk, path(oldest));
+    if (!reusable || !spare.tryKeep(path(oldest))) {
+      WholeFile.deleteIfThere(disk, path(oldest));
+    }
   }
 
   /** Rejects further changes, because the directory lock is about to be released. */
-  synchronized void close() {
+  synchronized void close() throws IOException {
     closed = true;
+    spare.delete();
   }
 }

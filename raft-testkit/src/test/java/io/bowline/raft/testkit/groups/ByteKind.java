@@ -44,7 +44,11 @@ enum ByteKind {
 
   List<Location> locate(SimulatedDisk disk, Layout layout, Path directory, Path snapshots) {
     boolean shared = layout == Layout.HOST_DIRECTORY;
-    List<Path> log = files(disk, directory.resolve("log"), ".log");
+    // Segment 0 is a spare file whose content is never read.
+    List<Path> log =
+        files(disk, directory.resolve("log"), ".log").stream()
+            .filter(file -> !file.endsWith("0".repeat(20) + ".log"))
+            .toList();
     List<Location> inSnapshots =
         files(disk, snapshots, ".snapshot").stream().map(file -> new Location(file, 70)).toList();
     Location ballot = new Location(directory.resolve("ballot"), 40);
