@@ -200,7 +200,9 @@ final class ClientLoop {
   private void scheduleTimer(long now, long wait) {
     Runnable cancel = cancelTimer;
     if (wait == Long.MAX_VALUE) {
-      if (cancel != null) {
+      // An idle client lets its timer expire. The next call can usually keep that timer, whereas
+      // setting a new one would wake the timer thread for every call.
+      if (cancel != null && terminated) {
         cancelTimer = null;
         cancel.run();
       }

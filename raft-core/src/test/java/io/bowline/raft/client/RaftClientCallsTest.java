@@ -41,6 +41,22 @@ class RaftClientCallsTest extends RaftClientTestBase {
   }
 
   @Test
+  void consecutiveCallsShareOneTimer() {
+    ScriptedConnection connection = connected();
+    int before = time.timersSet();
+
+    for (int index = 9; index < 109; index++) {
+      outcomes.add(client.submit("one at a time"));
+      connection.done(connection.lastRequest(), index, "");
+      time.settle();
+    }
+
+    assertThat(time.timersSet() - before).isLessThanOrEqualTo(1);
+    time.advance(TIMEOUT);
+    assertThat(time.pendingTaskCount()).isZero();
+  }
+
+  @Test
   void sendsQueuedRequestsAsOneBatchOnceLeaderIsConfirmed() {
     outcomes.add(client.submit("1"));
     outcomes.add(client.submit("2"));

@@ -112,6 +112,8 @@ class RaftClientOutcomeTest extends RaftClientTestBase {
     time.advance(Duration.ofNanos(1));
 
     assertThat(refusal(outcome)).isInstanceOf(Refusal.TimedOut.class);
+    // The timer that watched the callback expires instead of being cancelled.
+    time.advance(Duration.ofNanos(CompletionDispatcher.BLOCKED_CALLBACK_NANOS));
     assertThat(time.pendingTaskCount()).isZero();
   }
 

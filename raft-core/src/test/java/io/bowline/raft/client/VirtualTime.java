@@ -17,6 +17,7 @@ final class VirtualTime implements ClientEnvironment {
   private long nowNanos = Long.MAX_VALUE - 5_000_000_000L;
   private final long startNanos = nowNanos;
   private long numbers;
+  private int timersSet;
 
   VirtualTime(long seed) {
     random = new Random(seed);
@@ -35,6 +36,7 @@ final class VirtualTime implements ClientEnvironment {
   public Runnable schedule(long deadlineNanos, Runnable task) {
     Task added = new Task(Math.max(deadlineNanos - startNanos, sinceStart()), numbers++, task);
     tasks.add(added);
+    timersSet += added.atNanos > sinceStart() ? 1 : 0;
     return () -> tasks.remove(added);
   }
 
@@ -69,6 +71,11 @@ final class VirtualTime implements ClientEnvironment {
 
   int pendingTaskCount() {
     return tasks.size();
+  }
+
+  /** Counts the tasks that were scheduled for a later time, including cancelled ones. */
+  int timersSet() {
+    return timersSet;
   }
 
   private long sinceStart() {
