@@ -11,6 +11,7 @@ import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.ReadTracker;
+import io.bowline.raft.threads.DeferredWakeups;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,7 @@ final class NodeLoop extends Actor {
   private final NodeLifecycle lifecycle;
   private final Runnable publishMetrics;
   private final Executor callbacks;
+  private final Runnable runInline = this::wakeOnCallingThread;
 
   /** Inputs for the Raft core that arrived before it was created. They are held until it starts. */
   private final List<Input> early = new ArrayList<>();
@@ -103,7 +105,7 @@ final class NodeLoop extends Actor {
    */
   void wakeInline() {
     if (environment.allowsInlineExecution()) {
-      wakeOnCallingThread();
+      DeferredWakeups.run(runInline);
     } else {
       wake();
     }

@@ -42,6 +42,7 @@ class ArchitectureTest {
           "io.bowline.raft.storage.directory.LegacyDirectory",
           "io.bowline.raft.storage.log.LegacyLog",
           "io.bowline.raft.storage.directory.Migration",
+          "io.bowline.raft.runtime.exec.BatchingTimerExecutor",
           "io.bowline.raft.runtime.exec.RealEnvironment",
           "io.bowline.raft.runtime.exec.StageExecutor",
           "io.bowline.raft.threads.DaemonThreadFactory",

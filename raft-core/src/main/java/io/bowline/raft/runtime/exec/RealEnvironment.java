@@ -10,9 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -51,8 +48,9 @@ public final class RealEnvironment implements NodeEnvironment {
   private final Map<Stage, StageExecutor> executors = new EnumMap<>(Stage.class);
   private final @Nullable Executor callbacks;
   private final Disk disk;
+  private final SecureRandom secure = new SecureRandom();
   private final ThreadPoolExecutor spare;
-  private final ScheduledThreadPoolExecutor timers;
+  private final BatchingTimerExecutor timers;
 
   /** Callbacks run on {@code callbacks}, or on a thread of this environment if it is null. */
   public RealEnvironment(String name, @Nullable Executor callbacks) {
@@ -63,9 +61,10 @@ public final class RealEnvironment implements NodeEnvironment {
   RealEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this.callbacks = callbacks;
     this.disk = disk;
-    executors.put(
-        Stage.RAFT,
-        StageExecutor.ofShortTasks(name + "-raft", RAFT_THREADS, this::scheduleScaleUp));
+    StageExecutor raft =
+        StageExecutor.ofShortTasks(name + "-raft", RAFT_THREADS, this::scheduleScaleUp);
+    raft.batchWakeups();
+    executors.put(Stage.RAFT, raft);
     executors.put(Stage.LOG, new StageExecutor(name + "-log", LOG_THREADS));
     executors.put(
         Stage.APPLY,
@@ -85,8 +84,7 @@ public final class RealEnvironment implements NodeEnvironment {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             new DaemonThreadFactory(name + "-spare-callback"));
-    timers = new ScheduledThreadPoolExecutor(1, new DaemonThreadFactory(name + "-timer"));
-    timers.setRemoveOnCancelPolicy(true);
+    timers = new BatchingTimerExecutor(new DaemonThreadFactory(name + "-timer"));
     executors.forEach(
         (stage, executor) -> {
           long delay = stage == Stage.STATE ? LONG_STATE_TASK_NANOS : LONG_TASK_NANOS;
@@ -116,16 +114,7 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
-    long delay = Math.max(0, deadlineNanos - System.nanoTime());
-    if (timers.isShutdown()) {
-      return () -> {};
-    }
-    try {
-      ScheduledFuture<?> scheduled = timers.schedule(task, delay, TimeUnit.NANOSECONDS);
-      return () -> scheduled.cancel(false);
-    } catch (RejectedExecutionException e) { // another thread closed the environment
-      return () -> {};
-    }
+    return timers.schedule(deadlineNanos, task);
   }
 
   @Override
@@ -163,14 +152,13 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public RandomGenerator random(String purpose) {
-    SecureRandom secure = new SecureRandom();
     return purpose.equals("session keys") ? secure : new SplittableRandom(secure.nextLong());
   }
 
   /** Cancels the timers, and stops the threads once queued tasks have finished. */
   @Override
   public void close() {
-    timers.shutdownNow();
+    timers.close();
     executors.values().forEach(StageExecutor::close);
   }
 }

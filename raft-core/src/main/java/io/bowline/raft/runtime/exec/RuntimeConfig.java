@@ -21,8 +21,8 @@ import io.bowline.raft.model.SnapshotCompression;
  *     snapshots
  * @param maxPinnedLogBytes limit on the log retained for members that are receiving a snapshot
  * @param compression compression for the snapshots that this node takes
- * @param idleNanos time without a write after which the storage is notified that it is idle
- *     (durability.md rule D-c)
+ * @param idleNanos the longest time after its last write until the storage is notified that it is
+ *     idle (durability.md rule D-c)
  */
 public record RuntimeConfig(
     int maxMailboxItems,

@@ -32,6 +32,7 @@ final class StageExecutor implements Executor {
   private static final GuardedLogger LOG = GuardedLogger.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
   private static final int MAX_DETACHED_THREADS = 256;
+  private static final int MAX_BATCH_TASKS = 64;
 
   private enum TaskState {
     NONE,
@@ -62,6 +63,7 @@ final class StageExecutor implements Executor {
   private final @Nullable Worker[] workers;
   private volatile int started;
   private volatile boolean closed;
+  private volatile boolean batchesWakeups;
 
   private final AtomicInteger detachedThreads = new AtomicInteger();
   private final AtomicBoolean longTaskCheckScheduled = new AtomicBoolean();
@@ -135,6 +137,14 @@ final class StageExecutor implements Executor {
       execute(task);
       activateWorker(null); // a deferred wakeup would happen only after the wait
     }
+  }
+
+  /**
+   * Makes a worker run the queued tasks in one {@link DeferredWakeups} scope, so that their
+   * messages and writes leave together. Only for tasks that never block.
+   */
+  void batchWakeups() {
+    batchesWakeups = true;
   }
 
   /** Enables the check for long tasks. {@code scheduler} runs each check after a delay. */
@@ -356,7 +366,22 @@ final class StageExecutor implements Executor {
             wakeOne();
           }
         }
+        if (batchesWakeups) {
+          Runnable first = task;
+          DeferredWakeups.run(() -> runBatch(first));
+        } else {
+          run(task);
+        }
+      }
+    }
+
+    private void runBatch(Runnable first) {
+      int count = 0;
+      for (Runnable task = first;
+          task != null;
+          task = exited || count == MAX_BATCH_TASKS ? null : queue.poll()) {
         run(task);
+        count++;
       }
     }
 

@@ -2,7 +2,10 @@ package io.bowline.raft.runtime.exec;
 
 import org.jspecify.annotations.Nullable;
 
-/** A reusable one-shot timer that wakes an actor after a fixed delay. Thread-safe. */
+/**
+ * A reusable one-shot timer that wakes an actor within a fixed delay. It fires at a multiple of
+ * that delay, so that the timers of all groups on a host fire together. Thread-safe.
+ */
 public final class WakeupTimer {
   private final NodeEnvironment environment;
   private final long delayNanos;
@@ -23,7 +26,8 @@ public final class WakeupTimer {
   /** Starts the timer, unless it is already running, or has fired and not been reset. */
   public synchronized void arm() {
     if (cancel == null) {
-      cancel = environment.schedule(environment.nanoTime() + delayNanos, this::fire);
+      long now = environment.nanoTime();
+      cancel = environment.schedule(now + delayNanos - Math.floorMod(now, delayNanos), this::fire);
     }
   }
 

@@ -110,7 +110,7 @@ public final class LogWriter extends Actor {
     this.storage = storage;
     this.runsInline = environment.allowsInlineExecution() && storage.onlyHandsOver();
     this.environment = environment;
-    this.idleTimer = new WakeupTimer(environment, idleNanos, this::wake);
+    this.idleTimer = new WakeupTimer(environment, idleNanos, this::startQueuedWrites);
     this.diskSpaceTimer = new WakeupTimer(environment, DISK_SPACE_POLL_NANOS, this::wake);
     this.metrics = metrics;
     this.listener = listener;
@@ -359,6 +359,8 @@ public final class LogWriter extends Actor {
     metrics.recordFsync(environment.nanoTime() - started);
     metrics.setLogBytes(storage.logBytes());
     if (closeState == CloseState.OPEN) {
+      // If the timer fired during this write, the log was not idle.
+      idleTimer.resetIfDue();
       idleTimer.arm();
     }
     listener.onDurable(lastNumber);

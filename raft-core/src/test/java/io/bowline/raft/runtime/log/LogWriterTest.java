@@ -134,6 +134,22 @@ class LogWriterTest {
   }
 
   @Test
+  void timerThatFiresDuringAWriteCausesNoIdleWrite() {
+    write(1);
+    pendingWrites.remove().completed(null);
+    write(2);
+
+    timers.remove(0).run();
+    pendingWrites.remove().completed(null);
+    runAll();
+    assertThat(calls).doesNotContain("idle");
+
+    timers.remove(0).run();
+    runAll();
+    assertThat(calls).containsOnlyOnce("idle");
+  }
+
+  @Test
   void timerFiringAfterCloseLeavesWriterIdle() {
     write(1);
     pendingWrites.remove().completed(null);
