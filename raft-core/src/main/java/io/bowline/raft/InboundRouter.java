@@ -103,7 +103,7 @@ final class InboundRouter implements TransportHandler {
 
   @Override
   public void requests(List<ClientRequest> batch, ReplySink replies) {
-    ReplyBuffer buffer = new ReplyBuffer(replies);
+    ReplyBuffer buffer = new ReplyBuffer(replies, batch.size());
     int from = 0;
     while (from < batch.size()) {
       GroupId group = batch.get(from).group();

@@ -19,6 +19,7 @@ public final class EntryBatch {
   public record MembershipAt(EntryId id, Membership membership) {}
 
   private final ArrayEntryBatch[] slices;
+  private final long firstIndex;
   private final int count;
   private final long byteLength;
 
@@ -30,6 +31,7 @@ public final class EntryBatch {
       entries += slice.count();
       bytes += slice.end() - slice.start();
     }
+    this.firstIndex = slices.length == 0 ? 0 : slices[0].firstIndex;
     this.count = entries;
     this.byteLength = bytes;
   }
@@ -86,7 +88,10 @@ public final class EntryBatch {
 
   /** Index of the first entry; the batch must not be empty. */
   public long firstIndex() {
-    return slices[0].firstIndex;
+    if (count == 0) {
+      throw new ArrayIndexOutOfBoundsException("an empty batch has no first index");
+    }
+    return firstIndex;
   }
 
   /** Index of the last entry; the batch must not be empty. */

@@ -3,6 +3,7 @@ package io.bowline.raft.model;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A session's secret: 128 random bits chosen by the client that opens it. Session IDs are guessable
@@ -41,5 +42,16 @@ public record SessionKey(long high, long low) {
     }
     ByteBuffer in = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
     return new SessionKey(in.getLong(), in.getLong());
+  }
+
+  // Written out because the generated methods are slow until the JIT has optimized them.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof SessionKey that && high == that.high && low == that.low;
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * Long.hashCode(high) + Long.hashCode(low);
   }
 }

@@ -216,7 +216,7 @@ public final class TailCache {
     if (size == 0 || first < get(0).firstIndex() || first > get(size - 1).lastIndex()) {
       return null;
     }
-    List<EntryBatch> parts = new ArrayList<>();
+    List<EntryBatch> parts = new ArrayList<>(1);
     long left = maxBytes;
     for (int i = find(first); i < size; i++) {
       EntryBatch batch = get(i);
@@ -239,8 +239,9 @@ public final class TailCache {
   }
 
   private int find(long index) {
-    int low = 0;
     int high = size - 1;
+    // Readers usually want one of the newest two batches, and older ones have left the CPU caches.
+    int low = size > 1 && get(size - 2).firstIndex() <= index ? size - 2 : 0;
     while (low < high) {
       int middle = (low + high) >>> 1;
       if (get(middle).lastIndex() < index) {

@@ -131,14 +131,14 @@ public final class PendingProposals {
    * up to {@code last} have been applied.
    */
   public void onApplied(EntryId last, CompletionBatch outcomes) {
-    List<Proposal> finished = new ArrayList<>();
+    List<List<? extends Proposal>> finished = new ArrayList<>(0);
     synchronized (this) {
       AppendedBatch head = batches.peek();
       while (head != null && isSettledBy(head, last)) {
         boolean partlyApplied = head.first.term() == last.term() && head.last() > last.index();
         int to = partlyApplied ? (int) (last.index() - head.first.index() + 1) : head.count;
         if (!head.isDiscarded()) {
-          finished.addAll(head.proposals.subList(head.settled, to));
+          finished.add(head.proposals.subList(head.settled, to));
         } else if (!partlyApplied) {
           outcomes.settle(head.count - head.settled, head.discardedBytes);
         }
@@ -150,7 +150,7 @@ public final class PendingProposals {
         head = batches.peek();
       }
     }
-    finished.forEach(outcomes::settle);
+    finished.forEach(proposals -> proposals.forEach(outcomes::settle));
   }
 
   /**

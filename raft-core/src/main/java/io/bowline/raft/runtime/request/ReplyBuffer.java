@@ -17,11 +17,17 @@ public final class ReplyBuffer {
   private static final GuardedLogger LOG = GuardedLogger.of(ReplyBuffer.class);
 
   private final ReplySink sink;
-  private List<ClientReply> waiting = new ArrayList<>();
+  private List<ClientReply> waiting;
 
   /** Creates a buffer that flushes to the sink. */
   public ReplyBuffer(ReplySink sink) {
+    this(sink, 0);
+  }
+
+  /** Creates a buffer with initial space for this many replies. */
+  public ReplyBuffer(ReplySink sink, int expectedReplies) {
     this.sink = sink;
+    this.waiting = new ArrayList<>(expectedReplies);
   }
 
   /** Buffers a reply until the next {@link #flush}. */
