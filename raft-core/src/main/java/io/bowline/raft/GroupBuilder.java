@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -48,6 +49,7 @@ public final class GroupBuilder<C, R> {
   private RaftListener listener = new RaftListener() {};
   private SnapshotConfig snapshots = SnapshotConfig.defaults();
   private int applicationLevel = 1;
+  private boolean quietStart;
 
   /** Collected during validation, so that an invalid list is refused before any file is created. */
   private @Nullable QueryHandlerRegistry typedQueries;
@@ -357,6 +359,12 @@ public final class GroupBuilder<C, R> {
     problems.throwIfAny();
   }
 
+  /** Sets whether the routine messages of the start are logged at DEBUG instead of INFO. */
+  GroupBuilder<C, R> quietStart(boolean quiet) {
+    quietStart = quiet;
+    return this;
+  }
+
   private GuardedEnvironment newEnvironment() {
     return new GuardedEnvironment(host.environment(), group, host.node());
   }
@@ -389,6 +397,8 @@ public final class GroupBuilder<C, R> {
       boolean listensFirst)
       throws RaftException {
     GuardedEnvironment environment = newEnvironment();
+    environment.guard().logContext().setQuietStart(quietStart);
+    GuardedLogger log = environment.log(GroupBuilder.class);
     if (found.isEmpty()) {
       host.services.requestGuard.recordChange(group);
     }
@@ -400,8 +410,8 @@ public final class GroupBuilder<C, R> {
     }
     RaftNode<C, R> node = null;
     try {
-      found.logOpened(call, opened.identity());
-      RestorePrecheck.requireRestorable(host.node(), group, stateMachine, opened);
+      log.routine(found.describeOpened(call, opened.identity()));
+      RestorePrecheck.requireRestorable(log, group, stateMachine, opened);
       ConfiguredMembers list =
           given == null ? null : new ConfiguredMembers(group, host.node(), given);
       if (list != null && listensFirst) {
@@ -417,10 +427,7 @@ public final class GroupBuilder<C, R> {
       host.drainer.onOpening(node.runtime());
       node.runtime().start();
       if (list != null) {
-        list.logDifferences(
-            node.runtime().membership(),
-            node.runtime().bootstrapId() != null,
-            environment.log(GroupBuilder.class));
+        list.logDifferences(node.runtime().membership(), node.runtime().bootstrapId() != null, log);
       }
       return node;
     } catch (RuntimeException | Error e) { // startup failed, so close the node or its storage

@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
@@ -45,6 +46,8 @@ public final class HostDirectory {
   }
 
   final ScrubTarget scrubTarget;
+  private static final int MAX_FULLY_LOGGED_STARTS = 8;
+
   private final RaftHost host;
   private final SharedLog log;
   private final DestroyJournal journal;
@@ -138,9 +141,8 @@ public final class HostDirectory {
    * @return the groups that failed to open; all others are running
    */
   public CompletableFuture<GroupsOutcome<GroupId>> resumeAll(IntConsumer progress) {
-    Map<GroupId, ReplicaOperation> all = new TreeMap<>();
-    groups().forEach(group -> all.put(group, () -> describe(group).resume()));
-    return openPaced(all, progress);
+    return openPaced(
+        groups(), (group, quiet) -> describe(group).quietStart(quiet).resume(), progress);
   }
 
   /**
@@ -153,16 +155,20 @@ public final class HostDirectory {
    */
   public CompletableFuture<GroupsOutcome<GroupId>> bootstrapOrResumeAll(
       Map<GroupId, Membership> initial, IntConsumer progress) {
-    Map<GroupId, ReplicaOperation> all = new TreeMap<>();
-    initial.forEach(
-        (group, members) ->
-            all.put(
-                group,
-                () -> {
-                  finishDestroy(group);
-                  describe(group).bootstrapOrResume(members);
-                }));
-    return openPaced(all, progress);
+    Map<GroupId, Membership> members = new TreeMap<>(initial);
+    return openPaced(
+        members.keySet(),
+        (group, quiet) -> {
+          finishDestroy(group);
+          describe(group)
+              .quietStart(quiet)
+              .bootstrapOrResume(Objects.requireNonNull(members.get(group), "initial members"));
+        },
+        progress);
+  }
+
+  private interface GroupOpener {
+    void open(GroupId group, boolean quiet) throws RaftException, StorageException;
   }
 
   private GroupBuilder<?, ?> describe(GroupId group) {
@@ -170,16 +176,33 @@ public final class HostDirectory {
   }
 
   private CompletableFuture<GroupsOutcome<GroupId>> openPaced(
-      Map<GroupId, ReplicaOperation> all, IntConsumer progress) {
-    all.keySet().removeAll(host.groups.keySet());
+      Set<GroupId> wanted, GroupOpener opening, IntConsumer progress) {
+    SortedSet<GroupId> all = new TreeSet<>(wanted);
+    all.removeAll(host.groups.keySet());
+    Set<GroupId> fullyLogged = new TreeSet<>(all.stream().limit(MAX_FULLY_LOGGED_STARTS).toList());
+    if (all.size() > fullyLogged.size()) {
+      long stored = groups().stream().filter(all::contains).count();
+      GuardedLogger.of(HostDirectory.class)
+          .withContext(host.node(), null)
+          .info(
+              "opening "
+                  + all.size()
+                  + " groups; all but the first "
+                  + fullyLogged.size()
+                  + " log their start at DEBUG",
+              "stored",
+              stored,
+              "new",
+              all.size() - stored);
+    }
     PacedGroupOpener opener =
         new PacedGroupOpener(
             host.node(),
             host.environment(),
             host.transport(),
             host.nodes,
-            all.keySet(),
-            group -> run(group, Objects.requireNonNull(all.get(group))),
+            all,
+            group -> run(group, () -> opening.open(group, !fullyLogged.contains(group))),
             progress);
     openers.add(opener);
     if (closed) {

@@ -2,14 +2,12 @@ package io.bowline.raft;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
 /** Checks, before a node starts, that its state machine can be restored from the stored data. */
 final class RestorePrecheck {
   // Logs under the name of the public class that users know.
-  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
   private RestorePrecheck() {}
 
@@ -18,7 +16,7 @@ final class RestorePrecheck {
    * Any other state machine would start empty and miss the compacted entries.
    */
   static void requireRestorable(
-      NodeId node, GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
+      GuardedLogger log, GroupId group, StateMachine<?, ?> stateMachine, RaftStorage opened)
       throws RaftException {
     if (stateMachine instanceof Snapshottable) {
       return;
@@ -37,7 +35,6 @@ final class RestorePrecheck {
               + Snapshottable.class.getName()
               + " to be restored from them");
     }
-    LOG.withContext(node, group)
-        .info("the state machine is not Snapshottable, so the log will grow without limit");
+    log.routine("the state machine is not Snapshottable, so the log will grow without limit");
   }
 }

@@ -2,7 +2,6 @@ package io.bowline.raft;
 
 import io.bowline.raft.RaftException.Reason;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
   // Logs under the name of the public class that users know.
-  private static final GuardedLogger LOG = GuardedLogger.of(GroupBuilder.class);
 
   static StoragePrecheck inspect(
       StorageProvider storage, String storageName, GroupId group, NodeId self)
@@ -86,15 +84,15 @@ record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable
         + describeHistory(found);
   }
 
-  /** Logs whether the replica was created or resumed. */
-  void logOpened(String call, Identity opened) {
+  /** Describes whether the replica was created or resumed. */
+  String describeOpened(String call, Identity opened) {
     String done =
         owner != null
             ? "is resuming incarnation " + opened.incarnation() + ", " + describeHistory(owner)
             : "found no data and created incarnation "
                 + opened.incarnation()
                 + (opened.past().joined() ? ", which is waiting to be added" : " for a new group");
-    LOG.withContext(self, group).info(call + " in " + storageName + " " + done);
+    return call + " in " + storageName + " " + done;
   }
 
   private static String describeHistory(Identity found) {

@@ -3,12 +3,18 @@ package io.bowline.raft;
 import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +39,39 @@ class LogLinesTest {
   void close() {
     hosts.close();
     log.close();
+  }
+
+  @Test
+  void startOfManyGroupsLogsASummaryAndOneLinePerElection() throws Exception {
+    NodeId id = NodeId.of("bulk");
+    Map<GroupId, Membership> groups = new TreeMap<>();
+    for (int i = 10; i < 22; i++) {
+      groups.put(GroupId.of("g" + i), Membership.of(Member.voter(id, "local:9")));
+    }
+    try (LoopbackNetwork network = new LoopbackNetwork();
+        RaftHost host =
+            RaftHost.builder()
+                .cluster(StorageFixture.CLUSTER)
+                .node(id)
+                .transport(network.transport("local:1"))
+                .open()) {
+      GroupFactory factory =
+          (on, group) -> {
+            StateMachineWithHooks machine = new StateMachineWithHooks();
+            return on.group(group, machine).commands(machine.commands()).replies(machine.replies());
+          };
+      host.directory(directory.resolve("bulk"), StorageFixture.SMALL, factory)
+          .bootstrapOrResumeAll(groups, opened -> {})
+          .join();
+
+      String elected = log.awaitLine("group g21, term 1: role changed (role=LEADER");
+
+      assertThat(log.awaitLine("opening 12 groups")).contains("stored=0, new=12");
+      assertThat(log.lines("group g21"))
+          .filteredOn(line -> !line.startsWith("DEBUG"))
+          .containsExactly(elected);
+      assertThat(log.awaitLine("group g10, term 0: started")).startsWith("INFO");
+    }
   }
 
   @Test

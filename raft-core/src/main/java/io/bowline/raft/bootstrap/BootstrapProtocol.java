@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -249,10 +249,19 @@ public class BootstrapProtocol {
 
   /** Returns the bootstrap progress of this replica and its peers, for operators. */
   public FoundingStatus status() {
-    Stream<NodeId> others =
-        initialMembers.members().stream().map(Member::id).filter(id -> !id.equals(self));
-    return new BootstrapStatusReporter(state.founding(), connected, duplicateId)
-        .report(others, this::peerState, exclusionReason);
+    return captureStatus().get();
+  }
+
+  /** Captures the progress cheaply. Any thread may use the result to build the {@link #status}. */
+  public Supplier<FoundingStatus> captureStatus() {
+    BootstrapStatusReporter reporter =
+        new BootstrapStatusReporter(state.founding(), connected, duplicateId, exclusionReason);
+    for (Member member : initialMembers.members()) {
+      if (!member.id().equals(self)) {
+        reporter.addPeer(member.id(), peerState(member.id()));
+      }
+    }
+    return reporter;
   }
 
   // ---- peer validation (identity.md rules 7 to 9)

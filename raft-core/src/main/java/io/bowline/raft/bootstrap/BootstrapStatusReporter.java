@@ -3,41 +3,57 @@ package io.bowline.raft.bootstrap;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.NodeId;
-import java.util.function.Function;
-import java.util.stream.Stream;
+import io.bowline.raft.transport.DirectoryState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the operator's view of bootstrap progress, for this replica and each other member.
- *
- * @param own this replica's bootstrap state
- * @param duplicateId a node ID that two connected replicas share, or null
- */
-record BootstrapStatusReporter(
-    Founding own, ConnectedReplicas connected, @Nullable NodeId duplicateId) {
-  /** Builds the status. The last argument is the reason why this replica is excluded, or null. */
-  FoundingStatus report(
-      Stream<NodeId> others,
-      Function<NodeId, PeerBootstrapState> peerStates,
+/** Builds the operator's view of bootstrap progress, for this replica and each other member. */
+final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
+  private final Founding own;
+  private final ConnectedReplicas connected;
+  private final @Nullable NodeId duplicateId;
+  private final @Nullable String exclusionReason;
+  private final List<PeerSnapshot> peers = new ArrayList<>();
+
+  private record PeerSnapshot(
+      NodeId id, @Nullable DirectoryState lastReported, boolean hasOtherList) {}
+
+  /** Copies the current state, so that any thread can build the status later. */
+  BootstrapStatusReporter(
+      Founding own,
+      ConnectedReplicas connected,
+      @Nullable NodeId duplicateId,
       @Nullable String exclusionReason) {
+    this.own = own;
+    this.connected = connected.copy();
+    this.duplicateId = duplicateId;
+    this.exclusionReason = exclusionReason;
+  }
+
+  void addPeer(NodeId id, PeerBootstrapState peer) {
+    peers.add(new PeerSnapshot(id, peer.lastReported, peer.hasOtherList));
+  }
+
+  @Override
+  public FoundingStatus get() {
     String stopped = exclusionReason;
     if (stopped == null && duplicateId != null) {
       stopped = "two replicas use node ID " + duplicateId + ": " + connected.addresses(duplicateId);
     }
     return new FoundingStatus(
-        own.state(),
-        own.id(),
-        others.map(id -> peerStatus(id, peerStates.apply(id))).toList(),
-        stopped);
+        own.state(), own.id(), peers.stream().map(this::peerStatus).toList(), stopped);
   }
 
-  private FoundingStatus.Standing peerStatus(NodeId id, PeerBootstrapState peer) {
+  private FoundingStatus.Standing peerStatus(PeerSnapshot peer) {
+    NodeId id = peer.id();
     return new FoundingStatus.Standing(
-        id, classify(id, peer), connected.isConnected(id), connected.addresses(id));
+        id, classify(peer), connected.isConnected(id), connected.addresses(id));
   }
 
-  private FoundingStatus.Seen classify(NodeId id, PeerBootstrapState peer) {
-    if (id.equals(duplicateId)) {
+  private FoundingStatus.Seen classify(PeerSnapshot peer) {
+    if (peer.id().equals(duplicateId)) {
       return FoundingStatus.Seen.TWINS;
     }
     if (peer.lastReported == null) {

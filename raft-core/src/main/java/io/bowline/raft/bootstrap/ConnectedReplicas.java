@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +25,12 @@ final class ConnectedReplicas {
     this.own = own;
   }
 
+  ConnectedReplicas copy() {
+    ConnectedReplicas copy = new ConnectedReplicas(self, own);
+    copy.statesByLink.putAll(statesByLink);
+    return copy;
+  }
+
   void onHandshake(GroupLink link, DirectoryState theirs) {
     statesByLink.put(link, theirs);
   }
@@ -40,7 +45,7 @@ final class ConnectedReplicas {
 
   /** Returns the lowest node ID that two replicas share, counting this one, or null. */
   @Nullable NodeId duplicateId() {
-    Map<NodeId, Incarnation> seen = new TreeMap<>();
+    Map<NodeId, Incarnation> seen = new LinkedHashMap<>();
     seen.put(self, own);
     NodeId lowest = null;
     for (Map.Entry<GroupLink, DirectoryState> each : statesByLink.entrySet()) {

@@ -104,6 +104,18 @@ public final class GuardedLogger {
     log(Level.INFO, null, message, fields);
   }
 
+  /**
+   * Logs an event that is part of every start: at DEBUG during a quiet start, otherwise at INFO.
+   */
+  public void routine(String message, @Nullable Object... fields) {
+    log(isQuietStart() ? Level.DEBUG : Level.INFO, null, message, fields);
+  }
+
+  /** See {@link NodeLogContext#setQuietStart}. */
+  public boolean isQuietStart() {
+    return context != null && context.isQuietStart();
+  }
+
   /** Logs diagnostic detail. */
   public void debug(String message, @Nullable Object... fields) {
     log(Level.DEBUG, null, message, fields);

@@ -9,6 +9,7 @@ public final class NodeLogContext {
   private final String node;
   private final @Nullable String group;
   private volatile long term = NOT_KNOWN;
+  private volatile boolean quietStart;
 
   /** Creates the context of a node in a group, or of the host if {@code group} is null. */
   public NodeLogContext(Object node, @Nullable Object group) {
@@ -19,6 +20,18 @@ public final class NodeLogContext {
   /** Sets the term shown in later messages. */
   public void term(long now) {
     term = now;
+  }
+
+  /**
+   * Sets whether the node is starting as one of many groups, whose host logs a summary instead of
+   * their routine messages.
+   */
+  public void setQuietStart(boolean quiet) {
+    quietStart = quiet;
+  }
+
+  boolean isQuietStart() {
+    return quietStart;
   }
 
   /** The node's id. */

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -46,9 +47,12 @@ public record Membership(
    * members, or no voter.
    */
   public Membership {
-    members = members.stream().sorted(ORDER).toList();
+    members = sorted(Collections.unmodifiableList(new ArrayList<>(members)));
     removed =
-        List.copyOf(removed.subList(Math.max(0, removed.size() - MAX_REMOVED), removed.size()));
+        List.copyOf(
+            removed.size() <= MAX_REMOVED
+                ? removed
+                : removed.subList(removed.size() - MAX_REMOVED, removed.size()));
     for (int i = 1; i < members.size(); i++) {
       Member before = members.get(i - 1);
       Member member = members.get(i);
@@ -61,7 +65,11 @@ public record Membership(
     if (members.size() > MAX_MEMBERS) {
       throw new IllegalArgumentException(members.size() + " members are over the limit of 64");
     }
-    if (members.stream().noneMatch(m -> m.role().votesIncoming())) {
+    boolean hasVoter = false;
+    for (Member member : members) {
+      hasVoter |= member.role().votesIncoming();
+    }
+    if (!hasVoter) {
       throw new IllegalArgumentException("a membership needs at least one voter");
     }
   }
@@ -331,6 +339,18 @@ public record Membership(
       removed.add(new Removal(new Incarnation(in.getLong(), in.getLong()), in.getLong()));
     }
     return removed;
+  }
+
+  /**
+   * Sorts the members if necessary. Those of a decoded or derived membership are already in order.
+   */
+  private static List<Member> sorted(List<Member> members) {
+    for (int i = 1; i < members.size(); i++) {
+      if (members.get(i - 1).id().compareTo(members.get(i).id()) >= 0) {
+        return members.stream().sorted(ORDER).toList();
+      }
+    }
+    return members;
   }
 
   private static byte[] utf8(String text) {

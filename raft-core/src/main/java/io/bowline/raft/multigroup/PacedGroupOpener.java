@@ -9,7 +9,6 @@ import io.bowline.raft.transport.Transport;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -112,9 +111,13 @@ public final class PacedGroupOpener {
     if (node == null) {
       return false;
     }
-    List<Member> voters =
-        node.runtime().membership().members().stream().filter(one -> one.role().votes()).toList();
-    return 2 * voters.stream().filter(one -> isResponding(one.id(), node)).count() > voters.size();
+    int margin = 0;
+    for (Member member : node.runtime().membership().members()) {
+      if (member.role().votes()) {
+        margin += isResponding(member.id(), node) ? 1 : -1;
+      }
+    }
+    return margin > 0;
   }
 
   /**

@@ -273,11 +273,6 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Handles a rejection by the peer. The transport reopens the link later. */
-  void onRefused(GroupLink link, String reason) {
-    listener.onFailure(link.peer(), "refused by " + link.peer() + ": " + reason);
-  }
-
   void onMessage(GroupLink link, GroupWord message) {
     LinkState state = links.computeIfAbsent(link, LinkState::new);
     boolean fromDialer = message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;

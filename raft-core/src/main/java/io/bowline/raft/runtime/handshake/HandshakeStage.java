@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandshakeStage extends Actor implements HandshakeHandler {
   private static final long PROGRESS_LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long QUIET_PROGRESS_LOG_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long WRITE_RETRY_NANOS = 200_000_000L;
   private static final int RETRIES_PER_WARNING = 300;
 
@@ -80,9 +82,9 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
-  private boolean statusPublished;
+  private boolean completionPublished;
   private boolean receivedInIteration;
-  private volatile FoundingStatus status;
+  private volatile Supplier<FoundingStatus> status;
   private volatile boolean stopped;
   private volatile Runnable cancelBootstrapTimer = () -> {};
   private volatile Runnable cancelProgressLog = () -> {};
@@ -122,7 +124,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     this.node = node;
     this.log = environment.log(HandshakeStage.class);
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
-    this.status = bootstrap.status();
+    this.status = bootstrap.captureStatus();
     this.bootIds =
         new PeerBootRegistry(
             storage, background, this::post, peers::isMember, e -> onWriteFailed("peers", e));
@@ -149,7 +151,11 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   public void start() {
     post(
         () -> {
-          logBootstrapProgress();
+          if (log.isQuietStart() && !bootstrap.isComplete()) {
+            scheduleProgressLog(QUIET_PROGRESS_LOG_NANOS);
+          } else {
+            logBootstrapProgress();
+          }
           protocol.perform(bootstrap.start());
           publishStatus();
         });
@@ -163,7 +169,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   public FoundingStatus bootstrapStatus() {
-    return status;
+    return status.get();
   }
 
   @Override
@@ -178,7 +184,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   @Override
   public void onLinkRefused(GroupLink link, String reason) {
-    post(() -> protocol.onRefused(link, reason));
+    post(() -> onRefused(link.peer(), "refused by " + link.peer() + ": " + reason));
   }
 
   @Override
@@ -252,14 +258,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   private void publishStatus() {
-    if (statusPublished && status.state() == Founding.State.COMPLETE) {
-      return;
-    }
-    FoundingStatus current = bootstrap.status();
-    if (!statusPublished || !current.equals(status)) {
-      statusPublished = true;
-      status = current;
-      metrics.setBootstrapped(current.state() == Founding.State.COMPLETE);
+    if (!completionPublished) {
+      completionPublished = bootstrap.isComplete();
+      status = bootstrap.captureStatus();
+      metrics.setBootstrapped(completionPublished);
     }
   }
 
@@ -269,9 +271,13 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       return;
     }
     log.info(bootstrap.status().text());
+    scheduleProgressLog(PROGRESS_LOG_NANOS);
+  }
+
+  private void scheduleProgressLog(long delayNanos) {
     cancelProgressLog =
         environment.schedule(
-            environment.nanoTime() + PROGRESS_LOG_NANOS, () -> post(this::logBootstrapProgress));
+            environment.nanoTime() + delayNanos, () -> post(this::logBootstrapProgress));
   }
 
   private void saveBootstrapState(Founding next) {
@@ -346,6 +352,18 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private void reportFailure(NodeId peer, String reason) {
     if (diagnostics.recordFailure(peer, reason)) {
       log.warn(null, reason, "peer", peer);
+    }
+  }
+
+  /** Handles a rejection by the peer. The transport reopens the link later. */
+  private void onRefused(NodeId peer, String reason) {
+    if (log.isQuietStart()) {
+      // The peer has probably not opened this group yet. If the start does not succeed, the warning
+      // that there is no leader gives the reason.
+      diagnostics.recordFailure(peer, reason);
+      log.debug(reason, "peer", peer);
+    } else {
+      reportFailure(peer, reason);
     }
   }
 

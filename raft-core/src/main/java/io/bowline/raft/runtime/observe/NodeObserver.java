@@ -143,7 +143,7 @@ public final class NodeObserver {
 
   /** Reports that the group's bootstrap has completed. Called by the handshake stage. */
   public void onBootstrapped(Membership initial) {
-    log.info("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
+    log.routine("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
   }
 
   /**
@@ -154,7 +154,7 @@ public final class NodeObserver {
     RecoveryReport recovery = storage.report();
     long compacted = storage.log().before().index();
     long last = core.last().index();
-    log.info(
+    log.routine(
         last == 0 && core.term() == 0 ? "started" : "resumed",
         "members",
         core.effective().describe(),
@@ -196,7 +196,14 @@ public final class NodeObserver {
     LeaderView before = view;
     view = new LeaderView(change.role(), change.term(), change.leader(), leaderAddress);
     guard.logContext().term(change.term());
-    log.info("role changed", "role", change.role(), "leader", change.leader());
+    // A quiet start ends with the first leader, and only that node logs the election.
+    if (change.role() == NodeRole.LEADER) {
+      guard.logContext().setQuietStart(false);
+    }
+    log.routine("role changed", "role", change.role(), "leader", change.leader());
+    if (change.leader() != null) {
+      guard.logContext().setQuietStart(false);
+    }
     updateLeadershipMetrics(before, view);
     feed.publish(
         RaftEvent.Kind.LEADERSHIP,

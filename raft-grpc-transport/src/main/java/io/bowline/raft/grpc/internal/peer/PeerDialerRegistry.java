@@ -118,9 +118,10 @@ public final class PeerDialerRegistry {
       dial(peer, to, ConnectionKind.CONTROL);
       dial(peer, to, ConnectionKind.ENTRIES);
     } else {
+      List<String> addresses = to.addresses();
       for (PeerDialer dialer : to.dialers) {
         dialer.refresh(changed);
-        dialer.setAddresses(to.addresses());
+        dialer.setAddresses(addresses);
       }
     }
   }
