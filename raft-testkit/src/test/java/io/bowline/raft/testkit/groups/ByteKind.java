@@ -99,7 +99,10 @@ enum ByteKind {
               .order(ByteOrder.LITTLE_ENDIAN);
       for (int block = PAGE; block < text.length(); block += PAGE) {
         int at = block + BLOCK_HEADER_BYTES;
-        int end = text.startsWith("BHB1", block) ? at + bytes.getInt(block + 4) : at;
+        // A reused file ends with old blocks, whose epoch differs from that in the segment header.
+        boolean isCurrent =
+            text.startsWith("BHB1", block) && bytes.getLong(block + 8) == bytes.getLong(24);
+        int end = isCurrent ? at + bytes.getInt(block + 4) : at;
         for (; at < end; at += RECORD_HEADER_BYTES + bytes.getInt(at + 4)) {
           if (bytes.getInt(at) == kind) {
             last = new Location(file, at + RECORD_HEADER_BYTES);
