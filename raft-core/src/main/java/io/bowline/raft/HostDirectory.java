@@ -177,7 +177,7 @@ public final class HostDirectory {
 
   private CompletableFuture<GroupsOutcome<GroupId>> openPaced(
       Set<GroupId> wanted, GroupOpener opening, IntConsumer progress) {
-    SortedSet<GroupId> all = new TreeSet<>(wanted);
+    Set<GroupId> all = new TreeSet<>(wanted);
     all.removeAll(host.groups.keySet());
     Set<GroupId> fullyLogged = new TreeSet<>(all.stream().limit(MAX_FULLY_LOGGED_STARTS).toList());
     if (all.size() > fullyLogged.size()) {

@@ -367,8 +367,7 @@ final class StageExecutor implements Executor {
           }
         }
         if (batchesWakeups) {
-          Runnable first = task;
-          DeferredWakeups.run(() -> runBatch(first));
+          runBatch(task);
         } else {
           run(task);
         }
@@ -376,6 +375,14 @@ final class StageExecutor implements Executor {
     }
 
     private void runBatch(Runnable first) {
+      try {
+        DeferredWakeups.run(() -> runQueued(first));
+      } catch (Throwable e) {
+        LOG.error(e, "uncaught exception in a deferred wakeup", "stage", name);
+      }
+    }
+
+    private void runQueued(Runnable first) {
       int count = 0;
       for (Runnable task = first;
           task != null;

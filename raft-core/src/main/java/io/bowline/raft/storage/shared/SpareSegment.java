@@ -26,9 +26,11 @@ final class SpareSegment {
     this.path = path;
   }
 
-  /** Keeps a file that the manifest no longer lists. Returns false if there is a spare already. */
+  /**
+   * Keeps a file that the manifest no longer lists. Returns false if it is missing or not needed.
+   */
   synchronized boolean tryKeep(Path file) throws IOException {
-    if (present) {
+    if (present || !disk.exists(file)) {
       return false;
     }
     disk.rename(file, path);
@@ -38,6 +40,7 @@ final class SpareSegment {
 
   /** Turns the spare into a new segment at {@code target}. Returns false if there is no spare. */
   synchronized boolean tryReuse(SegmentHeader header, Path target) throws IOException {
+    present = present && disk.exists(path); // an operator may have deleted it to free space
     if (!present) {
       return false;
     }
