@@ -79,10 +79,16 @@ class PropertiesDetectBugsTest {
 
   @Test
   void detectsStaleRead() {
+    // The seed also chooses the share of reads, and some seeds make almost none.
+    List<Long> seeds = List.of(1L, 2L, 3L, 4L);
     assertDetected(
-        Bug.STALE_READ, (run, f) -> network(run).readsAreNotStaleWhenMessagesAreDelayed(f, SEED));
+        Bug.STALE_READ,
+        (run, f) ->
+            seeds.forEach(seed -> network(run).readsAreNotStaleWhenMessagesAreDelayed(f, seed)));
     assertDetected(
-        Bug.STALE_READ, (run, f) -> machines(run).readsAreNotStaleAfterProcessPauses(f, SEED));
+        Bug.STALE_READ,
+        (run, f) ->
+            seeds.forEach(seed -> machines(run).readsAreNotStaleAfterProcessPauses(f, seed)));
   }
 
   @Test
