@@ -46,8 +46,8 @@ final class BitRotInjector {
   private final Prng random;
 
   /**
-   * A host directory needs either its identity file or a segment header to tell which member it
-   * was, so each disk loses only one of the two.
+   * Without its identity file, a host directory needs a segment header to tell which member it was,
+   * and a group directory needs a term and vote slot. Each disk therefore keeps one of the two.
    */
   private final boolean sparesIdentity;
 
@@ -55,7 +55,7 @@ final class BitRotInjector {
     this.disk = disk;
     this.sharedLog = sharedLog;
     this.random = random;
-    this.sparesIdentity = sharedLog && random.nextBoolean();
+    this.sparesIdentity = random.nextBoolean();
   }
 
   /** Flips one durable bit. Returns null if the directory has none of the randomly chosen kind. */
@@ -86,7 +86,9 @@ final class BitRotInjector {
       if (name.equals("peers") || (name.equals("identity") && !sparesIdentity)) {
         ranges.add(new Range(path, 0, (int) file(path).size()));
       } else if (name.equals("ballot") || name.equals("ballot.copy")) {
-        ranges.add(new Range(path, random.nextInt(2) * SimulatedFile.PAGE, SimulatedFile.SECTOR));
+        int slots = sparesIdentity || name.equals("ballot") ? 2 : 1;
+        ranges.add(
+            new Range(path, random.nextInt(slots) * SimulatedFile.PAGE, SimulatedFile.SECTOR));
       }
     }
     return ranges;
