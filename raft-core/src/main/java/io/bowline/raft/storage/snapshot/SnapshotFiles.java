@@ -26,15 +26,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshot store in {@code DIR/snapshots}. Each snapshot is one file, named after the index and
  * term of its last entry. A file is published under that name only after it has been fsynced, read
- * back and verified (durability.md rule F7). The newest two snapshots are retained, as is any that
- * is being read.
+ * back and verified (durability.md rule F7). The newest two snapshots are retained, as is any
+ * intact one that is being read.
  *
  * <p>Thread-safe; calls block on disk I/O.
  */
@@ -61,9 +60,6 @@ public final class SnapshotFiles {
   private final List<String> names = new ArrayList<>();
 
   private final Set<String> damaged = new LinkedHashSet<>();
-
-  /** Unusable snapshots that have a replacement. They stay on disk while a reader is open. */
-  private List<String> replaced = List.of();
 
   /** Snapshots that this process has read and verified completely. */
   private final Set<String> verified = new LinkedHashSet<>();
@@ -280,7 +276,6 @@ public final class SnapshotFiles {
         generation++;
       }
       prune();
-      replaced = damaged.stream().filter(older -> older.compareTo(name) < 0).toList();
     }
     return meta;
   }
@@ -323,7 +318,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Opens one of the {@link #kept} snapshots. It is not deleted while the reader is open. */
+  /** Opens one of the {@link #kept} snapshots. It stays readable while the reader is open. */
   public SnapshotReader open(EntryId last, SnapshotPace pace) throws StorageException {
     String name = name(last);
     synchronized (this) {
@@ -365,10 +360,7 @@ public final class SnapshotFiles {
 
   /** Returns the last entry of each snapshot that is intact or has not been replaced yet. */
   public synchronized List<EntryId> stored() {
-    return names.stream()
-        .filter(name -> !replaced.contains(name))
-        .map(name -> Objects.requireNonNull(idOf(name)))
-        .toList();
+    return names.stream().map(name -> Objects.requireNonNull(idOf(name))).toList();
   }
 
   /** Returns the path of the snapshot that ends at {@code last}. */
@@ -434,7 +426,9 @@ public final class SnapshotFiles {
 
   /** Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6). */
   public synchronized void damaged(EntryId last) {
-    damaged.add(name(last));
+    if (names.contains(name(last))) {
+      damaged.add(name(last));
+    }
     verified.remove(name(last));
   }
 
@@ -445,11 +439,13 @@ public final class SnapshotFiles {
   public synchronized void discardBefore(long index) {
     List<EntryId> older = kept().stream().filter(last -> last.index() < index).toList();
     older.forEach(this::damaged);
-    replaced = Stream.concat(replaced.stream(), older.stream().map(SnapshotNames::name)).toList();
     prune();
   }
 
-  /** Deletes old snapshots. A corrupt snapshot is deleted only once a newer usable one exists. */
+  /**
+   * Deletes old snapshots. A corrupt snapshot is deleted as soon as a newer usable one exists, even
+   * if it is open, because a restart would trust it again.
+   */
   private synchronized void prune() {
     if (closed) {
       return;
@@ -458,8 +454,10 @@ public final class SnapshotFiles {
     for (int i = names.size() - 1; i >= 0; i--) {
       String name = names.get(i);
       boolean obsolete =
-          damaged.contains(name) ? intactCount > 0 : ++intactCount > RETAINED_SNAPSHOTS;
-      if (obsolete && !readers.containsKey(name)) {
+          damaged.contains(name)
+              ? intactCount > 0
+              : ++intactCount > RETAINED_SNAPSHOTS && !readers.containsKey(name);
+      if (obsolete) {
         try {
           WholeFile.deleteIfThere(disk, directory.resolve(name));
           names.remove(i);

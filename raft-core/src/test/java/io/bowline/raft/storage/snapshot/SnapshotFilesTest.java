@@ -183,6 +183,20 @@ class SnapshotFilesTest {
   }
 
   @Test
+  void replacedCorruptSnapshotDoesNotSurviveAPowerCutBecauseItIsOpen() throws Exception {
+    SnapshotFiles files = Snapshots.on(disk);
+    Snapshots.publish(files, 1, 10, 10);
+    try (SnapshotReader transfer = files.open(new EntryId(1, 3), SnapshotPace.FREE)) {
+      files.damaged(new EntryId(1, 3));
+
+      Snapshots.publish(files, 2, 10, 10);
+
+      assertThat(disk.afterPowerCut(false).files()).containsExactly(Snapshots.file(2));
+      assertThat(transfer.chunk(0).length()).isPositive();
+    }
+  }
+
+  @Test
   void searchForTheNewestSnapshotKeepsAnIntactOneThatACrashLeftBehind() throws Exception {
     SnapshotFiles before = Snapshots.on(disk);
     Snapshots.publish(before, 1, 10, 10);
