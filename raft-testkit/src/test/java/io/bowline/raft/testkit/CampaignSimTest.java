@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.bowline.raft.testkit.checks.CheckedCallHistory;
+import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -44,8 +45,25 @@ class CampaignSimTest {
     seeds.run(0x1000, 8, 3, this::count);
     seeds.run(0x2000, 2, 1, this::count);
     seeds.run(0x3000, 2, 5, this::count);
-
     assertThat(committed).isPositive();
+  }
+
+  @Test
+  void voteCountsAsDurableAfterItsWriteIsRetriedOnAFullDisk() {
+    FaultSchedule faults =
+        FaultSchedule.parse(
+            """
+            0.211357343s for 2.346512251s WriteFailure node=n2
+            0.894680808s for 1.135175064s HeldForRoom node=n2
+            """);
+    RunPlan plan =
+        RunPlan.of(0x8C041296576L)
+            .withNodes(3)
+            .withClients(1)
+            .withMaxOperations(0)
+            .withSchedule(faults);
+
+    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
   @Test

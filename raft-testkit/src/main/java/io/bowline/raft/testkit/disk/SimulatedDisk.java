@@ -74,6 +74,8 @@ public final class SimulatedDisk {
         onCaller.run();
       };
 
+  private record FailedWrite(SimulatedFile file, long position, int unchangedBytes) {}
+
   private final DiskCounts counts = new DiskCounts();
   private final Map<Path, SimulatedDirectory> directories = new TreeMap<>();
   private final Map<Path, String> locks = new TreeMap<>();
@@ -81,6 +83,7 @@ public final class SimulatedDisk {
   private final Scheduler scheduler;
   private int fsyncsToFail;
   private int writesToFail;
+  private @Nullable FailedWrite lastFailedWrite;
   private WriteListener watch = (file, from, to, bytes) -> {};
   private Predicate<Path> watched = path -> true;
   private long failures;
@@ -187,6 +190,7 @@ public final class SimulatedDisk {
    * Cached data that a failed fsync never wrote may be lost.
    */
   public void processCrash() {
+    lastFailedWrite = null;
     locks.clear();
     if (failures > 0 && random.nextBoolean()) {
       files().forEach(SimulatedFile::evict);
@@ -362,14 +366,21 @@ public final class SimulatedDisk {
 
   void write(SimulatedFile file, ByteBuffer source, long position) throws IOException {
     failIfFull(full && position + source.remaining() > file.size());
+    int known = file.unchangedPrefixBytes(source, position);
+    FailedWrite failed = lastFailedWrite;
+    if (failed != null && failed.file() == file) {
+      // A retry must report the bytes that its failed attempt left in the page cache.
+      known = failed.position() == position ? Math.min(known, failed.unchangedBytes()) : known;
+      lastFailedWrite = null;
+    }
     if (writesToFail > 0) {
+      lastFailedWrite = new FailedWrite(file, position, known);
       writesToFail--;
       failures++;
       int some = random.nextInt(source.remaining() / SimulatedFile.SECTOR + 1);
       file.write(source.slice().limit(some * SimulatedFile.SECTOR), position, random);
       throw new IOException("simulated: input/output error");
     }
-    int known = file.unchangedPrefixBytes(source, position);
     ByteBuffer added = source.slice(source.position() + known, source.remaining() - known);
     boolean seals = SimulatedFile.isSeal(added);
     boolean hasContent = added.hasRemaining() && !seals && !SimulatedFile.isZero(added);
