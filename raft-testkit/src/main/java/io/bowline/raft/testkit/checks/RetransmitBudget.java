@@ -37,6 +37,7 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
     long lastSentAt;
     long lastSentIndex;
     boolean probeUnanswered;
+    int rejectionsSinceSend;
 
     Bucket(long term, int replication) {
       this.term = term;
@@ -80,7 +81,10 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
         (simulation.now() - bucket.lastSentAt)
             * MessageRateChecks.MAX_CLOCK_RATE
             / settings[from].heartbeatNanos();
-    bucket.tokens = Math.min(BURST, bucket.tokens + heartbeats / HEARTBEATS_PER_TOKEN);
+    if (bucket.tokens < BURST) {
+      bucket.tokens = Math.min(BURST, bucket.tokens + heartbeats / HEARTBEATS_PER_TOKEN);
+    }
+    bucket.rejectionsSinceSend = 0;
     EntryBatch entries = append.entries();
     boolean repeats =
         entries.isEmpty() ? bucket.probeUnanswered : append.prev().index() < bucket.lastSentIndex;
@@ -104,7 +108,9 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
       Bucket bucket = buckets[to][from];
       bucket.probeUnanswered = false;
       if (!reply.matched()) {
-        bucket.tokens = BURST;
+        // Rejections can queue up, as during a pause. The leader may then go back twice for each:
+        // to probe, and to resume after a reordered acknowledgement.
+        bucket.tokens = BURST + 2.0 * bucket.rejectionsSinceSend++;
       }
     }
   }

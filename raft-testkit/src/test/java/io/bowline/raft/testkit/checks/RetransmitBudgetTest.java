@@ -96,6 +96,14 @@ class RetransmitBudgetTest {
   }
 
   @Test
+  void eachFurtherQueuedRejectionAllowsTwoRetransmissions() {
+    send(1);
+    repeat(4, () -> reply(false, 0));
+    repeat(6, () -> send(1));
+    assertExactlyOneBurstIsLeft(() -> send(1));
+  }
+
+  @Test
   void evidenceOfLossRefillsTheBudget() {
     send(1);
     assertExactlyOneBurstIsLeft(() -> send(1));
