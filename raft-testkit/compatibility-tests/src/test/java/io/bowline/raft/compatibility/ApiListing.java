@@ -54,6 +54,13 @@ final class ApiListing {
     return text.toString();
   }
 
+  /** Returns the subjects of {@code current} that this listing does not have, in order. */
+  List<String> subjectsAddedIn(ApiListing current) {
+    return current.factsBySubject.keySet().stream()
+        .filter(subject -> !factsBySubject.containsKey(subject))
+        .toList();
+  }
+
   /** Describes every change in {@code current} that would break a user of this listing. */
   List<String> breakingChangesIn(ApiListing current) {
     List<String> changes = new ArrayList<>();

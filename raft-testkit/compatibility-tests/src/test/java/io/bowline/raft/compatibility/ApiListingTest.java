@@ -32,6 +32,21 @@ class ApiListingTest {
     default void clear() {}
   }
 
+  interface TakesInternalType {
+    void copy(Store source);
+  }
+
+  interface TakesRenamedInternalType {
+    void copy(AddedDefaultMethod source);
+  }
+
+  @Test
+  void rejectsRenamingAnInternalTypeThatASignatureNames() {
+    assertThat(
+            type(TakesInternalType.class).breakingChangesIn(type(TakesRenamedInternalType.class)))
+        .contains("Store no longer has: copy(compatibility.ApiListingTest$Store): void");
+  }
+
   @Test
   void addingDefaultMethodOrMovingMethodToInternalSupertypeIsCompatible() {
     assertThat(changes(AddedDefaultMethod.class)).isEmpty();
@@ -52,7 +67,8 @@ class ApiListingTest {
   }
 
   @Test
-  void acceptsANewTypeAndRejectsARemovedOne() {
+  void reportsANewTypeAndRejectsARemovedOne() {
+    assertThat(new ApiListing().subjectsAddedIn(type(Store.class))).containsExactly("Store");
     assertThat(new ApiListing().breakingChangesIn(type(Store.class))).isEmpty();
     assertThat(type(Store.class).breakingChangesIn(new ApiListing()))
         .containsExactly("Store was removed");

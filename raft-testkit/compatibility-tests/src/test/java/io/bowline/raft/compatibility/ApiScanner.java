@@ -13,6 +13,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.Message;
+import io.bowline.raft.RaftSettings;
 import io.bowline.raft.spring.BowlineProperties;
 import java.io.IOException;
 import java.lang.reflect.Parameter;
@@ -39,13 +40,14 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * scanning, so the result does not depend on which module or internal package holds them.
  */
 final class ApiScanner {
-  /** Exported packages of the jars that have no module descriptor. */
-  private static final Set<String> AUTOMATIC_EXPORTS =
-      Set.of(
-          "io.bowline.raft.grpc",
-          "io.bowline.raft.micrometer",
-          "io.bowline.raft.opentelemetry",
-          "io.bowline.raft.spring");
+  /** Generated code. It varies with the generator, so its definitions are listed instead. */
+  static final String PROTOBUF_PACKAGE = "io.bowline.raft.grpc.proto";
+
+  private static final List<String> MODULE_DESCRIPTORS =
+      List.of(
+          "raft-core/src/main/java/module-info.java",
+          "raft-grpc-transport/src/main/module/module-info.java",
+          "raft-testkit/src/main/java/module-info.java");
 
   private static final Pattern EXPORT = Pattern.compile("(?m)^\\s*exports ([\\w.]+);");
 
@@ -83,14 +85,15 @@ final class ApiScanner {
   }
 
   private Set<String> exportedPackages() throws IOException {
-    Set<String> packages = new HashSet<>(AUTOMATIC_EXPORTS);
-    for (String module : List.of("raft-core", "raft-testkit")) {
-      Path descriptor = sourceRoot.resolve(module).resolve("src/main/java/module-info.java");
+    // The Spring Boot starter has no module descriptor.
+    Set<String> packages = new HashSet<>(Set.of(BowlineProperties.class.getPackageName()));
+    for (String descriptor : MODULE_DESCRIPTORS) {
       EXPORT
-          .matcher(Files.readString(descriptor))
+          .matcher(Files.readString(sourceRoot.resolve(descriptor)))
           .results()
           .forEach(match -> packages.add(match.group(1)));
     }
+    packages.remove(PROTOBUF_PACKAGE);
     return packages;
   }
 
@@ -152,6 +155,7 @@ final class ApiScanner {
     ApiListing listing = new ApiListing();
     String prefix = BowlineProperties.class.getAnnotation(ConfigurationProperties.class).value();
     addProperties(prefix, BowlineProperties.class, listing);
+    RaftSettings.keys().forEach(key -> listing.facts(key).add("read by RaftSettings"));
     return listing;
   }
 
@@ -196,7 +200,7 @@ final class ApiScanner {
     ApiListing listing = new ApiListing();
     Set<FileDescriptor> files = new HashSet<>();
     for (ClassInfo info : classes) {
-      if (info.getPackageName().equals("io.bowline.raft.grpc.proto")
+      if (info.getPackageName().equals(PROTOBUF_PACKAGE)
           && Message.class.isAssignableFrom(info.load())) {
         Descriptor message = (Descriptor) info.load().getMethod("getDescriptor").invoke(null);
         Set<String> facts = listing.facts("message " + message.getFullName());

@@ -6,6 +6,7 @@ import com.google.common.reflect.ClassPath.ClassInfo;
 import com.google.common.reflect.TypeToken;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -24,14 +25,18 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.springframework.asm.ClassReader;
 
 /**
  * Lists the public and protected members of exported types.
  *
- * <p>Inherited members are listed under each exported subtype, and internal types are never named,
- * so renaming or moving an internal class leaves the listing unchanged.
+ * <p>Inherited members are listed under each exported subtype, so renaming an internal superclass
+ * leaves the listing unchanged. An internal type that a signature names is different, because
+ * compiled programs refer to it. It is listed under {@link #INTERNAL}, with its enum constants.
  */
 final class PublicMemberLister {
+  static final String INTERNAL = "internal ";
+
   private static final String PREFIX = "io.bowline.raft.";
   private static final Pattern OWN_TYPE = Pattern.compile("io\\.bowline\\.raft(\\.[\\w$]+)+");
 
@@ -42,29 +47,38 @@ final class PublicMemberLister {
   private static final Set<Class<?>> EXHAUSTIVE = Set.of(Outcome.class, Refusal.class);
 
   private final Set<String> packages;
+  private final Set<Class<?>> internalTypesInSignatures = new HashSet<>();
 
   PublicMemberLister(Set<String> exportedPackages) {
     packages = exportedPackages;
   }
 
-  ApiListing list(List<ClassInfo> classes) {
+  ApiListing list(List<ClassInfo> classes) throws IOException {
     ApiListing listing = new ApiListing();
-    classes.stream()
-        .filter(info -> packages.contains(info.getPackageName()) && isPublic(info))
-        .map(ClassInfo::load)
-        .filter(this::isExported)
-        .forEach(type -> listing.facts(type.getName()).addAll(describe(type)));
+    for (ClassInfo info : classes) {
+      try {
+        if (packages.contains(info.getPackageName()) && isPublic(info) && isExported(info.load())) {
+          listing.facts(info.getName()).addAll(describe(info.load()));
+        }
+      } catch (NoClassDefFoundError e) {
+        throw new IllegalStateException(
+            "cannot list %s: add the library that contains %s to the class path of these tests"
+                .formatted(info.getName(), e.getMessage()),
+            e);
+      }
+    }
+    for (Class<?> type : internalTypesInSignatures) {
+      Set<String> facts = listing.facts(INTERNAL + type.getName());
+      Stream.of(type.getFields())
+          .filter(Field::isEnumConstant)
+          .forEach(constant -> facts.add(constant.getName()));
+    }
     return listing;
   }
 
-  private static boolean isPublic(ClassInfo info) {
-    try {
-      return isVisible(info.load().getModifiers());
-    } catch (NoClassDefFoundError e) {
-      // Skip a class that cannot be loaded because an optional library is missing. This cannot
-      // hide a breaking change: if the class was in the released API, it is reported as removed.
-      return false;
-    }
+  /** Does not load the class, because an internal class may need a library that is missing. */
+  private static boolean isPublic(ClassInfo info) throws IOException {
+    return Modifier.isPublic(new ClassReader(info.asByteSource().read()).getAccess());
   }
 
   List<String> describe(Class<?> type) {
@@ -202,15 +216,17 @@ final class PublicMemberLister {
   private String name(Type type) {
     return OWN_TYPE
         .matcher(type.getTypeName())
-        .replaceAll(match -> Matcher.quoteReplacement(publicName(match.group())))
+        .replaceAll(match -> Matcher.quoteReplacement(shortName(match.group())))
         .replace("java.lang.", "");
   }
 
-  private String publicName(String className) {
+  private String shortName(String className) {
     try {
       Class<?> type = Class.forName(className, false, PublicMemberLister.class.getClassLoader());
-      boolean stable = isExported(type) || className.startsWith(PREFIX + "grpc.proto.");
-      return stable ? className.substring(PREFIX.length()) : "INTERNAL";
+      if (!isExported(type) && !type.getPackageName().equals(ApiScanner.PROTOBUF_PACKAGE)) {
+        internalTypesInSignatures.add(type);
+      }
+      return className.substring(PREFIX.length());
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException("a signature names the missing class " + className, e);
     }

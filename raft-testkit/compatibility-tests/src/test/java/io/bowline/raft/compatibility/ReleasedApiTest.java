@@ -1,5 +1,6 @@
 package io.bowline.raft.compatibility;
 
+import static io.bowline.raft.compatibility.PublicMemberLister.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -7,7 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -17,8 +20,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>Do not edit those listings to make this test pass: restore the old API and deprecate it. When
  * making a release, replace them with the files that this test writes to {@code target/api}.
+ *
+ * <p>The next release freezes every exported type, so each new one must be named in {@link
+ * #NEW_TYPES}.
  */
 class ReleasedApiTest {
+  private static final String NEW_TYPES =
+      "raft-testkit/compatibility-tests/src/test/resources/new-exported-types.txt";
+
   private static Map<String, ApiListing> current;
 
   @BeforeAll
@@ -34,15 +43,57 @@ class ReleasedApiTest {
   @ValueSource(
       strings = {"java.txt", "commands.txt", "properties.txt", "metrics.txt", "protobuf.txt"})
   void buildKeepsTheReleasedApi(String file) throws IOException {
-    String released = Files.readString(Path.of("src/test/resources/released-api", file));
-    assertThat(released).isNotBlank();
-
-    List<String> changes = ApiListing.parse(released).breakingChangesIn(current.get(file));
+    List<String> changes = released(file).breakingChangesIn(current.get(file));
 
     assertThat(changes)
         .withFailMessage(
             "These changes break the released API. Keep the old form and deprecate it:%n%s",
             String.join("\n", changes))
         .isEmpty();
+  }
+
+  @Test
+  void everyNewlyExportedTypeIsListed() throws IOException {
+    List<String> exported =
+        Stream.concat(added("java.txt"), added("protobuf.txt"))
+            .filter(subject -> !subject.startsWith(INTERNAL))
+            .toList();
+    List<String> listed =
+        Files.readAllLines(ReleasedBuild.PROJECT_ROOT.resolve(NEW_TYPES)).stream()
+            .map(String::strip)
+            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+            .toList();
+
+    assertThat(without(exported, listed))
+        .withFailMessage(
+            "These types are newly exported. Make them internal, or add these lines to %s:%n%s",
+            NEW_TYPES, String.join("\n", without(exported, listed)))
+        .isEmpty();
+    assertThat(without(listed, exported))
+        .withFailMessage(
+            "These types are not newly exported. Remove these lines from %s:%n%s",
+            NEW_TYPES, String.join("\n", without(listed, exported)))
+        .isEmpty();
+  }
+
+  @Test
+  void exportedSignaturesNameNoFurtherInternalType() throws IOException {
+    assertThat(added("java.txt").filter(subject -> subject.startsWith(INTERNAL)))
+        .as("internal types that a release would freeze; target/api/java.txt shows their uses")
+        .isEmpty();
+  }
+
+  private static ApiListing released(String file) throws IOException {
+    String text = Files.readString(Path.of("src/test/resources/released-api", file));
+    assertThat(text).isNotBlank();
+    return ApiListing.parse(text);
+  }
+
+  private static Stream<String> added(String file) throws IOException {
+    return released(file).subjectsAddedIn(current.get(file)).stream();
+  }
+
+  private static List<String> without(List<String> lines, List<String> excluded) {
+    return lines.stream().filter(line -> !excluded.contains(line)).toList();
   }
 }
