@@ -10,14 +10,30 @@ import java.util.List;
  *
  * <p>To make that possible, the state machine stores a few small records for the library: the
  * applied index, the sessions, and the replies kept for retries. At the end of each {@code apply},
- * write {@link CommittedBatch#records()} in the same transaction as the effects of the commands. A
- * transaction may span several batches and needs no fsync: if a crash loses it, its commands are
- * applied again from the log.
+ * write {@link CommittedBatch#records()} in the same transaction as the effects of the commands.
+ *
+ * <p>The database must guarantee three things across a crash or a power failure:
+ *
+ * <ol>
+ *   <li><b>Transactions are atomic.</b> A transaction of {@code apply} survives whole or not at
+ *       all, in all tables or column families. It may span several batches.
+ *   <li><b>Only the newest writes are lost.</b> If a write of {@code apply} or {@link #restore}
+ *       survives, so do all earlier writes of both. Neither method needs an fsync otherwise,
+ *       because lost writes are repeated. But if {@code restore} bypasses the database's log, for
+ *       example by copying files, it must make its data durable before it returns.
+ *   <li><b>{@link #store} is durable</b> when it returns.
+ * </ol>
+ *
+ * <p>{@code restore} may use any number of transactions, and must replace whatever it finds,
+ * including the remains of an interrupted restore. Snapshots may include the library's records or
+ * omit them. A restore counts as finished only after a transaction of {@code apply} has followed it
+ * and survived; until then, each start repeats it.
  */
 public interface DurableState extends Snapshottable {
   /**
    * Returns all stored library records; a new state has none. This is the first method called when
-   * the group is opened, on the opening thread. It is also called before each {@link #restore}.
+   * the group is opened, on the opening thread. It is also called before and after each {@link
+   * #restore}. It must return whatever records exist, even after an interrupted restore.
    *
    * @return the records that were put and not deleted since, in any order
    * @throws Exception if the records cannot be read; the group then fails to open
@@ -26,8 +42,8 @@ public interface DurableState extends Snapshottable {
 
   /**
    * Stores records in a separate transaction, which must be durable when this method returns. The
-   * library calls it before and after each {@link #restore}, so that the next startup can detect
-   * and repeat an interrupted restore. A restore may therefore use any number of transactions.
+   * library calls it before and after each {@link #restore}, and before a rebuild, to mark the
+   * state as invalid.
    *
    * @param changes the records to put or delete atomically
    * @throws Exception if the records cannot be stored; the node then halts

@@ -479,7 +479,7 @@ public final class GroupBuilder<C, R> {
 
     try {
       if (!opened.identity().founding().mayHaveLog() && host.rebuilder.isRebuilding(group)) {
-        ReplicatedState.invalidateDurableState(adapter);
+        ReplicatedState.invalidateDurableState(adapter, opened);
       }
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, storageName());
     } catch (StorageException e) {

@@ -13,8 +13,9 @@ import io.bowline.raft.model.SnapshotCompression;
  * @param bytesPerSecond the combined rate limit for writing, verifying, restoring and sending
  *     snapshots; 64 KiB to 1 TiB
  * @param maxPinnedLogBytes how much log the leader retains for a member that is receiving a
- *     snapshot, so that it can catch up afterwards; {@code everyLogBytes} to 1 PiB. Beyond this
- *     limit the transfer fails and is retried with exponential backoff
+ *     snapshot, so that it can catch up afterwards; {@code everyLogBytes} to 1 PiB. Only log that
+ *     would otherwise be deleted counts, and twice the snapshot's size is always allowed. Beyond
+ *     this limit the transfer fails and is retried with exponential backoff
  * @param compression the compression for snapshots that this node writes; every node that restores
  *     them must support it
  */

@@ -19,7 +19,7 @@ public record SnapshotStatus(@Nullable Newest newest, long logBytes, List<Snapsh
    *
    * @param index the last index that it includes
    * @param bytes its size on disk
-   * @param age the time since it was taken, or since this process restored it
+   * @param age the time since it was taken or received, or since the start if it is older
    * @param took the time spent writing and verifying it; zero if an earlier process wrote it
    */
   public record Newest(long index, long bytes, Duration age, Duration took) {}

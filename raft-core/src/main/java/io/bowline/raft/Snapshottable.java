@@ -8,8 +8,10 @@ import java.io.InputStream;
  * interface the log grows without limit.
  *
  * <p>{@code apply}, {@code query}, {@link #snapshot} and {@link #restore} are never called
- * concurrently. Only {@link StateSnapshot#writeTo} runs in parallel with them, on another thread.
- * The library adds the sessions and their replies to each snapshot itself.
+ * concurrently. A {@link StateSnapshot} is written and closed on another thread, in parallel with
+ * {@code apply} and {@code query}. It is always closed before {@code restore} is called, and before
+ * the node finishes closing. The library adds the sessions and their replies to each snapshot
+ * itself.
  */
 public interface Snapshottable {
   /**

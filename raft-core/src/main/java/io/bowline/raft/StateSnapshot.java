@@ -8,8 +8,9 @@ import java.io.OutputStream;
 @FunctionalInterface
 public interface StateSnapshot extends Closeable {
   /**
-   * Writes the entire state. Called once, on a background thread, while the state machine continues
-   * to apply commands. Writes to the stream may block because of the snapshot rate limit.
+   * Writes the entire state. Called at most once, on a background thread, while the state machine
+   * continues to apply commands. Writes to the stream may block because of the snapshot rate limit.
+   * They throw if the node must close or restore a newer snapshot, which waits for this method.
    *
    * @param out accepts any amount of data; valid only during the call, and need not be closed
    * @throws Exception to abandon this snapshot. The node deletes the partial file, keeps its log

@@ -14,7 +14,10 @@ public record SnapshotWork(
     Kind kind, @Nullable NodeId peer, long index, long doneBytes, long totalBytes) {
   /** The snapshot operations. */
   public enum Kind {
-    /** Writing the state machine's state to a snapshot. */
+    /**
+     * Writing the state machine's state to a snapshot. The file is then read back to verify it, for
+     * which the count starts again with a known total.
+     */
     TAKING,
     /** Loading a snapshot into the state machine. */
     RESTORING,

@@ -66,7 +66,7 @@ public final class ManuallySteppedNode {
           100 * MILLI);
 
   public final ManualEnvironment environment;
-  public final CountingApplier machine = new CountingApplier();
+  public final CountingApplier machine;
   public final RecordedMetrics metrics = new RecordedMetrics();
 
   /** Listener events and transport calls, in order. */
@@ -83,12 +83,25 @@ public final class ManuallySteppedNode {
 
   /** Opens or creates the data directory on the environment's disk, without starting the node. */
   public ManuallySteppedNode(ManualEnvironment environment) throws StorageException {
-    this(environment, Membership.of(Member.voter(StorageFixture.NODE, "n1:1")));
+    this(environment, new CountingApplier());
+  }
+
+  /** Creates a sole voter with the given state machine. */
+  public ManuallySteppedNode(ManualEnvironment environment, CountingApplier machine)
+      throws StorageException {
+    this(environment, Membership.of(Member.voter(StorageFixture.NODE, "n1:1")), machine);
   }
 
   /** Creates a node with the given initial members. The other members never connect. */
   ManuallySteppedNode(ManualEnvironment environment, Membership list) throws StorageException {
+    this(environment, list, new CountingApplier());
+  }
+
+  private ManuallySteppedNode(
+      ManualEnvironment environment, Membership list, CountingApplier machine)
+      throws StorageException {
     this.environment = environment;
+    this.machine = machine;
     SegmentedStorage place = StorageFixture.on(environment.disk, StorageFixture.SMALL);
 
     RandomGenerator random = environment.random("storage");

@@ -195,6 +195,7 @@ public final class ApplyPipeline extends Actor {
     return !stopped
         && !awaitsReadRetry
         && !state.isLost()
+        && !state.isRestoreBlocked()
         && (state.mustRestore()
             || lastApplied < target
             || reads.hasWork()
@@ -203,7 +204,7 @@ public final class ApplyPipeline extends Actor {
 
   @Override
   public void runIteration() {
-    if (stopped || awaitsReadRetry) {
+    if (stopped || awaitsReadRetry || state.isRestoreBlocked()) {
       return;
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
@@ -300,7 +301,7 @@ public final class ApplyPipeline extends Actor {
         Math.min(last, first + Math.min(delayEstimator.maxBatchEntries(), last - first + 1) - 1);
     try {
       EntryBatch next = committed.next(first, batchEnd, maxApplyBytes);
-      if (next == null && !state.requestRestore()) {
+      if (next == null && !state.requestRestore(this::wake)) {
         throw new StorageException("the entry is in neither the log nor a snapshot");
       }
       return next == null ? null : supportedPrefix(next);

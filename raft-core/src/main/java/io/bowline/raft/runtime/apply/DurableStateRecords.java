@@ -16,6 +16,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.session.SessionRecords;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -30,6 +31,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only locally durable entries are applied (durability.md rule O5), so a state that is ahead of
  * the log belongs to a different log and is rejected.
+ *
+ * <p>A restore may overwrite these records, and its writes need not be durable when it returns. It
+ * therefore has these steps:
+ *
+ * <ol>
+ *   <li>Create the marker file beside the snapshots. While it exists, the records are ignored.
+ *   <li>{@link #markIncomplete}, and call the state machine's {@code restore}.
+ *   <li>{@link #markIncomplete} again, which deletes any records that the snapshot brought.
+ *   <li>Delete the marker.
+ *   <li>Hand the new records to the next {@code apply} (see {@link #onRestored}).
+ * </ol>
+ *
+ * <p>A crash loses only the newest writes of {@code restore} and {@code apply}, so a valid position
+ * proves that the whole restore survived. Without one, the next start repeats the restore.
  *
  * <p>Owned by the apply stage.
  */
@@ -57,10 +72,14 @@ final class DurableStateRecords {
    */
   private final @Nullable SnapshotMeta persistedPrefix;
 
-  /** Whether a restore was interrupted, leaving a mix of old and new state. */
+  /** Whether no {@code apply} confirmed the last restore, so that the state may be partial. */
   private final boolean restoreIncomplete;
 
   private MembershipAt membership;
+
+  /** Whether {@link #membership} has changed since it was last handed to the state machine. */
+  private boolean membershipUnsaved;
+
   private @Nullable FoundingId bootstrapId;
 
   /**
@@ -75,10 +94,14 @@ final class DurableStateRecords {
     this.storage = storage;
     List<StateRecord> stored = load();
     this.membership = new MembershipAt(EntryId.ZERO, initial);
+    SnapshotFiles files = storage.snapshots();
+    boolean marked = files != null && files.isRestoring();
     try {
-      this.persistedPrefix = position(stored);
-      this.restoreIncomplete = persistedPrefix == null && !stored.isEmpty();
-      this.sessions = SessionTable.load(membership.membership().settings(), stored, changes);
+      this.persistedPrefix = marked ? null : position(stored);
+      this.restoreIncomplete = marked || (persistedPrefix == null && !stored.isEmpty());
+      this.sessions =
+          SessionTable.load(
+              membership.membership().settings(), restoreIncomplete ? List.of() : stored, changes);
     } catch (IllegalArgumentException e) {
       throw new StorageException(
           "the state machine's records cannot be read (" + e.getMessage() + "): " + REMEDY, e);
@@ -213,7 +236,11 @@ final class DurableStateRecords {
     List<StateRecord> all = changes.drain();
     for (MembershipAt entry : batch.memberships()) {
       membership = entry;
-      all.add(StateRecord.put(MEMBERSHIP, entry.membership().encode()));
+      membershipUnsaved = true;
+    }
+    if (membershipUnsaved) {
+      membershipUnsaved = false;
+      all.add(StateRecord.put(MEMBERSHIP, membership.membership().encode()));
     }
     all.add(position(batch.last(), batch.lastTime(), false));
     return all;
@@ -237,13 +264,14 @@ final class DurableStateRecords {
   }
 
   /**
-   * Like {@link #beginRestore}, but keeps the stored bootstrap ID and leaves an empty state alone.
+   * Like {@link #markIncomplete}, but keeps the stored bootstrap ID and leaves an empty state
+   * alone.
    */
   static void invalidate(Applier.Durable machine) throws Exception {
     List<StateRecord> stored = machine.stored();
     ByteBuffer old = find(POSITION, stored);
     if (old == null || old.remaining() != POSITION_BYTES || old.get(old.position()) > VERSION) {
-      return; // the constructor accepts an empty state and refuses an unreadable one
+      return;
     }
     List<StateRecord> updates = new ArrayList<>();
     stored.forEach(record -> updates.add(StateRecord.delete(record.key())));
@@ -257,8 +285,8 @@ final class DurableStateRecords {
     machine.store(updates);
   }
 
-  /** Deletes the records and durably marks the state as invalid until the restore finishes. */
-  void beginRestore() throws Exception {
+  /** Durably replaces all records by a position that marks the state as invalid. */
+  void markIncomplete() throws Exception {
     List<StateRecord> updates = new ArrayList<>();
     for (StateRecord old : machine.stored()) {
       updates.add(StateRecord.delete(old.key()));
@@ -267,16 +295,11 @@ final class DurableStateRecords {
     machine.store(updates);
   }
 
-  /**
-   * Stores the restored snapshot's position, membership and sessions, which makes the state valid.
-   */
-  void finishRestore(SnapshotMeta meta, SessionTable restored) throws Exception {
+  /** Adds the restored snapshot's membership and sessions to the next {@link #recordsFor}. */
+  void onRestored(SnapshotMeta meta, SessionTable restored) {
+    membershipUnsaved = true;
     membership = meta.membership();
     changes.drain();
     restored.persistTo(changes);
-    List<StateRecord> all = changes.drain();
-    all.add(StateRecord.put(MEMBERSHIP, membership.membership().encode()));
-    all.add(position(meta.last(), meta.replicatedTime(), false));
-    machine.store(all);
   }
 }

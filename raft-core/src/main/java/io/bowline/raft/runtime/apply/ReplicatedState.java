@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
@@ -129,9 +131,16 @@ public final class ReplicatedState {
    * snapshot over it. A rebuilt replica needs this because the content is ahead of its empty log.
    * Call it before the node is constructed. Idempotent.
    */
-  public static void invalidateDurableState(Applier applier) throws StorageException {
+  public static void invalidateDurableState(Applier applier, RaftStorage storage)
+      throws StorageException {
     Applier.Durable durable = applier.durable();
     if (durable != null) {
+      // Even a state without records may be partly restored, and the marker that said so is lost
+      // with the old directory. The records are changed too, because older releases read only them.
+      SnapshotFiles files = storage.snapshots();
+      if (files != null) {
+        files.setRestoring(true);
+      }
       try {
         DurableStateRecords.invalidate(durable);
       } catch (Exception e) {
@@ -198,7 +207,7 @@ public final class ReplicatedState {
       prerequisite = Prerequisite.RESTORE;
     }
     if (snapshotCreator != null) {
-      snapshotCreator.publishInitialMetrics();
+      snapshotCreator.startReporting();
     }
     if (persistedPrefix != null && snapshotCreator != null) {
       snapshotCreator.onRestored(persistedPrefix);
@@ -262,7 +271,8 @@ public final class ReplicatedState {
     public void restore(InputStream state) throws Exception {
       restoreIncomplete = true;
       if (stored != null) {
-        stored.beginRestore();
+        requireNonNull(restorer).setMarker(true);
+        stored.markIncomplete();
       }
       machine.restore(state);
     }
@@ -273,6 +283,11 @@ public final class ReplicatedState {
     return prerequisite == Prerequisite.RESTORE;
   }
 
+  /** Whether a restore must wait until the view of an abandoned snapshot is closed. Thread-safe. */
+  boolean isRestoreBlocked() {
+    return mustRestore() && !isIdle();
+  }
+
   /** Whether only a leader's snapshot can restore the state. Thread-safe. */
   boolean isLost() {
     return prerequisite == Prerequisite.WAIT;
@@ -280,11 +295,12 @@ public final class ReplicatedState {
 
   /**
    * Requests a restore because the log lacks the next entry. Returns false if snapshots are
-   * unsupported.
+   * unsupported. {@code onUnblocked} runs once the restore can start.
    */
-  boolean requestRestore() {
+  boolean requestRestore(Runnable onUnblocked) {
     if (restorer != null) {
       prerequisite = Prerequisite.RESTORE;
+      afterSnapshotWrite(onUnblocked);
     }
     return mustRestore();
   }
@@ -315,7 +331,13 @@ public final class ReplicatedState {
     sessions = restored.sessions();
     sessionCount.accept(sessions.size());
     if (stored != null) {
-      stored.finishRestore(restored.meta(), sessions);
+      try {
+        stored.markIncomplete();
+      } finally {
+        UserCodeGuard.clearInterrupt("the state machine's store()");
+      }
+      requireNonNull(restorer).setMarker(false);
+      stored.onRestored(restored.meta(), sessions);
     }
     restoreIncomplete = false;
     if (snapshotCreator != null) {
@@ -403,12 +425,12 @@ public final class ReplicatedState {
     return snapshotCreator == null || snapshotCreator.isIdle();
   }
 
-  /** Runs the action once no snapshot write is executing user code. Thread-safe. */
+  /** Abandons any snapshot write, and runs the action once its view is closed. */
   public void afterSnapshotWrite(Runnable action) {
     if (snapshotCreator == null) {
       action.run();
     } else {
-      snapshotCreator.afterWrite(action);
+      snapshotCreator.abandonWrite(action);
     }
   }
 }

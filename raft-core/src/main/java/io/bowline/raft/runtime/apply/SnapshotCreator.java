@@ -25,7 +25,10 @@ import io.bowline.raft.runtime.session.SessionSnapshot;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
 import io.bowline.raft.storage.snapshot.SnapshotWriter;
+import java.io.FilterOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +40,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +50,13 @@ import org.jspecify.annotations.Nullable;
  * older one.
  *
  * <p>Owned by the apply stage, which decides when a snapshot is due and captures the state and
- * sessions between batches. The {@code STATE} executor then writes the snapshot, one at a time.
+ * sessions between batches. The {@code STATE} executor then writes the snapshot, one at a time. The
+ * captured view may hold resources of the user's database, so a restore or a close first calls
+ * {@link #abandonWrite}.
  */
 final class SnapshotCreator {
 
-  /** A failed snapshot is retried after the configured snapshot interval divided by this number. */
+  /** A failed snapshot is retried after the snapshot interval divided by this number. */
   private static final int RETRY_INTERVAL_DIVISOR = 8;
 
   /** Limits the requests that accumulate while the state machine is stuck. */
@@ -69,18 +75,28 @@ final class SnapshotCreator {
   private final SnapshotProgress progress;
   private final Runnable compact;
   private final NodeMetrics metrics;
-  private final long initialSnapshotBytes;
   private final Queue<Consumer<SnapshotOutcome>> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
+
+  /** Whether a captured view is open. */
   private volatile boolean writing;
 
-  /** Completes when the last write that has started no longer uses the captured state. */
-  private volatile CompletableFuture<@Nullable Void> writeEnded =
+  /** Whether the write of the open view must fail. */
+  private volatile boolean abandoned;
+
+  /** The write of the open view, until a thread takes it. */
+  private final AtomicReference<@Nullable Runnable> queuedWrite = new AtomicReference<>();
+
+  /** Completes when the last captured view is closed. */
+  private volatile CompletableFuture<@Nullable Void> viewClosed =
       CompletableFuture.completedFuture(null);
 
   /** Bytes of entries applied since the start, written by the apply stage. */
   private volatile long appliedBytes;
 
-  /** The value of {@link #appliedBytes} at each snapshot index. Guarded by its own lock. */
+  /**
+   * The value of {@link #appliedBytes} at each snapshot index, which is negative for a snapshot
+   * that precedes the initial state. Guarded by its own lock.
+   */
   private final TreeMap<Long, Long> appliedBytesByIndex = new TreeMap<>();
 
   /** The value of {@link #appliedBytes} at which the next snapshot is due. */
@@ -115,13 +131,27 @@ final class SnapshotCreator {
     this.progress = progress;
     this.compact = compact;
     this.metrics = metrics;
-    this.initialSnapshotBytes = files.newestBytes();
-    this.dueAtBytes = interval(initialSnapshotBytes);
+    this.dueAtBytes = interval(files.newestBytes());
   }
 
-  /** Publishes the size of the snapshot found at startup. */
-  void publishInitialMetrics() {
-    metrics.setSnapshotBytes(initialSnapshotBytes);
+  /** Reports the newest snapshot in the status and the metrics, now and whenever it changes. */
+  void startReporting() {
+    files.watch(this::reportNewest);
+    reportNewest();
+  }
+
+  private synchronized void reportNewest() {
+    List<EntryId> kept = files.kept();
+    long index = kept.isEmpty() ? 0 : kept.get(0).index();
+    long bytes = kept.isEmpty() ? 0 : files.bytesOf(kept.get(0));
+    boolean changesIndex = index > 0 || progress.newest() != null;
+    progress.setNewest(index, bytes);
+    if (!throttle.isStopped()) { // a stopped node may have closed its metrics sink
+      metrics.setSnapshotBytes(bytes);
+      if (changesIndex) { // the series is absent until the first snapshot
+        metrics.setSnapshotIndex(index);
+      }
+    }
   }
 
   /**
@@ -149,13 +179,28 @@ final class SnapshotCreator {
   }
 
   /**
-   * Updates the last applied entry and the membership to those of a snapshot that was just
-   * restored.
+   * Continues from a state that was restored or that a durable state machine had kept. Its entries
+   * were not applied by this process, but count towards the next snapshot all the same. Otherwise a
+   * node that restarts often would never compact its log.
    */
   void onRestored(SnapshotMeta meta) {
     membership = meta.membership();
     last = meta.last();
     lastTime = meta.replicatedTime();
+    List<EntryId> older = files.kept().stream().filter(at -> at.index() <= last.index()).toList();
+    for (EntryId snapshot : older) {
+      recordAppliedBytes(snapshot.index(), appliedBytes - logBytesUpToLast(snapshot.index()));
+    }
+    long base = older.isEmpty() ? 0 : older.get(0).index();
+    long next = interval(older.isEmpty() ? 0 : files.bytesOf(older.get(0)));
+    // A custom storage need not estimate sizes. Its log may already be too long.
+    boolean isUnknown = base < last.index() && storage.bytesFrom(base + 1) == 0;
+    dueAtBytes = appliedBytes + (isUnknown ? 0 : next - logBytesUpToLast(base));
+  }
+
+  /** Estimates the size of the entries after {@code index}, up to the last applied one. */
+  private long logBytesUpToLast(long index) {
+    return Math.max(0, storage.bytesFrom(index + 1) - storage.bytesFrom(last.index() + 1));
   }
 
   /**
@@ -185,19 +230,43 @@ final class SnapshotCreator {
 
   private void take(SessionTable sessions) {
     List<Consumer<SnapshotOutcome>> receivers = drainRequests();
+    SnapshotMeta meta = meta();
+    SessionSnapshot captured = sessions.capture();
+    long position = appliedBytes;
+    abandoned = false;
     Applier.Captured state;
     try {
       state = source.capture();
     } catch (Exception | Error e) { // not fatal: the state and the log are unchanged
-      notifyReceivers(receivers, onFailure(e));
+      notifyReceivers(receivers, onFailure(e, 0));
       return;
     } finally {
       UserCodeGuard.clearInterrupt("the state machine's snapshot");
     }
-    SnapshotMeta meta = meta();
-    SessionSnapshot captured = sessions.capture();
-    writing = true; // set first, because the task may finish before execute() returns
-    stage.execute(() -> write(meta, captured, state, receivers));
+    writing = true;
+    viewClosed = new CompletableFuture<>();
+    queuedWrite.set(() -> write(meta, captured, state, position, receivers));
+    stage.execute(this::runQueuedWrite);
+  }
+
+  private void runQueuedWrite() {
+    Runnable write = queuedWrite.getAndSet(null);
+    if (write != null) {
+      write.run();
+    }
+  }
+
+  /**
+   * Makes a queued or running write fail, and runs the action once its view is closed. Called by
+   * the apply stage, or after it has stopped.
+   */
+  void abandonWrite(Runnable then) {
+    abandoned = true;
+    if (queuedWrite.get() != null) {
+      // The write now fails at once, so it need not wait for the snapshots of other groups.
+      environment.executor(NodeEnvironment.Stage.APPLY).execute(this::runQueuedWrite);
+    }
+    var unused = viewClosed.thenRun(then);
   }
 
   private SnapshotMeta meta() {
@@ -220,38 +289,82 @@ final class SnapshotCreator {
       SnapshotMeta meta,
       SessionSnapshot sessions,
       Applier.Captured state,
+      long position,
       List<Consumer<SnapshotOutcome>> receivers) {
     long started = environment.nanoTime();
-    long bytesAtStart = appliedBytes;
     TimedEvent event = metrics.begin(TimedEvent.Kind.SNAPSHOT);
-    SnapshotCompression compression = config.compression();
     SnapshotProgress.Operation work = progress.begin(Kind.TAKING, null, meta.last().index(), 0);
-    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
-    writeEnded = ended;
+    CompletableFuture<@Nullable Void> closed = viewClosed;
     SnapshotOutcome outcome;
-    try (SnapshotWriter writer = files.create(meta, work.tracking(throttle))) {
-      throttle.requireRunning(); // a close that began earlier does not wait for this write
-      sessions.writeTo(writer.sessions());
-      try (OutputStream out = compression.compress(writer.state(compression.code()))) {
-        state.writeTo(out);
-      }
-      writer.publish();
-      event.end(meta.last().index(), writer.bytes());
-      dueAtBytes = bytesAtStart + interval(writer.bytes());
-      recordAppliedBytes(meta.last().index(), bytesAtStart);
-      onTaken(meta, writer.bytes(), environment.nanoTime() - started);
-      outcome = new SnapshotOutcome.Taken(meta.last().index(), writer.bytes());
+    try {
+      long bytes = writeFile(meta, sessions, state, work);
+      event.end(meta.last().index(), bytes);
+      dueAtBytes = position + interval(bytes);
+      recordAppliedBytes(meta.last().index(), position);
+      onTaken(meta, bytes, environment.nanoTime() - started);
+      outcome = new SnapshotOutcome.Taken(meta.last().index(), bytes);
     } catch (Throwable e) {
-      outcome = onFailure(e);
+      outcome = onFailure(e, work.size());
     } finally {
       closeQuietly(state);
       UserCodeGuard.clearInterrupt("the state machine's snapshot");
       work.end();
       writing = false;
-      ended.complete(null);
+      closed.complete(null);
     }
     // Notify the requesters last, because one of them may immediately request another snapshot.
     notifyReceivers(receivers, outcome);
+  }
+
+  /** Writes, verifies and publishes the snapshot, and returns its size. */
+  private long writeFile(
+      SnapshotMeta meta,
+      SessionSnapshot sessions,
+      Applier.Captured state,
+      SnapshotProgress.Operation work)
+      throws Exception {
+    requireWanted();
+    SnapshotPace pace =
+        bytes -> {
+          requireWanted();
+          throttle.moved(bytes);
+        };
+    SnapshotCompression compression = config.compression();
+    try (SnapshotWriter writer = files.create(meta, work.tracking(pace))) {
+      sessions.writeTo(writer.sessions());
+      try (OutputStream out = compression.compress(writer.state(compression.code()))) {
+        state.writeTo(new AbandonableStream(out));
+      }
+      work.restart(writer.bytes());
+      writer.publish();
+      return writer.bytes();
+    }
+  }
+
+  private void requireWanted() throws IOException {
+    throttle.requireRunning();
+    if (abandoned) {
+      throw new IOException("the snapshot was abandoned for the leader's newer one");
+    }
+  }
+
+  /** Fails the first write after the snapshot is abandoned, even if no chunk is full yet. */
+  private final class AbandonableStream extends FilterOutputStream {
+    AbandonableStream(OutputStream out) {
+      super(out);
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      requireWanted();
+      out.write(value);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      requireWanted();
+      out.write(bytes, offset, length);
+    }
   }
 
   private void closeQuietly(Applier.Captured state) {
@@ -280,31 +393,29 @@ final class SnapshotCreator {
     }
   }
 
-  /**
-   * The bytes of entries applied after the snapshot at this index, counting only those since
-   * startup.
-   */
+  /** The bytes of entries applied after the snapshot at this index. */
   long logBytesAfter(long index) {
     synchronized (appliedBytesByIndex) {
       Map.Entry<Long, Long> at = appliedBytesByIndex.floorEntry(index);
-      if (at != null) {
-        appliedBytesByIndex.headMap(at.getKey()).clear();
-      }
       return appliedBytes - (at == null ? 0 : at.getValue());
     }
   }
 
   private void onTaken(SnapshotMeta meta, long bytes, long nanos) {
     progress.onTaken(meta.last().index(), bytes, nanos);
-    metrics.recordSnapshot(meta.last().index(), bytes, nanos);
+    metrics.recordSnapshot(nanos);
     log.info("snapshot taken", "index", meta.last(), "bytes", bytes, "millis", nanos / 1_000_000);
     compact.run();
   }
 
-  private NotTaken onFailure(Throwable e) {
-    dueAtBytes = appliedBytes + config.snapshotLogBytes() / RETRY_INTERVAL_DIVISOR;
+  private NotTaken onFailure(Throwable e, long writtenBytes) {
+    // The delay grows with the state, like the interval, because each attempt may write all of it.
+    long size = Math.max(writtenBytes, files.newestBytes());
+    dueAtBytes = appliedBytes + Math.max(config.snapshotLogBytes(), size) / RETRY_INTERVAL_DIVISOR;
     if (throttle.isStopped()) {
       return new NotTaken(Reason.CLOSED, "the node is stopping");
+    } else if (abandoned) {
+      return new NotTaken(Reason.IN_PROGRESS, "the node is restoring the leader's newer snapshot");
     }
     guard.reportFailure("failed to write a snapshot; will retry later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
@@ -339,10 +450,5 @@ final class SnapshotCreator {
 
   boolean isIdle() {
     return !writing;
-  }
-
-  /** Runs the action once no snapshot write is executing user code. Thread-safe. */
-  void afterWrite(Runnable action) {
-    var unused = writeEnded.thenRun(action);
   }
 }

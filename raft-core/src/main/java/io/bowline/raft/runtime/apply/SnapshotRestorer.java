@@ -124,7 +124,7 @@ final class SnapshotRestorer {
         progress.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
     SnapshotReader reader;
     try {
-      reader = open(last, work);
+      reader = retryingShortages(() -> files.open(last, work.tracking(throttle)));
     } catch (StorageException e) {
       work.end();
       if (!CorruptFileException.caused(e)) {
@@ -190,17 +190,29 @@ final class SnapshotRestorer {
     files.damaged(last);
   }
 
-  /** Opens a snapshot, waiting out a temporary lack of file descriptors. */
-  private SnapshotReader open(EntryId last, SnapshotProgress.Operation work)
-      throws StorageException {
+  /** Creates or deletes the marker that invalidates a durable state machine's records. */
+  void setMarker(boolean exists) throws StorageException {
+    retryingShortages(
+        () -> {
+          files.setRestoring(exists);
+          return exists;
+        });
+  }
+
+  private interface FileOperation<T> {
+    T run() throws StorageException;
+  }
+
+  /** Runs the operation, waiting out a temporary lack of file descriptors or disk space. */
+  private <T> T retryingShortages(FileOperation<T> operation) throws StorageException {
     for (int tries = 1; ; tries++) {
       try {
-        return files.open(last, work.tracking(throttle));
+        return operation.run();
       } catch (StorageException e) {
         if (!e.retryable() || throttle.isStopped() || tries == MAX_ATTEMPTS) {
           throw e;
         }
-        log.warn(e, "cannot open a snapshot; will retry", "at", last);
+        log.warn(e, "cannot restore a snapshot yet; will retry");
         environment.pause(RETRY_NANOS);
       }
     }

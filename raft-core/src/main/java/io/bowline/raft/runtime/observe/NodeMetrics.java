@@ -206,9 +206,11 @@ public final class NodeMetrics {
     set("bowline.snapshot.bytes", bytes);
   }
 
-  public void recordSnapshot(long index, long bytes, long nanos) {
+  public void setSnapshotIndex(long index) {
     set("bowline.snapshot.index", index);
-    setSnapshotBytes(bytes);
+  }
+
+  public void recordSnapshot(long nanos) {
     time("bowline.snapshot.seconds", nanos);
   }
 

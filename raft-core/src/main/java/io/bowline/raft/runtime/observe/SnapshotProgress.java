@@ -32,7 +32,7 @@ public final class SnapshotProgress {
     private final Kind kind;
     private final @Nullable NodeId peer;
     private final long index;
-    private final long total;
+    private volatile long total;
     private volatile long done; // written by one thread at a time
     private long lastLoggedBytes;
 
@@ -58,6 +58,12 @@ public final class SnapshotProgress {
       };
     }
 
+    /** Counts from zero again, for a second pass over a file whose size is now known. */
+    public void restart(long totalBytes) {
+      done = 0;
+      total = totalBytes;
+    }
+
     /** Sets the number of bytes transferred. The operation ends when it reaches the total. */
     public void setTransferredBytes(long bytes) {
       done = bytes;
@@ -69,12 +75,18 @@ public final class SnapshotProgress {
       }
     }
 
+    /** The file's size if it is known, and otherwise the bytes so far. */
+    public long size() {
+      return total == 0 ? done : total;
+    }
+
     public void end() {
       operations.remove(this);
     }
 
     private SnapshotWork status() {
-      return new SnapshotWork(kind, peer, index, done, total);
+      long size = total;
+      return new SnapshotWork(kind, peer, index, size == 0 ? done : Math.min(done, size), size);
     }
 
     private void logProgress() {
@@ -145,14 +157,28 @@ public final class SnapshotProgress {
     scheduleLog();
   }
 
+  /** Records the newest usable snapshot on disk. An index of 0 means that there is none. */
+  public synchronized void setNewest(long index, long bytes) {
+    Newest known = newest;
+    if (index == 0) {
+      newest = null;
+    } else if (known == null || known.index() != index || known.bytes() != bytes) {
+      newest = new Newest(index, bytes, environment.nanoTime(), 0);
+    }
+  }
+
   public void onTaken(long index, long bytes, long tookNanos) {
-    newest = new Newest(index, bytes, environment.nanoTime(), tookNanos);
+    synchronized (this) {
+      Newest known = newest;
+      if (known == null || known.index() <= index) {
+        newest = new Newest(index, bytes, environment.nanoTime(), tookNanos);
+      }
+    }
     events.snapshotTaken(index, bytes);
     feed.accept(RaftEvent.Kind.SNAPSHOT, "taken at index " + index + ", " + bytes + " bytes");
   }
 
   public void onRestored(long index, long bytes) {
-    newest = new Newest(index, bytes, environment.nanoTime(), 0);
     events.stateRestored(index);
     feed.accept(RaftEvent.Kind.SNAPSHOT, "restored at index " + index + ", " + bytes + " bytes");
   }

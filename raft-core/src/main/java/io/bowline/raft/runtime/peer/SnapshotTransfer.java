@@ -241,23 +241,30 @@ public final class SnapshotTransfer {
   /**
    * Returns the index up to which the log may be compacted. A transfer pins the entries after its
    * snapshot, because the receiver would otherwise need another snapshot immediately. Transfers
-   * that pin more than {@code maxPinnedLogBytes} are aborted.
+   * that pin too much are aborted. The log after the older retained snapshot does not count,
+   * because an abort would not free it.
    */
   public long compactableIndex(SnapshotFiles files, LongUnaryOperator logBytesAfter) {
     SnapshotSender open = sender;
     if (open != null) {
       boolean unused = open.closeIdleTransfers();
     }
+    // The pinned log grows by whole snapshot intervals, which exceed the snapshot's size. A fixed
+    // limit would therefore allow a large state no pinned log at all.
+    long limit = Math.max(maxPinnedLogBytes, 2 * files.newestBytes());
+    long retained = files.retainedFrom();
     long needed = files.neededFrom();
-    while (open != null && logBytesAfter.applyAsLong(needed) > maxPinnedLogBytes) {
+    while (open != null
+        && needed < retained
+        && logBytesAfter.applyAsLong(needed) - logBytesAfter.applyAsLong(retained) > limit) {
       NodeId abortedPeer = open.abortTransfer(needed);
       if (abortedPeer == null) {
         break;
       }
       guard.reportFailure(
-          "a snapshot transfer pinned more than maxPinnedLogBytes="
-              + maxPinnedLogBytes
-              + " of log and was aborted; "
+          "a snapshot transfer pinned more than "
+              + limit
+              + " bytes of log (maxPinnedLogBytes, or twice the snapshot's size) and was aborted; "
               + abortedPeer
               + " will be sent another snapshot later",
           new IOException("snapshot transfer aborted"));

@@ -51,6 +51,9 @@ public final class SnapshotFiles {
 
   private static final String TEMP = "new.tmp";
 
+  /** An empty file that exists while a durable state machine's records cannot be trusted. */
+  private static final String RESTORING = "restoring";
+
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
@@ -68,6 +71,8 @@ public final class SnapshotFiles {
   private long generation;
   private boolean writing;
   private boolean closed;
+  private boolean restoring;
+  private volatile Runnable watcher = () -> {};
 
   /**
    * Lists the existing snapshots without changing anything. New snapshots must leave {@code
@@ -82,6 +87,7 @@ public final class SnapshotFiles {
       if (idOf(name) != null) {
         names.add(name);
       }
+      restoring |= name.equals(RESTORING);
     }
   }
 
@@ -95,6 +101,51 @@ public final class SnapshotFiles {
       disk.syncDirectory(directory);
       prune();
     }
+  }
+
+  /**
+   * Tells whether the restore marker exists.
+   *
+   * @return true if a durable state machine's content must be replaced by a snapshot before use
+   */
+  public synchronized boolean isRestoring() {
+    return restoring;
+  }
+
+  /**
+   * Durably creates or deletes the restore marker. It is kept outside the state machine's database,
+   * because a restore may overwrite everything there. Idempotent.
+   *
+   * @param exists whether the marker must exist
+   * @throws StorageException if I/O fails or this store is closed
+   */
+  public synchronized void setRestoring(boolean exists) throws StorageException {
+    requireOpen();
+    Path marker = directory.resolve(RESTORING);
+    try {
+      if (exists) {
+        disk.createDirectories(directory);
+        // Never replace an existing marker, because a crash in between would lose it.
+        try (DiskFile file = disk.exists(marker) ? disk.open(marker) : disk.create(marker)) {
+          file.force();
+        }
+      } else {
+        WholeFile.deleteIfThere(disk, marker);
+      }
+      disk.syncDirectory(directory);
+      restoring = exists;
+    } catch (IOException e) {
+      throw StorageException.of("cannot " + (exists ? "create " : "delete ") + marker, e);
+    }
+  }
+
+  /**
+   * Replaces the action that runs after a snapshot is published or marked as corrupt.
+   *
+   * @param onChange runs on the thread that made the change, and may call this store
+   */
+  public void watch(Runnable onChange) {
+    watcher = onChange;
   }
 
   /**
@@ -122,13 +173,22 @@ public final class SnapshotFiles {
    * snapshots. The older retained snapshot, and any being read, need the entries that follow them.
    */
   public synchronized long neededFrom() {
-    List<EntryId> kept = kept();
-    long needed = kept.size() < RETAINED_SNAPSHOTS ? 0 : kept.get(RETAINED_SNAPSHOTS - 1).index();
+    long needed = retainedFrom();
     for (String name : readers.keySet()) {
       EntryId read = idOf(name);
       needed = read == null ? needed : Math.min(needed, read.index());
     }
     return needed;
+  }
+
+  /**
+   * Like {@link #neededFrom}, but ignores readers.
+   *
+   * @return the last index of the older retained snapshot, or 0 with fewer than two snapshots
+   */
+  public long retainedFrom() {
+    List<EntryId> kept = kept();
+    return kept.size() < RETAINED_SNAPSHOTS ? 0 : kept.get(RETAINED_SNAPSHOTS - 1).index();
   }
 
   /**
@@ -277,6 +337,7 @@ public final class SnapshotFiles {
       }
       prune();
     }
+    watcher.run();
     return meta;
   }
 
@@ -425,7 +486,12 @@ public final class SnapshotFiles {
   }
 
   /** Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6). */
-  public synchronized void damaged(EntryId last) {
+  public void damaged(EntryId last) {
+    markUnusable(last);
+    watcher.run();
+  }
+
+  private synchronized void markUnusable(EntryId last) {
     if (names.contains(name(last))) {
       damaged.add(name(last));
     }
@@ -438,7 +504,7 @@ public final class SnapshotFiles {
    */
   public synchronized void discardBefore(long index) {
     List<EntryId> older = kept().stream().filter(last -> last.index() < index).toList();
-    older.forEach(this::damaged);
+    older.forEach(this::markUnusable);
     prune();
   }
 

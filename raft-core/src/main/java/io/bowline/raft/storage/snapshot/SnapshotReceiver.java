@@ -95,8 +95,9 @@ final class SnapshotReceiver {
     }
   }
 
+  /** Whether this snapshot was received, and has not been found corrupt or deleted since. */
   private boolean isComplete(SnapshotId id) {
-    return complete != null && complete.id().equals(id);
+    return complete != null && complete.id().equals(id) && files.kept().contains(complete.last());
   }
 
   /** Resumes from the intact prefix of an existing partial file, or starts a new file. */
@@ -142,7 +143,7 @@ final class SnapshotReceiver {
   @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     synchronized (this) {
       Transfer all = transfer;
-      if (isComplete(id) || all == null || !all.id.equals(id)) {
+      if (all == null || !all.id.equals(id)) {
         return isComplete(id) ? complete : null;
       }
       publishing = true;

@@ -10,7 +10,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /** A state machine that counts commands. Its snapshot is the count plus optional padding. */
-public final class CountingApplier implements Applier, Applier.Snapshots {
+public class CountingApplier implements Applier, Applier.Snapshots {
   public long count;
   int padding;
   int restores;
@@ -21,6 +21,7 @@ public final class CountingApplier implements Applier, Applier.Snapshots {
   public Runnable inApply = () -> {};
   Runnable inCapture = () -> {};
   Runnable inWrite = () -> {};
+  Runnable inClose = () -> {};
   Runnable inRestore = () -> {};
 
   @Override
@@ -55,6 +56,7 @@ public final class CountingApplier implements Applier, Applier.Snapshots {
 
       @Override
       public void close() {
+        inClose.run();
         closedCaptures++;
       }
     };

@@ -157,16 +157,17 @@ class DurableStateRecordsTest {
     restored.open(7, new SessionOpening(KEY, ""), 100);
     recordReply(restored, 1, 1, Payload.of(new byte[5]));
 
-    state.beginRestore();
+    state.markIncomplete();
+    state.onRestored(Snapshots.meta(10), restored);
     assertThat(open().isRestoreIncomplete()).isTrue();
     assertThat(open().persistedPrefix()).isNull();
-    state.finishRestore(Snapshots.meta(10), restored);
+    store.store(state.recordsFor(Entries.batch(11, 3, 1, 1)));
 
-    assertThat(persistedPrefix().last()).isEqualTo(new EntryId(10, 3));
+    assertThat(persistedPrefix().last()).isEqualTo(new EntryId(11, 3));
     assertThat(persistedPrefix().membership()).isEqualTo(Snapshots.meta(10).membership());
     assertThat(open().sessions().hash()).isEqualTo(restored.hash());
     recordReply(restored, 2, 1, Payload.EMPTY);
-    store.store(state.recordsFor(Entries.batch(11, 3, 1, 1)));
+    store.store(state.recordsFor(Entries.batch(12, 3, 1, 1)));
     assertThat(open().sessions().hash()).isEqualTo(restored.hash());
   }
 

@@ -15,11 +15,13 @@ import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -155,6 +157,45 @@ class SnapshotCreatorTest {
   }
 
   @Test
+  void retryDelayGrowsWithTheState() {
+    node.machine.padding = 800_000;
+    node.snapshot();
+    node.machine.inWrite = SnapshotCreatorTest::throwFailure;
+
+    assertSnapshotFails(Reason.FAILED);
+
+    assertThat(kilobytesUntilNextSnapshot()).isBetween(100, 105);
+  }
+
+  @Test
+  void progressNeverExceedsTheSnapshotSize() {
+    node.machine.padding = 2_000_000;
+    List<SnapshotWork> seen = new ArrayList<>();
+    node.machine.inClose = () -> seen.addAll(node.runtime.snapshots().inProgress());
+
+    long size = ((Taken) node.snapshot()).bytes();
+
+    assertThat(seen).singleElement().matches(work -> work.doneBytes() == work.totalBytes());
+    assertThat(seen.get(0).doneBytes()).isBetween(2_000_000L, size);
+  }
+
+  @Test
+  void statusAndMetricsForgetCorruptSnapshot() {
+    node.snapshot();
+    node.propose(1);
+    node.snapshot();
+    SnapshotFiles files = Objects.requireNonNull(node.setup.storage().snapshots());
+
+    files.damaged(files.kept().get(0));
+    assertThat(node.runtime.snapshots().newest()).extracting("index").isEqualTo(1L);
+    assertThat(node.metrics.values).containsEntry("bowline.snapshot.index", 1L);
+
+    files.damaged(files.kept().get(0));
+    assertThat(node.runtime.snapshots().newest()).isNull();
+    assertThat(node.metrics.values).containsEntry("bowline.snapshot.index", 0L);
+  }
+
+  @Test
   void reportsDistinctReasonForEachFailure() {
     node.machine.inCapture = SnapshotCreatorTest::throwFailure;
     assertSnapshotFails(Reason.FAILED);
@@ -177,8 +218,13 @@ class SnapshotCreatorTest {
     environment.paused.add(Stage.APPLY);
     node.runtime.snapshot(outcomes::add);
 
-    node.close();
-    assertThat(node.runtime.isIdle()).isFalse();
+    CompletableFuture<?> closed = node.runtime.close(0);
+    environment.advance(ManualEnvironment.SECOND);
+    assertThat(closed).as("the captured view is still open").isNotDone();
+    environment.paused.remove(Stage.APPLY);
+    environment.advance(ManualEnvironment.SECOND);
+    assertThat(closed).as("the close does not wait for other groups' snapshots").isCompleted();
+    assertThat(node.machine.closedCaptures).isOne();
     environment.paused.clear();
     environment.advance(ManualEnvironment.SECOND);
 

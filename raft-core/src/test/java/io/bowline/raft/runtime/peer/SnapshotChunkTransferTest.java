@@ -166,16 +166,36 @@ class SnapshotChunkTransferTest {
     Snapshots.publish(leader.files, 9, 0, 10);
     Snapshots.publish(leader.files, 12, 0, 10);
 
-    assertThat(
-            leader.transfer.compactableIndex(
-                leader.files, index -> ManuallySteppedNode.MAX_PINNED_BYTES))
-        .isEqualTo(5);
-    assertThat(
-            leader.transfer.compactableIndex(
-                leader.files, index -> ManuallySteppedNode.MAX_PINNED_BYTES + 1))
-        .isEqualTo(9);
+    assertThat(compactableIndexWhenPinning(ManuallySteppedNode.MAX_PINNED_BYTES)).isEqualTo(5);
+    assertThat(compactableIndexWhenPinning(ManuallySteppedNode.MAX_PINNED_BYTES + 1)).isEqualTo(9);
     assertThat(leader.openSnapshots()).isZero();
     assertThat(leader.progress.inProgress()).isEmpty();
+  }
+
+  /** The log has these bytes between the snapshots at 5 and 9, and far more after them. */
+  private long compactableIndexWhenPinning(long bytes) {
+    return leader.transfer.compactableIndex(
+        leader.files,
+        index -> 100 * ManuallySteppedNode.MAX_PINNED_BYTES + (index < 9 ? bytes : 0));
+  }
+
+  @Test
+  void transferOfRetainedSnapshotIsNeverAborted() throws StorageException {
+    readChunk(5, 0);
+    Snapshots.publish(leader.files, 9, 0, 10);
+
+    assertThat(compactableIndexWhenPinning(Integer.MAX_VALUE)).isEqualTo(5);
+    assertThat(leader.openSnapshots()).isOne();
+  }
+
+  @Test
+  void pinnedLogLimitGrowsWithTheState() throws StorageException {
+    readChunk(5, 0);
+    Snapshots.publish(leader.files, 9, 0, 10);
+    Snapshots.publish(leader.files, 12, 0, (int) ManuallySteppedNode.MAX_PINNED_BYTES);
+
+    assertThat(compactableIndexWhenPinning(2 * leader.files.newestBytes())).isEqualTo(5);
+    assertThat(compactableIndexWhenPinning(2 * leader.files.newestBytes() + 1)).isEqualTo(9);
   }
 
   @Test

@@ -80,6 +80,21 @@ class SnapshotReceiverTest {
   }
 
   @Test
+  void snapshotFoundCorruptIsReceivedAgain() throws IOException {
+    SnapshotFiles files = files(disk);
+    sendFrom(files, 0, 100);
+    files.complete(sent.meta().id(), FREE);
+
+    files.damaged(LAST);
+
+    assertThat(files.complete(sent.meta().id(), FREE)).isNull();
+    assertThat(sendFrom(files, 0, 1)).isLessThan(sent.bytes());
+    assertThat(sendFrom(files, 0, 100)).isEqualTo(sent.bytes());
+    assertThat(files.complete(sent.meta().id(), FREE)).isEqualTo(sent.meta());
+    Snapshots.assertIntact(files, LAST, 50_000, STATE);
+  }
+
+  @Test
   void transferResumesFromIntactPrefixAfterRestart() throws IOException {
     long at = sendFrom(files(disk), 0, 3);
     byte[] partial = disk.content(TEMP).clone();

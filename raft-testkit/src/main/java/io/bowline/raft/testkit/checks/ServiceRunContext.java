@@ -39,6 +39,9 @@ public final class ServiceRunContext<C, R> {
   /** The nodes whose persistent state machine has applied only part of a batch. */
   private final Set<Integer> inBatch = new TreeSet<>();
 
+  /** The nodes whose persistent state machine has started a restore, and no batch since. */
+  private final Set<Integer> inRestore = new TreeSet<>();
+
   private @Nullable ReadChecks reads;
 
   public ServiceRunContext(Simulation simulation, Served<C, R> application, GroupId group) {
@@ -103,6 +106,17 @@ public final class ServiceRunContext<C, R> {
    */
   public void batchStarted(int slot) {
     inBatch.add(slot);
+    inRestore.remove(slot);
+  }
+
+  /** Records that the persistent state machine on the given machine has started a restore. */
+  public void restoreStarted(int slot) {
+    inRestore.add(slot);
+  }
+
+  /** Whether a restore may have overwritten the state machine's records. */
+  public boolean isInRestore(int slot) {
+    return inRestore.contains(slot);
   }
 
   /** Records that the batch was applied completely. */

@@ -35,8 +35,8 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
   private static final int CHECKPOINT_BYTES = 3 * Long.BYTES;
 
   /**
-   * Stored in place of the last applied index while a snapshot is being restored, because the state
-   * is undefined during that time.
+   * Stored in place of the last applied index from the start of a restore until the next batch,
+   * because the node does not rely on the state during that time.
    */
   private static final long RESTORING = -1;
 
@@ -71,6 +71,7 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
 
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
+    restoring = false;
     service.batchStarted(slot);
     super.apply(batch);
     service.batchFinished(slot);
@@ -78,8 +79,8 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
 
   @Override
   public void restore(InputStream from) throws Exception {
+    service.restoreStarted(slot);
     super.restore(from);
-    restoring = false;
   }
 
   @Override
@@ -100,10 +101,13 @@ final class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C,
       }
     }
     if (opened) {
-      // A snapshot restore is about to begin. After startup, that is the only reason for a node to
-      // read the state machine's stored records.
+      // After startup, a node reads the records only around a restore, in order to replace them.
+      // The restore may have changed them.
       restoring = true;
-    } else if (checkpoint != null || !found.isEmpty()) {
+      records.clear();
+      checksum = 0;
+      found.forEach(this::track);
+    } else if (!service.isInRestore(slot) && (checkpoint != null || !found.isEmpty())) {
       verifyRecovery(found, checkpoint);
     }
     opened = true;
