@@ -48,6 +48,11 @@ public final class DestroyJournal {
     this.directory = hostDirectory.resolve("destroyed");
     try {
       everUsed = disk.exists(directory);
+      if (everUsed) {
+        // A killed process may have deleted an entry without an fsync. If the entry came back after
+        // a power cut, the application would delete the data of the group's next replica.
+        disk.syncDirectory(directory);
+      }
       for (String name : disk.list(directory)) {
         Matcher matcher = FILE_NAME.matcher(name);
         if (matcher.matches()) {

@@ -157,6 +157,9 @@ public final class RebuildJournal {
 
   private void move(Path from, Path to, List<String> names) throws IOException {
     disk.createDirectories(to);
+    // A killed process may have left a rename unsynced. If a power cut undid it, but not the move,
+    // a file of that name would exist in both places.
+    disk.syncDirectory(from);
     for (String name : names) {
       Path source = from.resolve(name);
       Path target = to.resolve(name);

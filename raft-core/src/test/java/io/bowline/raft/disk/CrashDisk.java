@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -375,9 +376,10 @@ public final class CrashDisk implements Disk {
 
   @Override
   public synchronized List<String> list(Path directory) {
-    return cached.keySet().stream()
+    return Stream.concat(cached.keySet().stream(), directories.stream())
         .filter(path -> directory.equals(path.getParent()))
         .map(path -> String.valueOf(path.getFileName()))
+        .sorted()
         .toList();
   }
 
@@ -414,6 +416,10 @@ public final class CrashDisk implements Disk {
   @Override
   public synchronized void delete(Path file) throws IOException {
     countOperation();
+    if (list(file).isEmpty() && directories.remove(file)) {
+      syncDirectory(file); // directories are created and deleted durably at once
+      return;
+    }
     inode(file);
     Map<Path, @Nullable Inode> names = new TreeMap<>();
     names.put(file, null);

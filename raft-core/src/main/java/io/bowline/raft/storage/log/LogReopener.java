@@ -52,6 +52,9 @@ final class LogReopener {
   /** Opens a scanned log for appending. */
   RecoveredLog reopen(RecoveryScan found) throws IOException {
     removeTemporaryFiles();
+    // A killed process may have renamed the newest segment without an fsync. That name must be
+    // durable before the segments that it makes obsolete are deleted.
+    disk.syncDirectory(directory);
     for (Path gone : found.obsoleteFiles()) { // oldest first, so that a crash leaves no gap
       disk.delete(gone);
       disk.syncDirectory(directory);
@@ -88,15 +91,10 @@ final class LogReopener {
 
   /** Deletes preallocated and temporary files left by an earlier process. */
   private void removeTemporaryFiles() throws IOException {
-    boolean removed = false;
     for (String name : disk.list(directory)) {
       if (name.endsWith(NextSegmentPreparer.READY) || name.endsWith(NextSegmentPreparer.TEMP)) {
         disk.delete(directory.resolve(name));
-        removed = true;
       }
-    }
-    if (removed) {
-      disk.syncDirectory(directory);
     }
   }
 

@@ -219,6 +219,9 @@ final class SharedLogRecovery {
    */
   ActiveSegment reopen(long segmentBytes, LongSupplier liveBytes, RandomGenerator random)
       throws IOException {
+    // A killed process may have renamed the manifest without an fsync. If a power cut undid that
+    // rename, the segment created here would be too far ahead of the manifest.
+    segments.disk.syncDirectory(segments.directory);
     SegmentHeader header =
         new SegmentHeader(
             manifest.id(), manifest.newestSegment() + 1, random.nextLong(), proven + 1, lastIntact);

@@ -102,7 +102,7 @@ class ExhaustiveCrashTest {
       commit(storage, progress, Entries.batch(next, 2, 2, 100));
       vote(storage, progress, 3);
       commit(
-          storage, progress, Entries.batch(next + 2, 3, 1, 700), Entries.batch(next + 3, 3, 1, 9));
+          storage, progress, Entries.batch(next + 2, 3, 1, 1200), Entries.batch(next + 3, 3, 1, 9));
       vote(storage, progress, 4);
       commit(
           storage, progress, Entries.batch(next + 1, 4, 1, 50), Entries.batch(next + 2, 4, 2, 400));
