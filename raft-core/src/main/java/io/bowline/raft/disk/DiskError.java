@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes I/O errors that mean a lack of disk space or file descriptors, after which an
- * operation may be retried (durability.md rule D-e). The JDK exposes no error code, so this class
- * matches the C library's message text and treats unknown text as not retryable. The text of a
- * {@link StorageException} or {@link SyncFailedException} is ignored, because the operation that
- * threw it has already decided whether a retry is safe.
+ * operation may be retried (durability.md rule D-e). {@link FileDisk} diagnoses them itself, and
+ * throws a {@link ShortageException}. A custom {@link Disk} may instead use the English text of the
+ * error. The text of a {@link StorageException} or {@link SyncFailedException} is ignored, because
+ * the operation that threw it has already decided whether a retry is safe.
  */
 final class DiskError {
   private DiskError() {}
@@ -33,12 +33,28 @@ final class DiskError {
    * Returns whether the error means that the disk is full or a quota is used up (ENOSPC, EDQUOT).
    */
   static boolean isNoSpace(IOException error) {
-    return messageContains(error, "no space left") || messageContains(error, "quota exceeded");
+    ShortageException shortage = shortage(error);
+    return shortage != null
+        ? !shortage.lacksDescriptors()
+        : messageContains(error, "no space left") || messageContains(error, "quota exceeded");
   }
 
   /** Returns whether the error means that too many files are open (EMFILE, ENFILE). */
   static boolean isNoDescriptors(IOException error) {
-    return messageContains(error, "too many open files");
+    ShortageException shortage = shortage(error);
+    return shortage != null
+        ? shortage.lacksDescriptors()
+        : messageContains(error, "too many open files")
+            || messageContains(error, "no file descriptors");
+  }
+
+  private static @Nullable ShortageException shortage(IOException error) {
+    for (Throwable at = error; at != null; at = at.getCause()) {
+      if (at instanceof ShortageException shortage) {
+        return shortage;
+      }
+    }
+    return null;
   }
 
   /** Returns whether the error means denied access or a read-only file system (EACCES, EROFS). */

@@ -68,6 +68,8 @@ public final class FileDisk implements Disk {
         if (!Files.isDirectory(absolute)) {
           throw e;
         }
+      } catch (IOException e) {
+        throw ShortageException.diagnoseOpen(absolute, true, e);
       }
       syncDirectory(parent);
     } else if (Files.isReadable(parent)) {
@@ -84,6 +86,8 @@ public final class FileDisk implements Disk {
     }
     try (Stream<Path> names = Files.list(directory)) {
       return names.map(path -> String.valueOf(path.getFileName())).sorted().toList();
+    } catch (IOException e) {
+      throw ShortageException.diagnoseOpenDirectory(directory, e);
     }
   }
 
@@ -124,8 +128,12 @@ public final class FileDisk implements Disk {
     requireNoLink(file);
     Set<OpenOption> all = new HashSet<>(List.of(options));
     all.add(LinkOption.NOFOLLOW_LINKS);
-    return OpenRetry.open(
-        () -> FileChannel.open(file, all, permissionAttributes(file, "rw-------")));
+    try {
+      return OpenRetry.open(
+          () -> FileChannel.open(file, all, permissionAttributes(file, "rw-------")));
+    } catch (IOException e) {
+      throw ShortageException.diagnoseOpen(file, all.contains(StandardOpenOption.WRITE), e);
+    }
   }
 
   private static void requireNoLink(Path file) throws IOException {
@@ -159,11 +167,18 @@ public final class FileDisk implements Disk {
       return; // Windows cannot open a directory; NTFS journals directory changes itself
     }
     boolean interrupted = InterruptGuard.clear();
-    try (FileChannel channel =
-        OpenRetry.open(() -> FileChannel.open(directory, StandardOpenOption.READ))) {
+    try (FileChannel channel = openDirectory(directory)) {
       channel.force(true);
     } finally {
       InterruptGuard.restore(interrupted);
+    }
+  }
+
+  private static FileChannel openDirectory(Path directory) throws IOException {
+    try {
+      return OpenRetry.open(() -> FileChannel.open(directory, StandardOpenOption.READ));
+    } catch (IOException e) {
+      throw ShortageException.diagnoseOpenDirectory(directory, e);
     }
   }
 

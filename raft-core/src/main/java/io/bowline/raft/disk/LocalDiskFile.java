@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
@@ -147,8 +148,32 @@ final class LocalDiskFile implements DiskFile {
             directIo != null && directIo.isAligned(source, at) ? directIo.channel() : channel;
         at += target.write(source, at);
       }
+    } catch (IOException e) {
+      throw cannotGrow(source.duplicate(), at) ? ShortageException.ofSpace(path, e) : e;
     } finally {
       InterruptGuard.restore(interrupted);
+    }
+  }
+
+  /**
+   * Returns whether a write failed for lack of space or quota, by repeating it through the page
+   * cache. The cache reserves space at once, but reports a failing device only at the next fsync.
+   */
+  private boolean cannotGrow(ByteBuffer source, long position) {
+    try {
+      if (position + source.remaining() <= channel.size() || !Files.isWritable(path)) {
+        return false;
+      }
+    } catch (IOException closedOrBroken) {
+      return false;
+    }
+    try {
+      for (long at = position; source.hasRemaining(); ) {
+        at += channel.write(source, at);
+      }
+      return false;
+    } catch (IOException again) {
+      return channel.isOpen();
     }
   }
 
