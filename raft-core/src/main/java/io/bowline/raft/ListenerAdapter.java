@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Calls are made one at a time and in order, even if the executor is multi-threaded.
  */
 final class ListenerAdapter implements NodeEventListener {
+  /** The events that may wait for a blocked listener. The newest describe the node best. */
+  static final int MAX_WAITING_EVENTS = 4096;
+
   private final RaftListener listener;
   private final Executor executor;
   private final UserCodeGuard guard;
@@ -94,14 +97,24 @@ final class ListenerAdapter implements NodeEventListener {
   }
 
   private void enqueue(Runnable call) {
+    boolean isOverflow;
+    boolean wasRunning;
     synchronized (waiting) {
-      waiting.add(call);
-      if (running) {
-        return;
+      isOverflow = waiting.size() == MAX_WAITING_EVENTS;
+      if (isOverflow) {
+        waiting.remove();
       }
+      waiting.add(call);
+      wasRunning = running;
       running = true;
     }
-    executor.execute(this::drain);
+    if (isOverflow) {
+      guard.reportFailure(
+          "a RaftListener is blocked, so its oldest events are dropped",
+          new IllegalStateException(MAX_WAITING_EVENTS + " events are waiting"));
+    } else if (!wasRunning) {
+      executor.execute(this::drain);
+    }
   }
 
   private void drain() {

@@ -23,6 +23,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
+import io.bowline.raft.runtime.exec.BlockedCallDetector;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
@@ -343,9 +344,14 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * afterwards.
    */
   void handleClientRequests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
-    new ClientRequestBatch<>(
-            group, runtime, adapter, config, host.environment().nanoTime(), replies)
-        .process(batch, greetings);
+    BlockedCallDetector.Call call = runtime.guard().watch("the command codec or the tracer");
+    try {
+      new ClientRequestBatch<>(
+              group, runtime, adapter, config, host.environment().nanoTime(), replies)
+          .process(batch, greetings);
+    } finally {
+      call.end();
+    }
   }
 
   NodeRuntime runtime() {

@@ -62,6 +62,7 @@ final class CoreState {
 
   private boolean hasLostState;
   private long applied;
+  private boolean isStateMachineOverloaded;
   private @Nullable Contradiction contradiction;
   private Effect.RoleChanged lastRoleChange;
 
@@ -199,6 +200,15 @@ final class CoreState {
 
   long applied() {
     return applied;
+  }
+
+  /** See {@link Input.StateMachineOverloaded}. */
+  void setStateMachineOverloaded(boolean overloaded) {
+    isStateMachineOverloaded = overloaded;
+  }
+
+  boolean isStateMachineOverloaded() {
+    return isStateMachineOverloaded;
   }
 
   /**

@@ -99,9 +99,11 @@ public sealed interface Input {
   record Applied(long index) implements Input {}
 
   /**
-   * A call of the state machine has not returned for an election timeout. Reported once per call.
+   * Reports a change in whether the state machine makes requests wait too long: a call has not
+   * returned or a read has waited for an election timeout, or requests are refused because of its
+   * backlog. The applied index alone shows none of these.
    */
-  record StateMachineBlocked() implements Input {}
+  record StateMachineOverloaded(boolean overloaded) implements Input {}
 
   /**
    * Writes 1 to {@code write} are all durable, whichever files they went to (durability.md rule

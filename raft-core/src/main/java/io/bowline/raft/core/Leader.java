@@ -125,10 +125,10 @@ final class Leader implements Role {
   }
 
   /**
-   * Appends a no-op if the state machine is blocked with nothing to apply, as in a query. The
+   * Appends a no-op if the state machine is overloaded with nothing to apply, as by queries. The
    * applied indexes then show whether another voter can do better.
    */
-  void onStateMachineBlocked() {
+  void onStateMachineOverloaded() {
     if (state.applied() == state.log.lastIndex()
         && state.disk.hasSpace()
         && !state.transfer.isInProgress()
@@ -431,13 +431,17 @@ final class Leader implements Role {
       // A transfer is impossible, because no successor can get the entire log. This node has the
       // longest log and would win again, so it lets the others campaign first.
       state.backoff.deferToOtherVoters();
-      state.willingness.onReplicationFailed();
+      state.willingness.onFailedAsLeader();
       return new Follower(state, null);
     }
     if (state.now() < nextHeartbeatAt) {
       return this;
     } else if (quiescence.tryOffer(
-        round, changes.isIdle() && reads.isEmpty() && watches.isEmpty())) {
+        round,
+        changes.isIdle()
+            && reads.isEmpty()
+            && watches.isEmpty()
+            && !state.isStateMachineOverloaded())) {
       nextHeartbeatAt =
           // resume heartbeats then, unless all followers agree to quiesce
           state.now() + state.config.electionTimeoutNanos() / 2;

@@ -185,6 +185,9 @@ final class LeadershipTransferDriver {
         && validate(null) == null) {
       begin(LeadershipTransfer.NO_TICKET, null, "the leader's disk is stalled or full");
     } else if (serving.cannotApply() && hasFasterVoter() && canCommit() && validate(null) == null) {
+      if (!serving.hasApplyBacklog()) {
+        state.willingness.onFailedAsLeader();
+      }
       begin(LeadershipTransfer.NO_TICKET, null, "the leader's state machine is not keeping up");
     } else if (preferred != null && mayYield && canCommit() && validate(preferred.id()) == null) {
       begin(
@@ -244,12 +247,17 @@ final class LeadershipTransferDriver {
    * Returns whether some voter applies entries promptly. Equally slow replicas finish their batches
    * at different times, so each looks caught up now and then. A voter that has lagged must
    * therefore keep up for twice as long as it lagged.
+   *
+   * <p>A leader without a backlog of entries, such as one that is busy with queries, cannot tell
+   * whether another voter would do better. Each voter then gets one try: a leader that gives way
+   * declines leadership for a while, and the last one that is willing stays.
    */
   private boolean hasFasterVoter() {
     long timeout = state.config.electionTimeoutNanos();
     for (FollowerProgress peer : voters(null)) {
       long required = MIN_RELIEF_TIMEOUTS * timeout + 2 * peer.lastApplyLagNanos();
-      if (state.now() - peer.ableSince() >= Math.min(required, MAX_RELIEF_TIMEOUTS * timeout)) {
+      if (state.now() - peer.ableSince() >= Math.min(required, MAX_RELIEF_TIMEOUTS * timeout)
+          && (serving.hasApplyBacklog() || !peer.declinesLeadership())) {
         return true;
       }
     }

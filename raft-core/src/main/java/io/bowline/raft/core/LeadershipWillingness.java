@@ -3,13 +3,13 @@ package io.bowline.raft.core;
 /**
  * Decides whether this replica declines leadership, which its heartbeat replies tell the leader
  * (protocol.md rule 18). A replica declines while its host is drained, and for a period after it
- * could not replicate as leader. Other nodes cannot detect either reason, because such a replica is
- * a healthy follower.
+ * could not replicate or keep up with requests as leader. Other nodes cannot detect either reason,
+ * because such a replica is a healthy follower.
  *
  * <p>Declining is a preference. The replica still votes, and it leads if no other voter can.
  */
 final class LeadershipWillingness {
-  /** The election timeouts for which a replica declines after its first failure to replicate. */
+  /** The election timeouts for which a replica declines after its first failure as leader. */
   private static final int MIN_PENALTY_TIMEOUTS = 20;
 
   /** The longest penalty. A failure is also forgotten this long after its penalty has ended. */
@@ -46,7 +46,7 @@ final class LeadershipWillingness {
   }
 
   /** Starts a penalty. Only leading again can show that the fault is gone, so repeats double it. */
-  void onReplicationFailed() {
+  void onFailedAsLeader() {
     long timeout = state.config.electionTimeoutNanos();
     boolean isRepeat = state.now() < penaltyEndsAt + MAX_PENALTY_TIMEOUTS * timeout;
     penaltyTimeouts =

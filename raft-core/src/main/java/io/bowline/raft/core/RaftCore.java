@@ -165,9 +165,10 @@ public final class RaftCore {
       role.unquiesce(false);
     } else if (input instanceof Input.StartupElection in) {
       maybeCampaignAtStartup(in.lot());
-    } else if (input instanceof Input.StateMachineBlocked) {
-      if (role instanceof Leader leader) {
-        leader.onStateMachineBlocked();
+    } else if (input instanceof Input.StateMachineOverloaded in) {
+      state.setStateMachineOverloaded(in.overloaded());
+      if (in.overloaded() && role instanceof Leader leader) {
+        leader.onStateMachineOverloaded();
       }
     } else if (input instanceof Input.Drain in) {
       state.willingness.setDrained(in.drained());

@@ -22,6 +22,8 @@ final class ServingMonitor {
   /** A leader reports that it cannot commit after this many election timeouts. */
   private static final int REPORT_STALL_TIMEOUTS = 3;
 
+  private static final long NOT_LAGGING = Long.MAX_VALUE;
+
   private final CoreState state;
   private final Replicator replicator;
   private final long timeoutNanos;
@@ -32,6 +34,11 @@ final class ServingMonitor {
   private long stalledIndex = -1;
 
   private long stalledSince;
+
+  /**
+   * Since when this leader has been {@code APPLY_LAGGING} at every sample, or {@link #NOT_LAGGING}.
+   */
+  private long laggingSince = NOT_LAGGING;
 
   ServingMonitor(CoreState state, Replicator replicator, long termStartIndex) {
     this.state = state;
@@ -50,6 +57,10 @@ final class ServingMonitor {
       stalledIndex = index;
       stalledSince = state.now();
     }
+    laggingSince =
+        isOwnStateMachineLagging()
+            ? Math.min(laggingSince, state.now() - lagNanos(state.applied()))
+            : NOT_LAGGING;
     for (FollowerProgress peer : replicator.bySlot()) {
       if (peer != null) {
         peer.recordProblem(followerProblem(peer), state.now());
@@ -97,7 +108,16 @@ final class ServingMonitor {
     } else if (isCommitStalled()) {
       return ServingProblem.COMMIT_STALLED;
     }
-    return lagsInApplying(state.applied()) ? ServingProblem.APPLY_LAGGING : null;
+    return isOwnStateMachineLagging() ? ServingProblem.APPLY_LAGGING : null;
+  }
+
+  private boolean isOwnStateMachineLagging() {
+    return state.isStateMachineOverloaded() || hasApplyBacklog();
+  }
+
+  /** Returns whether this leader lags by the measure that also applies to its followers. */
+  boolean hasApplyBacklog() {
+    return lagsInApplying(state.applied());
   }
 
   private boolean lagsInApplying(long applied) {
@@ -167,9 +187,12 @@ final class ServingMonitor {
         && replicator.quorumMatchIndex() == stalledIndex;
   }
 
-  /** Returns whether the leader's state machine lags so far that the leader should give way. */
+  /**
+   * Returns whether the leader's state machine has lagged for so long that the leader should give
+   * way. The duration counts and not the size of the backlog, which admission control limits.
+   */
   boolean cannotApply() {
-    return lagNanos(state.applied()) >= GIVE_WAY_TIMEOUTS * timeoutNanos;
+    return laggingSince <= state.now() - GIVE_WAY_TIMEOUTS * timeoutNanos;
   }
 
   /**

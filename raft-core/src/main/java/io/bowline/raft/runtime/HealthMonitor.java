@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.core.Input;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -34,8 +35,8 @@ final class HealthMonitor {
   private HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
   private volatile boolean awaitsApply;
 
-  /** When the last state machine call that was reported as blocked began. */
-  private long blockedCallStart = ApplyDelayEstimator.NOT_BUSY;
+  /** What the core was last told about the state machine. */
+  private boolean reportedOverloaded;
 
   /**
    * Creates a monitor for a node that is not serving yet.
@@ -94,8 +95,8 @@ final class HealthMonitor {
     // could go unnoticed.
     awaitsApply = true;
     health.recordWriteProgress(writer.isWriting(), writer.lastCallSequence(), nowNanos);
-    health.recordApplyProgress(
-        apply.lastApplied(), core.startupCatchUpIndex(), apply.hasWork(), nowNanos);
+    recordApplyProgress(nowNanos);
+    health.setCaughtUp(apply.lastApplied() >= core.startupCatchUpIndex());
     health.setCommitStalled(core.isCommitStalled());
     HealthState.Problem problem = health.problem(nowNanos);
     awaitsApply =
@@ -109,16 +110,21 @@ final class HealthMonitor {
     }
   }
 
-  /** Returns true, once per call, if a state machine call has lasted for an election timeout. */
-  boolean detectBlockedCall(long nowNanos) {
-    long start = delayEstimator.busySince();
-    if (start == ApplyDelayEstimator.NOT_BUSY
-        || start == blockedCallStart
-        || nowNanos - start < electionTimeoutNanos) {
-      return false;
+  private void recordApplyProgress(long nowNanos) {
+    health.recordApplyProgress(!apply.isIdle(), apply.iterations(), nowNanos);
+  }
+
+  /** Returns the input that tells the core of a change in the state machine's load, or null. */
+  @Nullable Input checkStateMachineLoad(long nowNanos) {
+    recordApplyProgress(nowNanos);
+    boolean overloaded =
+        health.isApplyStuck(nowNanos)
+            || delayEstimator.isOverloaded(nowNanos, electionTimeoutNanos);
+    if (overloaded == reportedOverloaded) {
+      return null;
     }
-    blockedCallStart = start;
-    return true;
+    reportedOverloaded = overloaded;
+    return new Input.StateMachineOverloaded(overloaded);
   }
 
   private void reportIfChanged(HealthState.@Nullable Problem problem) {

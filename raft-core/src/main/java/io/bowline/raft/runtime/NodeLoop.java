@@ -142,9 +142,10 @@ final class NodeLoop extends Actor {
     submitProposals();
     submitReads();
     if (core != null && stoppedBecause == null) {
-      if (health.detectBlockedCall(now)) {
+      Input loadChange = health.checkStateMachineLoad(now);
+      if (loadChange != null) {
         core.reportAppliedIndex(now);
-        step(new Input.StateMachineBlocked());
+        step(loadChange);
       }
       long applicable = core.finishIteration(now);
       reads.releaseUpTo(applicable);

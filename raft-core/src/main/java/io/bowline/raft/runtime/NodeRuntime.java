@@ -27,6 +27,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.handshake.HandshakeHandler;
 import io.bowline.raft.runtime.handshake.HandshakeStage;
 import io.bowline.raft.runtime.handshake.PeerDiagnostics;
@@ -516,6 +517,10 @@ public final class NodeRuntime {
    * Called by the apply stage after progress. Wakes the Raft stage only if it is waiting for the
    * applied index to advance.
    */
+  public UserCodeGuard guard() {
+    return environment.guard();
+  }
+
   private void onApplied() {
     if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
       loop.wake();

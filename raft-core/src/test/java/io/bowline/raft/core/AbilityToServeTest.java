@@ -98,6 +98,62 @@ class AbilityToServeTest {
   }
 
   @Test
+  void leaderThatStaysTwoTimeoutsBehindTransfersAfterFive() {
+    step("Applied index=1");
+    for (int index = 2; index < 60 && successors().isEmpty(); index++) {
+      step("Propose ticket=" + index + " count=1 bytes=9");
+      step("Durable write=" + (index - 1));
+      for (String peer : List.of("n2", "n3")) {
+        step(
+            "AppendReply from=%s term=2 replication=1 matched=true matchIndex=%d lastIndex=%d"
+                .formatted(peer, index, index));
+      }
+      step("Applied index=" + Math.max(1, index - 20));
+      runHeartbeats(1, "applied=" + index, "applied=" + index);
+    }
+    assertThat(successors()).hasSize(1);
+    assertThat(round).as("heartbeats until the transfer").isGreaterThan(50);
+  }
+
+  @Test
+  void leaderOverloadedByQueriesTransfersAndThenDeclines() {
+    overloadWithQueries();
+    runHeartbeats(49, DECLINING, "applied=2");
+    assertThat(successors()).isEmpty();
+    runHeartbeats(2, DECLINING, "applied=2");
+    assertThat(successors()).containsExactly("n3");
+    step("Heartbeat from=n3 term=3 replication=1 round=1");
+    assertThat(effects(Effect.Send.class).toString()).contains("declinesLeadership=true");
+  }
+
+  @Test
+  void leaderOverloadedByQueriesStaysIfTheOthersHaveTriedToo() {
+    overloadWithQueries();
+    runHeartbeats(200, DECLINING, DECLINING);
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  @Test
+  void separateBurstsOfOverloadDoNotAddUp() {
+    overloadWithQueries();
+    for (int burst = 0; burst < 3; burst++) {
+      step("Applied index=1"); // a pending entry, so that the overload appends no further one
+      step("StateMachineOverloaded overloaded=true");
+      step("Applied index=2");
+      runHeartbeats(40, "applied=2", "applied=2");
+      step("StateMachineOverloaded overloaded=false");
+      runHeartbeats(1, "applied=2", "applied=2");
+    }
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  private void overloadWithQueries() {
+    writeTo("n2", "n3");
+    step("StateMachineOverloaded overloaded=true");
+    step("Applied index=2");
+  }
+
+  @Test
   void equallySlowReplicasCauseNoTransferEvenIfTheFollowersFinishFirst() {
     writeTo("n2", "n3");
     runHeartbeats(80, "applied=1", "applied=1");

@@ -41,7 +41,7 @@ class LeadershipWillingnessTest {
   }
 
   private int failAndMeasurePenalty() {
-    willingness.onReplicationFailed();
+    willingness.onFailedAsLeader();
     int timeouts = 0;
     for (; willingness.reportInHeartbeatReply(); timeouts++) {
       assertThat(willingness.isLastReportFinal()).isFalse();
@@ -60,7 +60,7 @@ class LeadershipWillingnessTest {
 
   @Test
   void undrainEndsAPenalty() {
-    willingness.onReplicationFailed();
+    willingness.onFailedAsLeader();
     willingness.setDrained(false);
     assertThat(willingness.reportInHeartbeatReply()).isFalse();
   }

@@ -33,6 +33,8 @@ class ArchitectureTest {
           "io.bowline.raft.disk.LockFile",
           "io.bowline.raft.PropertiesFile",
           "io.bowline.raft.disk.OpenRetry",
+          "io.bowline.raft.disk.ShortageException",
+          "io.bowline.raft.runtime.exec.BlockedCallDetector",
           "io.bowline.raft.disk.LocalDiskFile",
           "io.bowline.raft.disk.ReadAheadFile",
           "io.bowline.raft.disk.ReadAheadScanner",

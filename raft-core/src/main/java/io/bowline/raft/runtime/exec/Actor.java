@@ -22,16 +22,19 @@ public abstract class Actor implements Runnable {
   private static final int RETIRING = 3;
   private static final int RETIRED = 4;
   private static final VarHandle STATE;
+  private static final VarHandle ITERATIONS;
 
   static {
     try {
       STATE = MethodHandles.lookup().findVarHandle(Actor.class, "state", int.class);
+      ITERATIONS = MethodHandles.lookup().findVarHandle(Actor.class, "iterations", long.class);
     } catch (ReflectiveOperationException e) {
       throw new ExceptionInInitializerError(e);
     }
   }
 
   private final Executor executor;
+  private volatile long iterations;
   private volatile int state = IDLE;
   private volatile Runnable whenRetired = () -> {};
 
@@ -100,6 +103,8 @@ public abstract class Actor implements Runnable {
     } catch (Throwable e) {
       fail(e);
     } finally {
+      ITERATIONS.setRelease(this, iterations + 1);
+
       if (!STATE.compareAndSet(this, RUNNING, IDLE)) {
         state = RETIRED;
         whenRetired.run();
@@ -144,6 +149,11 @@ public abstract class Actor implements Runnable {
   public final boolean isIdle() {
     int current = state;
     return current == RETIRED || (current == IDLE && !hasWork());
+  }
+
+  /** The number of finished iterations. Thread-safe. */
+  public final long iterations() {
+    return iterations;
   }
 
   /** Processes a bounded amount of queued work. */

@@ -202,6 +202,11 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public BlockedCallDetector blockedCalls() {
+    return environment.blockedCalls();
+  }
+
+  @Override
   public Disk disk() {
     return environment.disk();
   }

@@ -91,6 +91,11 @@ public interface NodeEnvironment extends AutoCloseable {
     return GuardedLogger.of(owner);
   }
 
+  /** Returns the detector of blocked user code. The default reports nothing. */
+  default BlockedCallDetector blockedCalls() {
+    return BlockedCallDetector.DISABLED;
+  }
+
   /** The file system. */
   Disk disk();
 

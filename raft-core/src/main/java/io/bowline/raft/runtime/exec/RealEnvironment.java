@@ -51,6 +51,8 @@ public final class RealEnvironment implements NodeEnvironment {
   private final SecureRandom secure = new SecureRandom();
   private final ThreadPoolExecutor spare;
   private final BatchingTimerExecutor timers;
+  private final BlockedCallDetector blockedCalls =
+      new BlockedCallDetector(check -> schedule(nanoTime() + TimeUnit.SECONDS.toNanos(1), check));
 
   /** Callbacks run on {@code callbacks}, or on a thread of this environment if it is null. */
   public RealEnvironment(String name, @Nullable Executor callbacks) {
@@ -143,6 +145,11 @@ public final class RealEnvironment implements NodeEnvironment {
   @Override
   public boolean allowsInlineExecution() {
     return true;
+  }
+
+  @Override
+  public BlockedCallDetector blockedCalls() {
+    return blockedCalls;
   }
 
   @Override

@@ -47,8 +47,9 @@ public final class SnapshotThrottle implements SnapshotPace {
     return bytes -> requireRunning();
   }
 
-  /** Throws if the node is stopping. */
+  /** Records that a snapshot task has made progress, and throws if the node is stopping. */
   public void requireRunning() throws IOException {
+    environment.blockedCalls().onProgress();
     if (stopped) {
       throw new IOException("the node is stopping");
     }

@@ -47,9 +47,29 @@ public final class UserCodeGuard {
     fatalHandler = halt;
   }
 
-  /** Runs user code and logs any exception. {@code source} names the code in the log. */
+  /**
+   * Logs the current thread's stack if it blocks before the returned call is ended.
+   *
+   * @param source names the code in the log; a constant
+   */
+  public BlockedCallDetector.Call watch(String source) {
+    return environment
+        .blockedCalls()
+        .begin(source, logContext, BlockedCallDetector.SHORT_CALL_SECONDS);
+  }
+
+  /** Like {@link #watch}, for code that writes or reads a snapshot through a throttle. */
+  public BlockedCallDetector.Call watchSnapshotCall(String source) {
+    return environment
+        .blockedCalls()
+        .begin(source, logContext, BlockedCallDetector.SNAPSHOT_CALL_SECONDS);
+  }
+
+  /** Runs user code, and logs if it throws or blocks. {@code source} names it in the log. */
   public void call(String source, Runnable code) {
+    BlockedCallDetector.Call call = watch(source);
     Throwable failure = attempt(code);
+    call.end();
     if (failure != null) {
       reportException(source, failure);
     }

@@ -19,7 +19,7 @@ public final class HealthState {
     CONTRADICTED("a leader tried to overwrite committed entries"),
     DISK_FULL("the disk has no space for another log segment"),
     DISK_STALLED("a log write has not completed within an election timeout"),
-    APPLY_STUCK("the state machine has pending work but made no progress for an election timeout"),
+    APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started");
 
@@ -114,12 +114,21 @@ public final class HealthState {
   }
 
   /**
-   * Records the applied index, the index to reach after startup, and whether the apply stage has
-   * work.
+   * Records whether the apply stage is running or has work. Any finished iteration is progress,
+   * whether it applied entries, answered reads or captured a snapshot.
    */
-  public void recordApplyProgress(long applied, long catchUpIndex, boolean hasWork, long nowNanos) {
-    apply.update(hasWork, applied, nowNanos);
-    caughtUp = applied >= catchUpIndex;
+  public void recordApplyProgress(boolean isBusy, long iterations, long nowNanos) {
+    apply.update(isBusy, iterations, nowNanos);
+  }
+
+  /** Records whether the entries that were committed at startup have been applied. */
+  public void setCaughtUp(boolean applied) {
+    caughtUp = applied;
+  }
+
+  /** Whether the apply stage is stuck, even if another problem takes precedence. */
+  public boolean isApplyStuck(long nowNanos) {
+    return apply.isStuck(nowNanos, stallTimeoutNanos);
   }
 
   /** Records whether this node is a leader whose entries do not commit. */
@@ -147,7 +156,7 @@ public final class HealthState {
     if (disk.isStuck(nowNanos, stallTimeoutNanos)) {
       return Problem.DISK_STALLED;
     }
-    if (apply.isStuck(nowNanos, stallTimeoutNanos)) {
+    if (isApplyStuck(nowNanos)) {
       return Problem.APPLY_STUCK;
     }
     if (commitStalled) {

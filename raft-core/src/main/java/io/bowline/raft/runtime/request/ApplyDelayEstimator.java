@@ -19,7 +19,7 @@ public final class ApplyDelayEstimator {
   private static final int MIN_ADMITTED_REQUESTS = 8;
 
   private static final long TIME_SLICE_NANOS = 50_000_000L;
-  public static final long NOT_BUSY = Long.MIN_VALUE;
+  private static final long NOT_BUSY = Long.MIN_VALUE;
 
   /** A decaying average of the time per entry or query. */
   private final class AverageCost {
@@ -56,6 +56,12 @@ public final class ApplyDelayEstimator {
   private volatile long applied;
   private volatile long longWaitNanos;
 
+  /** When a request was last refused, or {@link #NOT_BUSY}. */
+  private volatile long refusedAt = NOT_BUSY;
+
+  /** When the oldest read that is ready but unanswered was queued, or {@link #NOT_BUSY}. */
+  private volatile long oldestReadQueuedAt = NOT_BUSY;
+
   ApplyDelayEstimator(long maxWaitNanos) {
     this.maxWaitNanos = maxWaitNanos;
   }
@@ -65,9 +71,21 @@ public final class ApplyDelayEstimator {
     target = index;
   }
 
-  /** Returns when the running state machine call began, or {@link #NOT_BUSY}. */
-  public long busySince() {
-    return busySince;
+  /** Whether a read has waited for this long, or a request was refused within this period. */
+  public boolean isOverloaded(long nowNanos, long periodNanos) {
+    long refused = refusedAt;
+    long queued = oldestReadQueuedAt;
+    return (refused != NOT_BUSY && nowNanos - refused < periodNanos)
+        || (queued != NOT_BUSY && nowNanos - queued >= periodNanos);
+  }
+
+  /** Records when the oldest of the reads that are ready but unanswered was queued. */
+  void onReadsLeftWaiting(long queuedAtNanos) {
+    oldestReadQueuedAt = queuedAtNanos;
+  }
+
+  void onNoReadsWaiting() {
+    oldestReadQueuedAt = NOT_BUSY;
   }
 
   /** Records the start of a state machine call. */
@@ -118,6 +136,7 @@ public final class ApplyDelayEstimator {
     if (wait <= maxWaitNanos) {
       return null;
     }
+    refusedAt = nowNanos;
     return new Refusal.Overloaded(
         "applyBacklogMillis", maxWaitNanos / 1_000_000, (long) (wait / 1_000_000));
   }

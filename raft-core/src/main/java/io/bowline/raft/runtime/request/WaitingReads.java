@@ -27,6 +27,7 @@ public final class WaitingReads {
   public static final class Ready {
     private final Iterator<? extends Query> queries;
     private final long index;
+    private long queuedAtNanos;
 
     Ready(Iterable<? extends Query> queries, long index) {
       this.queries = queries.iterator();
@@ -52,6 +53,7 @@ public final class WaitingReads {
 
   /** Queues a batch of reads. Thread-safe. */
   public void add(Ready ready) {
+    ready.queuedAtNanos = environment.nanoTime();
     incoming.add(ready);
   }
 
@@ -77,6 +79,11 @@ public final class WaitingReads {
       delayEstimator.onCallStarted(started);
       int answered = answer(lastApplied, started);
       delayEstimator.onQueriesAnswered(answered, environment.nanoTime());
+      if (hasMoreReady) {
+        delayEstimator.onReadsLeftWaiting(waiting.element().queuedAtNanos);
+      } else {
+        delayEstimator.onNoReadsWaiting();
+      }
     }
   }
 

@@ -24,7 +24,7 @@ class HealthStateTest {
   @BeforeEach
   void startHealthy() {
     health.setLeaderKnown(true);
-    health.recordApplyProgress(7, 7, false, now);
+    health.setCaughtUp(true);
     assertThat(health.problem(now)).isNull();
   }
 
@@ -100,12 +100,11 @@ class HealthStateTest {
 
   @Test
   void stallTimeoutRestartsAfterIdlePeriod() {
-    // Simulate a read: the state machine has work, but the applied index stays the same.
-    health.recordApplyProgress(7, 7, true, now);
-    health.recordApplyProgress(7, 7, false, now);
+    health.recordApplyProgress(true, 7, now);
+    health.recordApplyProgress(false, 7, now);
     advance(5 * TIMEOUT);
 
-    health.recordApplyProgress(7, 7, true, now);
+    health.recordApplyProgress(true, 7, now);
 
     assertThat(health.problem(now)).isNull();
     assertThat(health.nextCheckNanos(now)).isEqualTo(now + TIMEOUT);
@@ -123,16 +122,16 @@ class HealthStateTest {
 
   @Test
   void reportsStuckStateMachineAfterElectionTimeout() {
-    health.recordApplyProgress(7, 7, true, now);
+    health.recordApplyProgress(true, 7, now);
     advance(TIMEOUT);
-    health.recordApplyProgress(7, 7, true, now);
+    health.recordApplyProgress(true, 7, now);
     assertThat(health.problem(now)).isEqualTo(Problem.APPLY_STUCK);
 
-    health.recordApplyProgress(8, 7, true, now);
+    health.recordApplyProgress(true, 8, now);
     assertThat(health.problem(now)).as("apply made progress").isNull();
 
     advance(TIMEOUT);
-    health.recordApplyProgress(9, 7, false, now);
+    health.recordApplyProgress(false, 9, now);
     assertThat(health.problem(now)).as("no work is pending").isNull();
   }
 
@@ -140,17 +139,15 @@ class HealthStateTest {
   void servesOnlyAfterStartupBacklogIsApplied() {
     HealthState started = new HealthState(TIMEOUT);
     started.setLeaderKnown(true);
-    started.recordApplyProgress(0, Long.MAX_VALUE, false, now);
     assertThat(started.problem(now))
         .as("the commit index is not known yet")
         .isEqualTo(Problem.BEHIND);
 
-    started.recordApplyProgress(100, 900, true, now);
-    assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
-    started.recordApplyProgress(899, 900, true, now);
+    started.recordApplyProgress(true, 1, now);
+    started.setCaughtUp(false);
     assertThat(started.problem(now)).isEqualTo(Problem.BEHIND);
 
-    started.recordApplyProgress(900, 900, true, now);
+    started.setCaughtUp(true);
     assertThat(started.problem(now)).isNull();
   }
 
