@@ -19,14 +19,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes commands, replies and snapshots as JSON. Requires {@code
  * com.fasterxml.jackson.core:jackson-databind} 2.16 or a later 2.x. Thread-safe.
  *
- * <p>Every replica must encode a reply to the same bytes. The default mapper therefore sorts
- * properties and map keys; use sorted sets yourself. It rejects unknown properties, because a
- * replica that ignored part of a command would diverge from the others.
+ * <pre>{@code
+ * Codec<Deposit> commands = JacksonCodec.of(Deposit.class).withStableDecoding();
+ * }</pre>
+ *
+ * <p>Every replica must encode a reply to the same bytes. In commands and replies, the default
+ * mapper therefore sorts properties and map keys; use sorted sets yourself. It rejects unknown
+ * properties, because a replica that ignored part of a command would diverge from the others.
  *
  * <p>Validate a command in its constructor. The leader decodes each command before proposing it, so
  * an invalid one is then refused and never reaches the state machine.
@@ -41,8 +46,7 @@ public final class JacksonCodec<T> implements Codec<T> {
           .build();
 
   static {
-    // Jackson limits the length of names and strings only when it reads. With those limits, one
-    // long map key would produce snapshots that no replica can restore.
+    // Never change this mapper: replicas of all releases must accept and decode the same commands.
     DEFAULT_MAPPER
         .getFactory()
         .setStreamReadConstraints(
@@ -52,16 +56,21 @@ public final class JacksonCodec<T> implements Codec<T> {
                 .build());
   }
 
+  private final ObjectMapper mapper;
   private final ObjectReader reader;
   private final ObjectWriter writer;
 
+  /** Created on first use, because most codecs never see a snapshot. A race only repeats work. */
+  private volatile @Nullable ObjectMapper snapshotMapper;
+
   private JacksonCodec(ObjectMapper mapper, JavaType type) {
-    reader =
-        mapper
-            .readerFor(type)
-            .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .without(JsonParser.Feature.AUTO_CLOSE_SOURCE);
-    writer = mapper.writerFor(type).without(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+    this(mapper, readerFor(mapper, type), writerFor(mapper, type));
+  }
+
+  private JacksonCodec(ObjectMapper mapper, ObjectReader reader, ObjectWriter writer) {
+    this.mapper = mapper;
+    this.reader = reader;
+    this.writer = writer;
   }
 
   /** Returns a codec for a class or record. */
@@ -84,6 +93,24 @@ public final class JacksonCodec<T> implements Codec<T> {
     return new JacksonCodec<>(mapper, mapper.constructType(type));
   }
 
+  /**
+   * Returns a codec that decodes a command alike in every JVM. Use it for all new services.
+   *
+   * <p>Without this option, a {@code Set} is decoded as a {@code HashSet}, whose order can differ
+   * between replicas, and a map with thousands of similar keys can be refused by only some of them.
+   * With it, a {@code Set} keeps the order in which it was written. Encoding does not change.
+   *
+   * <p>An existing service can adopt the option in a rolling upgrade if neither its state nor its
+   * replies depend on the order of a decoded {@code Set}.
+   *
+   * @return a new codec
+   * @throws IllegalStateException if the mapper's {@code JsonFactory} does not support {@code copy}
+   */
+  public JacksonCodec<T> withStableDecoding() {
+    ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
+    return new JacksonCodec<>(mapper, readerFor(stable, reader.getValueType()), writer);
+  }
+
   @Override
   public byte[] encode(T value) {
     try {
@@ -96,27 +123,85 @@ public final class JacksonCodec<T> implements Codec<T> {
   @Override
   public T decode(ByteBuffer bytes) {
     try {
-      return read(new ByteBufferBackedInputStream(bytes));
+      return readValue(reader, new ByteBufferBackedInputStream(bytes));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /**
-   * Returns a snapshot that streams a value as JSON, for {@code Snapshottable.snapshot}.
+   * Returns a snapshot that writes a value as JSON, for {@code Snapshottable.snapshot}. Maps and
+   * sets keep their iteration order.
+   *
+   * <p>The snapshot reads its own output back, which needs memory for the JSON and for another copy
+   * of the value. If that copy differs in contents or order, {@code writeTo} throws an {@link
+   * IOException} that names the place, and the node keeps its log. Fields that are {@code
+   * transient} or ignored by a Jackson annotation are not compared.
    *
    * @param copy a copy of the state, because it is written on another thread while commands apply
+   * @return the snapshot
    */
   public StateSnapshot snapshotOf(T copy) {
-    return out -> writer.writeValue(out, copy);
+    return out -> {
+      ReplayableOutputStream json = new ReplayableOutputStream(out);
+      writerFor(snapshotMapper(), reader.getValueType())
+          .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+          .writeValue(json, copy);
+      verify(copy, json.replay());
+    };
+  }
+
+  private void verify(T written, InputStream json) throws IOException {
+    T restored;
+    try {
+      restored = read(json);
+    } catch (IOException e) {
+      throw new IOException(
+          "the JSON snapshot cannot be read back; change the state's classes or the mapper: "
+              + e.getMessage(),
+          e);
+    }
+    String difference = new StateComparison(snapshotMapper()).difference(written, restored);
+    if (difference != null) {
+      throw new IOException("the JSON snapshot would not restore the state: state" + difference);
+    }
   }
 
   /**
-   * Reads one value, for {@code Snapshottable.restore}. Leaves the stream open.
+   * Reads a snapshot, for {@code Snapshottable.restore}. Leaves the stream open.
    *
+   * <p>Collections get their declared types. A {@code Map} becomes a {@code LinkedHashMap} and a
+   * {@code Set} a {@code LinkedHashSet}, so declare a collection that must stay sorted as sorted.
+   *
+   * @param json the output of {@link #snapshotOf}, from this or an earlier release
+   * @return the value
    * @throws IOException if the stream fails, or does not hold exactly one non-null value
    */
   public T read(InputStream json) throws IOException {
+    return readValue(readerFor(snapshotMapper(), reader.getValueType()), json);
+  }
+
+  private ObjectMapper snapshotMapper() {
+    ObjectMapper result = snapshotMapper;
+    if (result == null) {
+      result = JsonMappers.forSnapshots(mapper);
+      snapshotMapper = result;
+    }
+    return result;
+  }
+
+  private static ObjectReader readerFor(ObjectMapper mapper, JavaType type) {
+    return mapper
+        .readerFor(type)
+        .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+        .without(JsonParser.Feature.AUTO_CLOSE_SOURCE);
+  }
+
+  private static ObjectWriter writerFor(ObjectMapper mapper, JavaType type) {
+    return mapper.writerFor(type).without(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+  }
+
+  private T readValue(ObjectReader reader, InputStream json) throws IOException {
     T value = reader.readValue(json);
     if (value == null) {
       throw new IOException(

@@ -1,21 +1,31 @@
 package io.bowline.raft.codec;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
- * Encodes protobuf messages. Map fields are written in key order, because every replica must encode
- * a reply to the same bytes. Thread-safe.
+ * Encodes protobuf messages. Thread-safe.
+ *
+ * <p>{@link #encode} writes map fields in key order, because every replica must encode a reply to
+ * the same bytes, and {@link #decode} accepts 100 levels of nesting. For snapshots, use {@link
+ * #snapshotOf} and {@link #read} instead.
  *
  * @param <T> the generated message class
  */
 public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
+  /** Bounds the stack that the recursive parser needs. */
+  private static final int MAX_SNAPSHOT_DEPTH = 1000;
+
   private final Parser<T> parser;
 
   private ProtobufCodec(Parser<T> parser) {
@@ -46,6 +56,48 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
       return parser.parseFrom(bytes);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
+   * iteration order.
+   *
+   * <p>The snapshot reads its own output back, which needs memory for the bytes and for another
+   * copy of the message. If that fails or the copy differs, {@code writeTo} throws an {@link
+   * IOException}, and the node keeps its log.
+   *
+   * @param state the state, with at most 1,000 levels of nesting
+   * @return the snapshot
+   */
+  public StateSnapshot snapshotOf(T state) {
+    return out -> {
+      ReplayableOutputStream bytes = new ReplayableOutputStream(out);
+      state.writeTo(bytes);
+      if (!state.equals(read(bytes.replay()))) {
+        throw new IOException(
+            "the protobuf snapshot would not restore the state. Remove extensions from the message,"
+                + " and strings with an unpaired surrogate");
+      }
+    };
+  }
+
+  /**
+   * Reads a snapshot, for {@code Snapshottable.restore}. Leaves the stream open.
+   *
+   * @param in the output of {@link #snapshotOf} or {@link #encode}
+   * @return the message
+   * @throws IOException if the stream fails, or does not hold a valid message
+   */
+  public T read(InputStream in) throws IOException {
+    CodedInputStream coded = CodedInputStream.newInstance(in);
+    coded.setRecursionLimit(MAX_SNAPSHOT_DEPTH);
+    try {
+      T state = parser.parseFrom(coded);
+      coded.checkLastTagWas(0);
+      return state;
+    } catch (InvalidProtocolBufferException e) {
+      throw e.unwrapIOException();
     }
   }
 }

@@ -1,19 +1,29 @@
 package io.bowline.raft.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +50,65 @@ class CodecsTest {
     maps.snapshotOf(state).writeTo(out);
 
     assertThat(maps.read(new ByteArrayInputStream(out.toByteArray()))).isEqualTo(state);
+  }
+
+  @Test
+  void onlyStableDecodingKeepsTheOrderOfASet() {
+    JacksonCodec<Set<String>> sets = JacksonCodec.of(new TypeReference<>() {});
+    String json = "[\"c\",\"a\",\"b\"]";
+
+    assertThat(sets.withStableDecoding().decode(UTF_8.encode(json))).containsExactly("c", "a", "b");
+    assertThat(sets.decode(UTF_8.encode(json))).isExactlyInstanceOf(HashSet.class);
+  }
+
+  @Test
+  void onlyStableDecodingAcceptsKeysWithCollidingHashes() {
+    byte[] command = maps.encode(collidingKeys());
+
+    assertThat(maps.withStableDecoding().encode(collidingKeys())).isEqualTo(command);
+    assertThat(maps.withStableDecoding().decode(ByteBuffer.wrap(command)))
+        .isEqualTo(collidingKeys());
+    assertThatThrownBy(() -> maps.decode(ByteBuffer.wrap(command)))
+        .hasMessageContaining("collisions");
+  }
+
+  @Test
+  void commandsKeepTheirNumberLimitAfterASnapshot() throws Exception {
+    JacksonCodec<BigInteger> numbers = JacksonCodec.of(BigInteger.class);
+    BigInteger large = BigInteger.TEN.pow(1001);
+    numbers.snapshotOf(large).writeTo(new ByteArrayOutputStream());
+
+    for (Codec<BigInteger> codec : List.of(numbers, numbers.withStableDecoding())) {
+      assertThatThrownBy(() -> codec.decode(ByteBuffer.wrap(codec.encode(large))))
+          .hasMessageContaining("exceeds the maximum");
+    }
+  }
+
+  /**
+   * Returns keys that differ only in the order of their four-byte groups after the third. Jackson
+   * gives them the same hash with every seed.
+   */
+  static Map<String, Long> collidingKeys() {
+    List<String> groups = IntStream.range(0, 10).mapToObj("%03d/"::formatted).collect(toList());
+    Random random = new Random(1);
+    Map<String, Long> map = new LinkedHashMap<>();
+    while (map.size() < 3000) {
+      Collections.shuffle(groups, random);
+      map.put("shelf/aisle/" + String.join("", groups), 1L);
+    }
+    return map;
+  }
+
+  @Test
+  void protobufSnapshotThatIsNestedTooDeeplyIsRefused() {
+    Value value = Value.getDefaultInstance();
+    for (int lists = 0; lists < 501; lists++) {
+      value = Value.newBuilder().setListValue(ListValue.newBuilder().addValues(value)).build();
+    }
+    StateSnapshot snapshot = ProtobufCodec.of(Value.parser()).snapshotOf(value);
+
+    assertThatThrownBy(() -> snapshot.writeTo(new ByteArrayOutputStream()))
+        .hasMessageContaining("too many levels of nesting");
   }
 
   @ParameterizedTest

@@ -22,7 +22,7 @@ class Accounts implements QueryableStateMachine<Accounts.Deposit, Long>, Snapsho
     }
   }
 
-  static final Codec<Deposit> COMMANDS = JacksonCodec.of(Deposit.class);
+  static final Codec<Deposit> COMMANDS = JacksonCodec.of(Deposit.class).withStableDecoding();
   static final QueryType<String, Long> BALANCE =
       QueryType.of("balance", Codec.utf8(), Codec.int64());
   static final JacksonCodec<TreeMap<String, Long>> STATE =

@@ -1,0 +1,145 @@
+package io.bowline.raft.codec;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import java.io.UncheckedIOException;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Derives the mappers for snapshots and for stable decoding from a codec's mapper.
+ *
+ * <p>The codec's own mapper is never changed, because replicas of all releases must encode and
+ * decode commands alike. The derived mappers add nothing to the JSON, so that an older release can
+ * read their output.
+ */
+final class JsonMappers {
+  private JsonMappers() {}
+
+  /** Returns a copy whose results depend only on the JSON, and not on the JVM that reads it. */
+  @SuppressWarnings("deprecation") // A factory of another format than JSON may have no builder.
+  static ObjectMapper forStableDecoding(ObjectMapper mapper) {
+    // Unlike copy(), the copy constructor accepts every subclass of ObjectMapper.
+    ObjectMapper copy = new ObjectMapper(mapper) {};
+    // Jackson's table of field names refuses ordinary map keys if their hashes collide. Whether
+    // they do depends on a random seed and on the documents that were read before.
+    copy.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
+    if (!choosesSetImplementation(mapper)) {
+      copy.registerModule(
+          new SimpleModule("bowline-ordered-sets")
+              .addAbstractTypeMapping(Set.class, LinkedHashSet.class));
+    }
+    return copy;
+  }
+
+  /** Returns a copy for stable decoding that also reads as much of its own output as possible. */
+  static ObjectMapper forSnapshots(ObjectMapper mapper) {
+    ObjectMapper copy;
+    try {
+      copy = forStableDecoding(mapper);
+    } catch (IllegalStateException factoryCannotBeCopied) {
+      // Existing snapshots must still restore, and new ones are verified with any mapper.
+      return mapper;
+    }
+    // Jackson applies these limits only when it reads.
+    JsonFactory factory = copy.getFactory();
+    factory.setStreamReadConstraints(
+        factory
+            .streamReadConstraints()
+            .rebuild()
+            .maxNameLength(Integer.MAX_VALUE)
+            .maxStringLength(Integer.MAX_VALUE)
+            .maxNumberLength(Integer.MAX_VALUE)
+            .build());
+    return copy.registerModule(
+        new SimpleModule("bowline-record-components")
+            .setSerializerModifier(new ComputedPropertyOmitter())
+            .setDeserializerModifier(new ComputedPropertySkipper(copy.getSerializationConfig())));
+  }
+
+  private static boolean choosesSetImplementation(ObjectMapper mapper) {
+    JavaType set = mapper.constructType(Set.class);
+    try {
+      return !mapper
+          .getDeserializationContext()
+          .getFactory()
+          .mapAbstractType(mapper.getDeserializationConfig(), set)
+          .hasRawClass(Set.class);
+    } catch (JsonMappingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the properties that Jackson derives from a record's methods, such as {@code isX()}. */
+  private static List<BeanPropertyDefinition> computedProperties(BeanDescription bean) {
+    if (!bean.getBeanClass().isRecord()) {
+      return List.of();
+    }
+    List<String> components =
+        Stream.of(bean.getBeanClass().getRecordComponents()).map(RecordComponent::getName).toList();
+    return bean.findProperties().stream()
+        .filter(property -> property.hasGetter() && !property.hasConstructorParameter())
+        .filter(property -> !components.contains(property.getInternalName()))
+        .filter(property -> !components.contains(property.getGetter().getName()))
+        .toList();
+  }
+
+  /** Omits computed properties, unless an annotation asks for them. */
+  private static final class ComputedPropertyOmitter extends BeanSerializerModifier {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+      JsonTypeInfo typeInfo = bean.getClassAnnotations().get(JsonTypeInfo.class);
+      List<BeanPropertyWriter> kept = new ArrayList<>(properties);
+      for (BeanPropertyDefinition computed : computedProperties(bean)) {
+        boolean isTypeId = typeInfo != null && typeInfo.property().equals(computed.getName());
+        if (!isTypeId && !computed.isExplicitlyIncluded()) {
+          kept.removeIf(property -> property.getName().equals(computed.getName()));
+        }
+      }
+      return kept;
+    }
+  }
+
+  /** Skips computed properties, which the snapshots of older releases contain. */
+  private static final class ComputedPropertySkipper extends BeanDeserializerModifier {
+    private static final long serialVersionUID = 1;
+
+    private final SerializationConfig writing;
+
+    ComputedPropertySkipper(SerializationConfig writing) {
+      this.writing = writing;
+    }
+
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+        DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+      if (bean.getBeanClass().isRecord()) {
+        for (BeanPropertyDefinition computed :
+            computedProperties(writing.introspect(bean.getType()))) {
+          builder.removeProperty(computed.getFullName());
+          builder.addIgnorable(computed.getName());
+        }
+      }
+      return builder;
+    }
+  }
+}
