@@ -79,7 +79,9 @@ public final class ReplicaRepairer implements ScrubTarget {
 
   @Override
   public List<StoredFile> files() {
-    List<StoredFile> files = new ArrayList<>(storage.storedFiles());
+    // Snapshots come first, because a start verifies the log but may skip them, and the process may
+    // not live for a whole pass.
+    List<StoredFile> files = new ArrayList<>();
     SnapshotFiles snapshots = storage.snapshots();
     if (snapshots != null) {
       long generation = snapshots.generation();
@@ -87,6 +89,7 @@ public final class ReplicaRepairer implements ScrubTarget {
           .stored()
           .forEach(last -> files.add(new SnapshotCheck(group, snapshots, last, generation)));
     }
+    files.addAll(storage.storedFiles());
     return files;
   }
 
@@ -118,7 +121,7 @@ public final class ReplicaRepairer implements ScrubTarget {
       return "its state machine does not support snapshots";
     } else if (apply.lastApplied() < index) {
       return "it has not applied the entries up to index " + index;
-    } else if (index > 0 && index <= discardedIndex) {
+    } else if (index > 0 && index <= discardedIndex && hasSnapshotAtOrAfter(index)) {
       writer.compact(index);
       return null;
     }
@@ -127,6 +130,12 @@ public final class ReplicaRepairer implements ScrubTarget {
       apply.requestSnapshot(outcome -> onSnapshot(outcome, index));
     }
     return snapshotFailure;
+  }
+
+  /** The snapshot of an earlier repair may have been found corrupt since. */
+  private boolean hasSnapshotAtOrAfter(long index) {
+    return Objects.requireNonNull(storage.snapshots()).kept().stream()
+        .anyMatch(last -> last.index() >= index);
   }
 
   private void onSnapshot(SnapshotOutcome outcome, long index) {

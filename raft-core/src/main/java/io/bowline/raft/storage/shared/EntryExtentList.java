@@ -7,6 +7,9 @@ package io.bowline.raft.storage.shared;
 final class EntryExtentList {
   private static final int LONGS_PER_EXTENT = 3;
 
+  /** Bounds the work of {@link #bytesFrom}, which the Raft stage calls. */
+  private static final int MAX_SAMPLES = 1024;
+
   /** Three longs per extent: first index, log position, and entry count packed with byte length. */
   private long[] numbers;
 
@@ -29,6 +32,32 @@ final class EntryExtentList {
   /** Returns the total size in bytes of the log records that this list points to. */
   long bytes() {
     return bytes;
+  }
+
+  /**
+   * Estimates the size of the entries from {@code index} on. Only those entries are sampled,
+   * because earlier ones may have very different sizes.
+   */
+  long bytesFrom(long index) {
+    if (size == 0 || index <= get(0).first()) {
+      return bytes;
+    }
+    int first = find(index);
+    if (first < 0) {
+      return 0;
+    }
+    EntryExtent partial = get(first);
+    long partialBytes =
+        (RecordKind.HEADER_BYTES + partial.length())
+            * (partial.last() - index + 1)
+            / (partial.last() - partial.first() + 1);
+    int rest = size - first - 1;
+    int samples = Math.min(rest, MAX_SAMPLES);
+    long sampled = 0;
+    for (long i = 0; i < samples; i++) {
+      sampled += RecordKind.HEADER_BYTES + get(first + 1 + (int) (i * rest / samples)).length();
+    }
+    return partialBytes + (rest == 0 ? 0 : Math.round((double) sampled * rest / samples));
   }
 
   EntryExtent get(int i) {

@@ -60,11 +60,9 @@ final class GroupLogIndex {
     return accountedBytes;
   }
 
-  /** Estimates the bytes from {@code index} on, using the average entry size. */
+  /** Estimates the bytes from {@code index} on. */
   synchronized long bytesFrom(long index) {
-    long entries = extents.size() == 0 ? 0 : terms.lastIndex() - extents.get(0).first() + 1;
-    long wanted = Math.max(0, Math.min(entries, terms.lastIndex() - index + 1));
-    return wanted == 0 ? 0 : accountedBytes / entries * wanted;
+    return extents.bytesFrom(index);
   }
 
   synchronized boolean contains(EntryId entry) {

@@ -137,6 +137,9 @@ public final class SharedLogEditor implements AutoCloseable {
     }
 
     GroupLogIndex old = log.contents.group(group);
+    if (old != null) {
+      copyRestoreMarker(old.owner, owner);
+    }
     byte[] encoded = MetadataCodec.encode(identity);
     Consumer<BlockBuilder> swap =
         block -> {
@@ -150,6 +153,17 @@ public final class SharedLogEditor implements AutoCloseable {
     write(owner, 2 * RecordKind.HEADER_BYTES + encoded.length, swap, true);
     if (old != null) {
       log.removeSnapshots(old.owner.toString());
+    }
+  }
+
+  /** The new replica keeps the old one's database, and so must distrust it for the same reason. */
+  private void copyRestoreMarker(Incarnation from, Incarnation to) throws StorageException {
+    try {
+      if (log.snapshots(from).isRestoring()) {
+        log.snapshots(to).setRestoring(true);
+      }
+    } catch (IOException e) {
+      throw StorageException.of("cannot list the snapshots of replica " + from, e);
     }
   }
 

@@ -1,0 +1,118 @@
+package io.bowline.raft.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.ManuallySteppedNode;
+import io.bowline.raft.runtime.NodeSetup;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.SnapshotThrottle;
+import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.request.AdmissionControl;
+import io.bowline.raft.runtime.request.PendingProposals;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the view of a node's own snapshot is closed before a leader's one is restored. */
+class RestoreDuringSnapshotTest {
+  private final ManualEnvironment environment = new ManualEnvironment();
+  private final CountingApplier machine = new CountingApplier();
+  private final List<String> calls = new ArrayList<>();
+  private final List<SnapshotOutcome> outcomes = new ArrayList<>();
+  private final ApplyPipeline pipeline;
+
+  /** Applies entry 1, and then installs a snapshot at index 10 without telling the apply stage. */
+  RestoreDuringSnapshotTest() throws StorageException {
+    ManuallySteppedNode.startLeader(environment).close();
+    ManuallySteppedNode node = new ManuallySteppedNode(environment, machine);
+    pipeline = startPipeline(node);
+    pipeline.applyTo(1, false);
+    environment.run();
+
+    RaftStorage storage = node.setup.storage();
+    StorageFixture.saveBallot(storage, 3);
+    Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 10, 0, Long.BYTES);
+    storage.beginBehind(Snapshots.meta(10), failure -> assertThat(failure).isNull());
+    machine.inClose = () -> calls.add("close");
+    machine.inRestore = () -> calls.add("restore");
+  }
+
+  private ApplyPipeline startPipeline(ManuallySteppedNode node) throws StorageException {
+    NodeSetup setup = node.setup;
+    Membership first = StorageFixture.bootstrapRecord(setup.storage());
+    CompatibilityLevels levels = new CompatibilityLevels(1);
+    ReplicatedState state =
+        new ReplicatedState(
+            setup.environment(),
+            setup.storage(),
+            machine,
+            setup.config(),
+            first,
+            levels,
+            new SnapshotThrottle(setup.environment(), 1 << 30),
+            node.runtime.snapshots(),
+            setup.metrics(),
+            count -> {},
+            () -> {});
+    ApplyPipeline started =
+        new ApplyPipeline(
+            setup.environment(),
+            state,
+            setup.storage(),
+            1 << 20,
+            levels,
+            new TailCache(1 << 20),
+            new PendingProposals(),
+            new AdmissionControl(setup.config(), environment::nanoTime),
+            setup.metrics(),
+            new ApplyMonitor(setup.metrics(), setup.environment(), false),
+            () -> {},
+            lost -> calls.add("lost"),
+            (reason, cause) -> calls.add(reason));
+    started.start(first);
+    return started;
+  }
+
+  private void assertAbandonedAndRestored() {
+    assertThat(calls).containsExactly("close", "restore");
+    assertThat(outcomes).singleElement().isInstanceOf(SnapshotOutcome.NotTaken.class);
+    assertThat(pipeline.lastApplied()).isEqualTo(10);
+  }
+
+  @Test
+  void restoreWaitsForRunningWrite() {
+    machine.inWrite =
+        () -> {
+          pipeline.applyTo(10, false);
+          environment.run();
+        };
+
+    pipeline.requestSnapshot(outcomes::add);
+    environment.run();
+
+    assertAbandonedAndRestored();
+  }
+
+  @Test
+  void queuedWriteNeverStarts() {
+    machine.inWrite = () -> calls.add("write");
+    environment.paused.add(Stage.STATE);
+    pipeline.requestSnapshot(outcomes::add);
+    environment.run();
+
+    pipeline.applyTo(10, false);
+    environment.run();
+    environment.paused.clear();
+    environment.run();
+
+    assertAbandonedAndRestored();
+  }
+}
