@@ -7,6 +7,7 @@ import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.StateRecord;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,8 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
     SNAPSHOT_THROWS,
     RESTORE_DISCARDS_STATE,
     RESTORE_KEEPS_OLD_VALUES,
+    RESTORE_KEEPS_OLD_KEYS,
+    RESTORE_KEEPS_INTERRUPTED_INPUT,
     RECORDS_NOT_STORED,
     DELETES_IGNORED,
     STORE_DOES_NOTHING,
@@ -36,6 +39,9 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
 
   final Bug bug;
   final Map<String, String> values = new TreeMap<>();
+
+  /** The input of the current restore, like a file that it is first copied to. */
+  private final ByteArrayOutputStream staged = new ByteArrayOutputStream();
 
   SampleStore(Bug bug) {
     this.bug = bug;
@@ -101,13 +107,19 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
 
   @Override
   public void restore(InputStream in) throws IOException {
-    if (bug != Bug.RESTORE_KEEPS_OLD_VALUES) {
+    if (bug != Bug.RESTORE_KEEPS_INTERRUPTED_INPUT) {
+      staged.reset();
+    }
+    in.transferTo(staged);
+    List<String> lines = staged.toString(StandardCharsets.UTF_8).lines().toList();
+    staged.reset();
+    if (bug == Bug.RESTORE_KEEPS_OLD_KEYS) {
+      lines.forEach(line -> values.remove(key(line)));
+    } else if (bug != Bug.RESTORE_KEEPS_OLD_VALUES) {
       values.clear();
     }
     if (bug != Bug.RESTORE_DISCARDS_STATE) {
-      new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .forEach(line -> values.putIfAbsent(key(line), line));
+      lines.forEach(line -> values.putIfAbsent(key(line), line));
     }
   }
 

@@ -98,6 +98,20 @@ class ServiceStateSimTest {
         .hasMessageContaining("SNAPSHOT_IS_STATE");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "RESTORE_KEEPS_OLD_KEYS, a used",
+    "RESTORE_KEEPS_INTERRUPTED_INPUT, a partly restored"
+  })
+  void everyRunDetectsRestoreThatKeepsRemains(Bug bug, String target) {
+    SimulatedCluster cluster = SimulatedCluster.of(1);
+    var store = cluster.serve(() -> new Durable(bug), Codec.utf8(), Codec.utf8());
+    store.write("a1");
+    store.write("a2");
+
+    assertThatThrownBy(cluster::settle).hasMessageContaining("was restored into " + target);
+  }
+
   @Test
   void waitingForScriptedClusterToSettleDetectsBugInSnapshotRestore() {
     SimulatedCluster cluster = SimulatedCluster.of(3);

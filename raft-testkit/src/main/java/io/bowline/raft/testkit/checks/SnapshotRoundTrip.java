@@ -1,20 +1,25 @@
 package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.DurableState;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.ProcessDied;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Tests a service's {@code snapshot()} and {@code restore()} outside the cluster, because the nodes
@@ -22,12 +27,17 @@ import java.util.List;
  *
  * <p>A new state machine applies some of the run's commands, takes a snapshot, applies the
  * remaining commands, and only then writes the snapshot. The snapshot is restored into an empty
- * machine and into the original. Both must repeat the original's replies, query results and hashes.
- * Snapshot bytes are not compared, because equal states may be encoded differently.
+ * machine and into the original. It is also restored over the remains of a later snapshot's
+ * restore, which is interrupted at several offsets. Each must repeat the original's replies, query
+ * results and hashes. Snapshot bytes are not compared, because equal states may be encoded
+ * differently.
  */
 public final class SnapshotRoundTrip<C, R> {
   private static final int MAX_COMMANDS = 200;
   private static final int MAX_QUERIES = 50;
+
+  /** A restore is interrupted at its first and last byte, and between this many equal parts. */
+  private static final int RESTORE_PARTS = 4;
 
   /**
    * A reply, query result or state hash of a state machine. Only {@code value} is compared; the
@@ -69,7 +79,9 @@ public final class SnapshotRoundTrip<C, R> {
       return;
     }
     SnapshotRoundTrip<C, R> check = new SnapshotRoundTrip<>(service);
-    for (int split : new int[] {check.commands.size() / 2, check.commands.size()}) {
+    // The empty state shows whatever a restore keeps, even if the commands reuse a few keys.
+    int count = check.commands.size();
+    for (int split : IntStream.of(count / 2, count, 0).distinct().toArray()) {
       try {
         check.run(split);
       } catch (SimulationFailure failure) {
@@ -93,8 +105,74 @@ public final class SnapshotRoundTrip<C, R> {
       expected = continueFrom(split, original);
       snapshot.writeTo(bytes);
     }
-    restoreAndCompare(split, bytes.toByteArray(), application.replica(), "an empty", expected);
-    restoreAndCompare(split, bytes.toByteArray(), original, "a used", expected);
+    byte[] snapshot = bytes.toByteArray();
+    restoreAndCompare(split, snapshot, application.replica(), "an empty", expected);
+    restoreAndCompare(split, snapshot, original, "a used", expected);
+
+    bytes.reset();
+    try (StateSnapshot later = ((Snapshottable) original).snapshot()) {
+      later.writeTo(bytes);
+    }
+    Replica<C, R> target = original;
+    for (int part = 0; part <= RESTORE_PARTS; part++) {
+      int offset = (int) (Math.max(0, bytes.size() - 1L) * part / RESTORE_PARTS);
+      boolean crashes = target instanceof DurableState && part % 2 == 0;
+      target = interruptRestore(target, new FailingStream(bytes.toByteArray(), offset, crashes));
+      String kind = "a partly restored (" + offset + " of " + bytes.size() + " bytes)";
+      restoreAndCompare(split, snapshot, target, kind, expected);
+    }
+  }
+
+  /** Returns the state machine that a node would use after the restore has failed. */
+  private Replica<C, R> interruptRestore(Replica<C, R> target, FailingStream stream)
+      throws Exception {
+    try {
+      ((Snapshottable) target).restore(stream);
+    } catch (Exception | ProcessDied thrown) {
+      if (!stream.failed) {
+        throw thrown;
+      }
+    }
+    Replica<C, R> recovered = stream.crashes ? target.recoverAfterCrash() : null;
+    Replica<C, R> next = recovered == null ? target : recovered;
+    if (next instanceof DurableState durable) {
+      var unused = durable.stored(); // a node calls it on the partial state too
+    }
+    return next;
+  }
+
+  /** The start of a snapshot, followed by a read error or by the death of the process. */
+  private static final class FailingStream extends InputStream {
+    private final ByteArrayInputStream prefix;
+    final boolean crashes;
+    boolean failed;
+
+    FailingStream(byte[] snapshot, int length, boolean crashes) {
+      this.prefix = new ByteArrayInputStream(snapshot, 0, length);
+      this.crashes = crashes;
+    }
+
+    @Override
+    public int read() throws IOException {
+      failAtEnd();
+      return prefix.read();
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+      failAtEnd();
+      return prefix.read(into, offset, length);
+    }
+
+    private void failAtEnd() throws IOException {
+      if (prefix.available() == 0) {
+        failed = true;
+        if (crashes) {
+          throw new ProcessDied();
+        }
+        throw new IOException("the simulator interrupted this restore");
+      }
+    }
   }
 
   private void restoreAndCompare(

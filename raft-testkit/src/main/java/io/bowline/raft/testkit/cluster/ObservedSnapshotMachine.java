@@ -10,6 +10,7 @@ import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -27,6 +28,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   private final Snapshottable state;
   private final ForeignCode userCode;
   private final Marks marks;
+  private int openViews;
 
   ObservedSnapshotMachine(
       Cluster cluster,
@@ -48,11 +50,18 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   public StateSnapshot snapshot() throws Exception {
     userCode.called(Seam.SNAPSHOT);
     service.count(StatePersistenceCoverage.SERVICE_SNAPSHOT);
-    return new HashedSnapshot(state.snapshot(), lastIndex(), replica.stateHash());
+    StateSnapshot view = new HashedSnapshot(state.snapshot(), lastIndex(), replica.stateHash());
+    openViews++;
+    return view;
   }
 
   @Override
   public void restore(InputStream from) throws Exception {
+    if (openViews > 0) {
+      throw service
+          .simulation()
+          .failure("SNAPSHOT_IS_STATE", Names.id(slot) + " began a restore under an open snapshot");
+    }
     // Treat the restore like apply(): an injected exception is expected to halt the node.
     userCode.appliesFrom();
     try {
@@ -110,6 +119,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
 
     @Override
     public void close() throws IOException {
+      openViews--;
       snapshot.close();
     }
   }
