@@ -143,7 +143,8 @@ final class GrpcListener {
           RpcMethods.serverMethod(RpcMethods.PEER, kind.rpc()),
           admission.guard(
               AccessControl.Endpoint.PEER,
-              (call, headers, inbound) -> InboundPeerStream.serve(context, kind, call, inbound)));
+              (call, headers, inbound) ->
+                  InboundPeerStream.serve(context, kind, call, headers, inbound)));
     }
     return service.build();
   }

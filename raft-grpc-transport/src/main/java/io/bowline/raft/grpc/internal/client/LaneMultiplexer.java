@@ -212,8 +212,7 @@ final class LaneMultiplexer {
 
   private final class OutboundStream extends ClientCall.Listener<byte[]> {
     private final ClientCall<OutgoingMessage, byte[]> call =
-        channel.newCall(
-            RpcMethods.clientMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS), GrpcChannels.OPTIONS);
+        GrpcChannels.newStream(channel, RpcMethods.CLIENT, RpcMethods.REQUESTS);
     private final LaneWriter writer =
         new LaneWriter(
             call::isReady,
@@ -261,8 +260,7 @@ final class LaneMultiplexer {
         headers.put(AccessControl.AUTHORIZATION, first.authorization);
       }
       call.start(this, headers);
-      // Accept replies without limit, because the node only replies to these clients' requests.
-      call.request(Integer.MAX_VALUE);
+      call.request(1);
       call.sendMessage(
           new OutgoingProtobuf(
               ClientBatch.newBuilder().setHello(first.hello.toBuilder().setShared(share)).build()));
@@ -279,6 +277,8 @@ final class LaneMultiplexer {
 
     @Override
     public void onMessage(byte[] bytes) {
+      // Reading never pauses, because the node only replies to these clients' requests.
+      call.request(1);
       writer.batch(() -> receive(bytes));
     }
 

@@ -14,6 +14,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -49,13 +50,19 @@ public final class NettyEventLoops {
   private static ThreadFactory threads(String name, ThrottledWarnings warnings) {
     ThreadFactory daemons = new DefaultThreadFactory(name, true);
     DaemonThreadFactory context = new DaemonThreadFactory(name);
-    return task ->
-        context.configure(
-            daemons.newThread(
-                () -> {
-                  GrpcLogBridge.redirectCurrentThread(warnings);
-                  task.run();
-                }));
+    return task -> {
+      Runnable body =
+          () -> {
+            GrpcLogBridge.redirectCurrentThread(warnings);
+            task.run();
+          };
+      // Netty's threads always inherit the thread-local values of the thread that creates them, so
+      // a thread without any creates them.
+      return CompletableFuture.supplyAsync(
+              () -> daemons.newThread(body), create -> context.newThread(create).start())
+          .thenApply(context::configure)
+          .join();
+    };
   }
 
   public ServerChannel newServerChannel() {

@@ -159,7 +159,7 @@ final class GroupStreamBinding implements GroupLink {
    * the send queue is full.
    */
   boolean send(Message message) {
-    return admitted != null && stream.sendBuffer.offer(new Packet.Raft(number, message));
+    return admitted != null && stream.send(new Packet.Raft(number, message));
   }
 
   @Override

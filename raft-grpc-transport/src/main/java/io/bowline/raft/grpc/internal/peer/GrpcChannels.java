@@ -6,7 +6,12 @@ import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -65,6 +70,21 @@ public final class GrpcChannels {
         .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();
+  }
+
+  /**
+   * Creates a long-lived call that many callers share. It does not belong to the current gRPC
+   * context, which may be that of an application's request: the call would inherit that request's
+   * deadline, and be cancelled when the request ends.
+   */
+  public static ClientCall<OutgoingMessage, byte[]> newStream(
+      Channel channel, String service, String rpc) {
+    Context caller = Context.ROOT.attach();
+    try {
+      return channel.newCall(RpcMethods.clientMethod(service, rpc), OPTIONS);
+    } finally {
+      Context.ROOT.detach(caller);
+    }
   }
 
   /** Returns whether one side closed the stream deliberately. */

@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
@@ -18,6 +19,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,16 +39,30 @@ public final class InboundPeerStream extends PeerStream {
    */
   private static final int BYTES_PER_BINDING = 512;
 
+  /** One acknowledgement covers the messages that arrive within this time. */
+  private static final long ACK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private final ServerCall<byte[], OutgoingMessage> call;
   private final AcceptedStream inbound;
-  private long lastAckNanos = context.nanoTime();
+
+  /** Whether the peer asked for a {@link StreamAck}. */
+  private final boolean acknowledges;
+
+  // The remaining fields are confined to the connection's event loop.
+  private final EntryAssembler assembler = new EntryAssembler();
+  private long messagesRead;
+  private long partsRead;
+  private boolean ackScheduled;
+  private long lastHostReplyNanos = context.nanoTime();
 
   private InboundPeerStream(
       TransportContext context,
       ConnectionKind kind,
       ServerCall<byte[], OutgoingMessage> call,
-      AcceptedStream inbound) {
+      AcceptedStream inbound,
+      boolean acknowledges) {
     super(context, kind);
+    this.acknowledges = acknowledges;
     this.inbound = inbound;
     this.call = call;
   }
@@ -56,13 +72,14 @@ public final class InboundPeerStream extends PeerStream {
       TransportContext context,
       ConnectionKind kind,
       ServerCall<byte[], OutgoingMessage> call,
+      Metadata headers,
       AcceptedStream inbound) {
-    InboundPeerStream endpoint = new InboundPeerStream(context, kind, call, inbound);
+    boolean acknowledges = headers.containsKey(StreamAck.HEADER);
+    InboundPeerStream endpoint = new InboundPeerStream(context, kind, call, inbound, acknowledges);
     inbound.setCloseHandler(endpoint::end);
-    call.sendHeaders(new Metadata());
+    call.sendHeaders(acknowledges ? StreamAck.headers() : new Metadata());
     call.setOnReadyThreshold(StreamSendBuffer.READY_THRESHOLD_BYTES);
-    // No flow control is needed: the leader limits the data in flight.
-    call.request(Integer.MAX_VALUE);
+    call.request(1);
     return endpoint.listener();
   }
 
@@ -70,7 +87,12 @@ public final class InboundPeerStream extends PeerStream {
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(byte[] bytes) {
+        // Reading never pauses, because the leader limits the data in flight. No single request
+        // can replace these, because gRPC counts even Integer.MAX_VALUE down to zero.
+        call.request(1);
+        messagesRead++;
         receive(bytes);
+        scheduleAck();
       }
 
       @Override
@@ -96,6 +118,22 @@ public final class InboundPeerStream extends PeerStream {
         onClosed();
       }
     };
+  }
+
+  private void scheduleAck() {
+    if (acknowledges && !ackScheduled && peer() != null) {
+      ackScheduled = true;
+      inbound.connection.socket.schedule(
+          ACK_DELAY_NANOS,
+          () -> {
+            ackScheduled = false;
+            sendAck();
+          });
+    }
+  }
+
+  private void sendAck() {
+    sendHandshake(new StreamAck(messagesRead, partsRead).encode());
   }
 
   @Override
@@ -132,7 +170,7 @@ public final class InboundPeerStream extends PeerStream {
         throw new IOException(flood);
       }
       GroupStreamBinding link = bindingFor(group);
-      inbound.setRetainedBytes((long) BYTES_PER_BINDING * bindings.size());
+      chargeRetainedBytes();
       setRemoteNumber(packet.number(), link);
       link.hello = hello;
       if (context.groups.contains(group)) {
@@ -154,16 +192,46 @@ public final class InboundPeerStream extends PeerStream {
     }
   }
 
+  private void chargeRetainedBytes() {
+    inbound.setRetainedBytes((long) BYTES_PER_BINDING * bindings.size() + assembler.heldBytes());
+  }
+
+  @Override
+  void onHostMessage(Payload message) throws IOException {
+    if (kind == ConnectionKind.CONTROL) {
+      deliverHostMessage(message);
+    } else if (kind == ConnectionKind.ENTRIES && acknowledges) {
+      onPart(message);
+    } else {
+      throw new IOException(
+          "received a host-to-host message on a stream other than the control stream");
+    }
+  }
+
+  private void onPart(Payload part) throws IOException {
+    byte[] whole = assembler.add(part);
+    chargeRetainedBytes();
+    partsRead++;
+    sendAck();
+    if (whole != null) {
+      for (Packet packet : PeerBatchCodec.decode(whole, node().node())) {
+        if (!(packet instanceof Packet.Raft raft)) {
+          throw new IOException("the peer sent a packet other than a Raft message in parts");
+        }
+        onRaftMessage(raft);
+      }
+    }
+  }
+
   /**
    * Delivers a host-to-host control message, and replies with an empty one at most twice a second.
    * If all groups are idle and have stopped their heartbeats, the peer has no other evidence that
-   * the stream works.
+   * this host serves them.
    */
-  @Override
-  void onHostMessage(Payload message) {
+  private void deliverHostMessage(Payload message) {
     context.handler.onHostMessage(node().node(), message);
-    if (context.nanoTime() - lastAckNanos > OutboundPeerStream.RESPONSIVE_WINDOW_NANOS / 4) {
-      lastAckNanos = context.nanoTime();
+    if (context.nanoTime() - lastHostReplyNanos > OutboundPeerStream.RESPONSIVE_WINDOW_NANOS / 4) {
+      lastHostReplyNanos = context.nanoTime();
       sendBuffer.offer(new Packet.HostMessage(Payload.EMPTY));
     }
   }

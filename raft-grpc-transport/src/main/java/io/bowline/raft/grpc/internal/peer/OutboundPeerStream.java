@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One connection attempt of a {@link PeerDialer}: a channel with a single stream. When either ends,
@@ -38,7 +39,14 @@ public final class OutboundPeerStream extends PeerStream {
   private final long connectionId;
   private final ManagedChannel channel;
   private final ClientCall<OutgoingMessage, byte[]> call;
-  private volatile long lastReceivedNanos = context.nanoTime() - RESPONSIVE_WINDOW_NANOS;
+  private final StreamWatchdog watchdog = new StreamWatchdog();
+
+  /** Set if this stream carries entries and the peer accepts them in parts. */
+  private volatile @Nullable EntrySplitter splitter;
+
+  /** When the peer last sent something other than a {@link StreamAck} on the control stream. */
+  private volatile long lastReplyNanos = context.nanoTime() - RESPONSIVE_WINDOW_NANOS;
+
   private boolean callStarted;
   private boolean abandoned;
 
@@ -49,8 +57,7 @@ public final class OutboundPeerStream extends PeerStream {
     this.address = address;
     this.connectionId = context.nextConnectionId();
     this.channel = GrpcChannels.toPeer(address, context.loops, context.accessControl);
-    this.call =
-        channel.newCall(RpcMethods.clientMethod(RpcMethods.PEER, kind.rpc()), GrpcChannels.OPTIONS);
+    this.call = GrpcChannels.newStream(channel, RpcMethods.PEER, kind.rpc());
   }
 
   String address() {
@@ -58,29 +65,49 @@ public final class OutboundPeerStream extends PeerStream {
   }
 
   public boolean isResponsive() {
-    return context.nanoTime() - lastReceivedNanos < RESPONSIVE_WINDOW_NANOS;
+    return context.nanoTime() - lastReplyNanos < RESPONSIVE_WINDOW_NANOS;
   }
 
-  /**
-   * Ignores the message. The peer sends host-to-host messages in this direction only to show that
-   * the stream still works.
-   */
+  @Override
+  void onPacket(Packet packet) throws IOException {
+    StreamAck ack =
+        packet instanceof Packet.HostMessage host ? StreamAck.decode(host.bytes()) : null;
+    if (ack == null) {
+      if (kind == ConnectionKind.CONTROL) {
+        lastReplyNanos = context.nanoTime();
+      }
+      super.onPacket(packet);
+      return;
+    }
+    watchdog.onAcknowledged(ack.messages());
+    EntrySplitter parts = splitter;
+    if (parts != null) {
+      parts.onAcknowledged(ack.parts());
+    }
+  }
+
+  /** Ignores the message, which the peer sends only to show that it receives host messages. */
   @Override
   void onHostMessage(Payload message) {}
+
+  @Override
+  boolean send(Packet.Raft packet) {
+    EntrySplitter parts = splitter;
+    return parts == null ? super.send(packet) : parts.offer(packet);
+  }
 
   void dial() {
     synchronized (call) {
       callStarted = !abandoned;
       if (callStarted) {
-        call.start(listener(), new Metadata());
+        call.start(listener(), StreamAck.headers());
       }
     }
     if (!callStarted) {
       dialer.onEnded(this);
       return;
     }
-    // Accept messages without limit, because the peer only sends replies to this node's requests.
-    call.request(Integer.MAX_VALUE);
+    call.request(1);
     sendHandshake(context.hello(kind));
     int seconds = dialer.timeoutSeconds();
     context.after(TimeUnit.SECONDS.toNanos(seconds), () -> checkHelloTimeout(seconds));
@@ -98,10 +125,21 @@ public final class OutboundPeerStream extends PeerStream {
   private ClientCall.Listener<byte[]> listener() {
     return new ClientCall.Listener<>() {
       @Override
-      public void onMessage(byte[] bytes) {
-        if (kind == ConnectionKind.CONTROL) {
-          lastReceivedNanos = context.nanoTime();
+      public void onHeaders(Metadata headers) {
+        if (!headers.containsKey(StreamAck.HEADER)) {
+          return;
         }
+        watchdog.onAcknowledged(0);
+        if (kind == ConnectionKind.ENTRIES) {
+          splitter =
+              new EntrySplitter(sendBuffer, context.limits.queueBytes(kind), context::nanoTime);
+        }
+      }
+
+      @Override
+      public void onMessage(byte[] bytes) {
+        call.request(1);
+        watchdog.onReceived();
         DeferredWakeups.run(() -> receive(bytes));
       }
 
@@ -159,6 +197,20 @@ public final class OutboundPeerStream extends PeerStream {
     dialer.onOpened(this);
     dialer.groups().forEach(this::startHandshake);
     watchCertificate();
+    context.after(StreamWatchdog.CHECK_NANOS, this::checkProgress);
+  }
+
+  private void checkProgress() {
+    if (isEnded()) {
+      return;
+    }
+    if (watchdog.checkStalled()) {
+      String reason = "the " + kind.rpc() + " stream is open, but the peer does not answer on it";
+      context.warnings.warn("reopening a stream", dialer.peer(), dialer.groups(), reason);
+      abort(reason);
+    } else {
+      context.after(StreamWatchdog.CHECK_NANOS, this::checkProgress);
+    }
   }
 
   /**
@@ -309,6 +361,7 @@ public final class OutboundPeerStream extends PeerStream {
 
   @Override
   void transmit(OutgoingMessage message) {
+    watchdog.onSent(message.available());
     call.sendMessage(message);
   }
 }

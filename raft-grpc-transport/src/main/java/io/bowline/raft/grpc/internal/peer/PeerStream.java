@@ -77,8 +77,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   /** Handles a group handshake message from the remote side. */
   abstract void onHandshake(Packet.Handshake handshake) throws IOException;
 
-  /** Handles a received host-to-host control message, which belongs to no Raft group. */
-  abstract void onHostMessage(Payload content);
+  /** Handles a received message that belongs to no Raft group. */
+  abstract void onHostMessage(Payload content) throws IOException;
 
   /** Called when the remote side refuses a group or stops serving it. */
   abstract void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed);
@@ -127,7 +127,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
       LocalNode known = peer;
       for (Packet packet : PeerBatchCodec.decode(bytes, known == null ? null : known.node())) {
         if (!ended && !context.isClosed()) {
-          receive(packet);
+          onPacket(packet);
         }
       }
     } catch (IOException e) {
@@ -141,7 +141,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  private void receive(Packet packet) throws IOException {
+  void onPacket(Packet packet) throws IOException {
     if (packet instanceof Packet.Raft raft) {
       onRaftMessage(raft);
     } else if (packet instanceof Packet.NodeHello hello) {
@@ -152,10 +152,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
       }
       onHandshake(handshake);
     } else if (packet instanceof Packet.HostMessage content) {
-      if (peer == null || kind != ConnectionKind.CONTROL) {
-        throw new IOException(
-            "received a host-to-host message before the handshake, or on a stream "
-                + "other than the control stream");
+      if (peer == null) {
+        throw new IOException("received a host-to-host message before the handshake");
       }
       onHostMessage(content.bytes());
     } else if (packet instanceof Packet.Refused refused) {
@@ -218,7 +216,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     onRemoteRefusal(binding, refused.reason(), refused.notServed());
   }
 
-  private void onRaftMessage(Packet.Raft raft) throws IOException {
+  final void onRaftMessage(Packet.Raft raft) throws IOException {
     Message message = raft.message();
     boolean inbound = expectedPeer() == null;
     if (ConnectionKind.of(message) != kind || ConnectionKind.isReply(message) == inbound) {
@@ -236,6 +234,11 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     if (binding != null && from != null) {
       context.handler.received(binding.group(), from, message);
     }
+  }
+
+  /** Queues a Raft message. Returns false if the send queue is full. */
+  boolean send(Packet.Raft packet) {
+    return sendBuffer.offer(packet);
   }
 
   /** Returns the object that holds the group's state on this stream, creating it if necessary. */
@@ -323,8 +326,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   /**
-   * Queues a handshake packet. Such packets may exceed the send queue's normal limit by {@code
-   * MAX_QUEUED_HANDSHAKE_BYTES}; beyond that, the stream is aborted.
+   * Queues a handshake packet or an acknowledgement. Such packets may exceed the send queue's
+   * normal limit by {@code MAX_QUEUED_HANDSHAKE_BYTES}; beyond that, the stream is aborted.
    */
   final void sendHandshake(Packet packet) {
     if (sendBuffer.queuedBytes() > context.limits.queueBytes(kind) + MAX_QUEUED_HANDSHAKE_BYTES) {

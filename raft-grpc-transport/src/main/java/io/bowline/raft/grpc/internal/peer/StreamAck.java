@@ -1,0 +1,42 @@
+package io.bowline.raft.grpc.internal.peer;
+
+import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.model.Payload;
+import io.grpc.Metadata;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The acceptor's report of how much it has read from a peer stream, whatever its groups reply. It
+ * travels as a host message. Both counts start when the stream opens.
+ *
+ * @param messages the gRPC messages read
+ * @param parts the parts of large entries read; see {@link EntrySplitter}
+ */
+record StreamAck(long messages, long parts) {
+  /**
+   * The initiator sends this header to ask for acknowledgements, and the acceptor returns it to
+   * promise them and to accept parts. Older releases ignore it, and so receive neither.
+   */
+  static final Metadata.Key<String> HEADER =
+      Metadata.Key.of("bowline-acks", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final int BYTES = 2 * Long.BYTES;
+
+  static Metadata headers() {
+    Metadata headers = new Metadata();
+    headers.put(HEADER, "1");
+    return headers;
+  }
+
+  /** Returns null if the host message is not an acknowledgement. */
+  static @Nullable StreamAck decode(Payload message) {
+    ByteBuffer in = message.view();
+    return in.remaining() < BYTES ? null : new StreamAck(in.getLong(), in.getLong());
+  }
+
+  Packet encode() {
+    return new Packet.HostMessage(
+        Payload.of(ByteBuffer.allocate(BYTES).putLong(messages).putLong(parts).array()));
+  }
+}
