@@ -12,6 +12,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,6 +74,9 @@ final class RestartableClusterFixture implements AutoCloseable {
   /** Supplies the disk for a node ID. */
   Function<String, Disk> disk = id -> new FileDisk();
 
+  /** Whether each member uses a host directory instead of a directory for the group. */
+  boolean hostDirectories;
+
   RestartableClusterFixture(Path root) {
     this.root = root;
   }
@@ -116,7 +120,14 @@ final class RestartableClusterFixture implements AutoCloseable {
                     halted.put(id, reason);
                   }
                 });
-    RaftNode<String, Long> node = opening.open(group.directory(directory(directory)));
+    Path path = directory(directory);
+    RaftNode<String, Long> node =
+        opening.open(
+            hostDirectories
+                ? group.storage(
+                    host.directory(path, StorageOptions.defaults(), (on, any) -> group)
+                        .place(GroupId.of("g")))
+                : group.directory(path));
     nodes.put(id, node);
     return node;
   }

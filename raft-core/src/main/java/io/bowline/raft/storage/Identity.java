@@ -340,6 +340,16 @@ public record Identity(
           && nonces.get(nonces.size() - 1 - (int) ago) == pair.nonce();
     }
 
+    /**
+     * Returns whether a start is too old for this history to tell whether it happened.
+     *
+     * @param pair the boot ID of the start
+     * @return true if its counter is below that of the oldest retained start
+     */
+    public boolean hasForgotten(StartPair pair) {
+      return pair.counter() <= counter - nonces.size();
+    }
+
     @Override
     public String toString() {
       return "start " + counter;

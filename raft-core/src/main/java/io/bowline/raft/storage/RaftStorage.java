@@ -109,6 +109,17 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
+   * Returns the archive of this replica's own boot IDs. Without one, the node refuses a peer that
+   * remembers a start older than the history in {@link #identity}. Called from any thread; must not
+   * block. A storage that wraps another must forward this call.
+   *
+   * @return {@code null} by default
+   */
+  default @Nullable BootArchive bootArchive() {
+    return null;
+  }
+
+  /**
    * Durably bars this replica from running, because it was restored from an old copy and may have
    * forgotten votes or entries (identity.md rule 12). The storage then rejects writes and cannot be
    * reopened as the same replica. If several groups share the directory, every replica that was

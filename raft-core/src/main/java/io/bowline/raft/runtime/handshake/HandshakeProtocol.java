@@ -10,6 +10,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.storage.BootArchive;
+import io.bowline.raft.storage.BootArchive.Verdict;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
@@ -364,7 +367,8 @@ final class HandshakeProtocol {
       // The peer confirmed an outdated answer: a handshake on another connection has since
       // recorded a newer startup of the peer. Send the answer again with that startup.
       sendAnswer(state, remote);
-    } else if (verifyOwnBootId(state, remote, confirm.remembered())) {
+    } else if (verifyOwnBootId(state, remote, confirm.remembered())
+        && archiveOwnBootId(state, remote, confirm.remembered(), confirm)) {
       admit(state, remote, new GroupWord.Confirmed(group, state.number));
     }
   }
@@ -402,7 +406,8 @@ final class HandshakeProtocol {
     }
     if (!state.sentComplete) {
       sendHello(state, bootstrap.nextHelloNumber());
-    } else if (verifyOwnBootId(state, remote, answer.remembered())) {
+    } else if (verifyOwnBootId(state, remote, answer.remembered())
+        && archiveOwnBootId(state, remote, answer.remembered(), answer)) {
       state.sentBootId = bootIds.latest(remote.incarnation());
       send(state, new GroupWord.Confirm(group, state.number, state.sentBootId));
     }
@@ -482,19 +487,52 @@ final class HandshakeProtocol {
   }
 
   /**
+   * Returns whether the peer may store this replica's boot ID, which must be in the archive first.
+   * If not, {@code message} is handled again after the write, because other links may have changed
+   * what the checks find.
+   */
+  private boolean archiveOwnBootId(
+      LinkState state, DirectoryState remote, @Nullable StartPair remembered, GroupWord message) {
+    return bootIds.archiveOwnBootId(
+        remote.incarnation(),
+        remembered,
+        () -> {
+          if (links.get(state.link) == state) {
+            onMessage(state.link, message);
+          }
+        });
+  }
+
+  /**
    * Checks that this replica has a record of the startup (boot ID) that the peer remembers. If not,
-   * its data directory was restored from a copy.
+   * its data directory was restored from a copy, unless the records do not reach back that far.
    */
   private boolean verifyOwnBootId(
       LinkState state, DirectoryState remote, @Nullable StartPair remembered) {
     if (remembered == null || storage.identity().holds(remembered)) {
       return true;
     }
-    listener.onRestoredCopy(
-        new Peer(state.link.peer(), remote.incarnation()),
-        PeerDiagnostics.describeRestoredSelf(
-            state.link.peer(), remote, remembered, storage.identity().current()));
-    return false;
+    Verdict verdict = findInArchive(remote.incarnation(), remembered);
+    NodeId peer = state.link.peer();
+    Identity self = storage.identity();
+    if (verdict == Verdict.FOREIGN) {
+      listener.onRestoredCopy(
+          new Peer(peer, remote.incarnation()),
+          PeerDiagnostics.describeRestoredSelf(peer, remote, remembered, self.current()));
+    } else if (verdict == Verdict.UNKNOWN) {
+      refuse(state, PeerDiagnostics.describeForgottenBoot(peer, self, remembered));
+    }
+    return verdict == Verdict.OWN;
+  }
+
+  /** Judges a boot ID that the identity's history lacks. */
+  private Verdict findInArchive(Incarnation peer, StartPair remembered) {
+    Identity self = storage.identity();
+    if (!self.starts().hasForgotten(remembered)) {
+      return Verdict.FOREIGN;
+    }
+    BootArchive archive = storage.bootArchive();
+    return archive == null ? Verdict.UNKNOWN : archive.find(self.incarnation(), peer, remembered);
   }
 
   /**

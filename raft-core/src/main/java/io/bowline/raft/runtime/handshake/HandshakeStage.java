@@ -126,8 +126,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
     this.status = bootstrap.captureStatus();
     this.bootIds =
-        new PeerBootRegistry(
-            storage, background, this::post, peers::isMember, e -> onWriteFailed("peers", e));
+        new PeerBootRegistry(storage, background, this::post, peers::isMember, this::onWriteFailed);
     this.protocol =
         new HandshakeProtocol(
             group, storage, bootstrap, bootIds, peers::isMember, new ResultHandler());

@@ -3,12 +3,14 @@ package io.bowline.raft.runtime.handshake;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,7 @@ final class PeerBootRegistry {
   private final Executor background;
   private final Consumer<Runnable> handshakeStage;
   private final Predicate<Incarnation> isMember;
-  private final Consumer<StorageException> onWriteFailed;
+  private final BiConsumer<String, StorageException> onWriteFailed;
   private final Map<Incarnation, StartPair> durable;
 
   /** Writes that failed for lack of disk space or file descriptors, oldest first. */
@@ -40,14 +42,14 @@ final class PeerBootRegistry {
    * @param handshakeStage queues a task for the handshake stage
    * @param isMember tests, on any thread, whether a replica is in the effective membership; members
    *     are never evicted
-   * @param onWriteFailed receives write failures on the handshake stage
+   * @param onWriteFailed receives the file name and cause of a failed write, on the handshake stage
    */
   PeerBootRegistry(
       RaftStorage storage,
       Executor background,
       Consumer<Runnable> handshakeStage,
       Predicate<Incarnation> isMember,
-      Consumer<StorageException> onWriteFailed) {
+      BiConsumer<String, StorageException> onWriteFailed) {
     this.storage = storage;
     this.background = background;
     this.handshakeStage = handshakeStage;
@@ -87,6 +89,27 @@ final class PeerBootRegistry {
     }
   }
 
+  /**
+   * Archives this replica's current boot ID as one that the peer may store. Returns true if that is
+   * durable already. Otherwise {@code retry} runs after the write.
+   */
+  boolean archiveOwnBootId(Incarnation peer, @Nullable StartPair remembered, Runnable retry) {
+    BootArchive archive = storage.bootArchive();
+    if (archive == null || archive.add(storage.identity().incarnation(), peer, remembered)) {
+      return true;
+    }
+    background.execute(
+        () -> {
+          try {
+            archive.save();
+            handshakeStage.accept(retry);
+          } catch (StorageException e) {
+            handshakeStage.accept(() -> onFailure("boots", e, retry));
+          }
+        });
+    return false;
+  }
+
   /** Repeats the writes that failed with a retryable error. */
   void retryFailedWrites() {
     List<Runnable> due = List.copyOf(retries);
@@ -104,6 +127,7 @@ final class PeerBootRegistry {
                 () -> {
                   if (failure != null) {
                     onFailure(
+                        "peers",
                         StorageException.of("cannot store a peer's boot ID", failure),
                         () -> remember(replica, bootId, onDurable));
                     return;
@@ -117,13 +141,13 @@ final class PeerBootRegistry {
                 }));
   }
 
-  private void onFailure(StorageException failure, Runnable retry) {
+  private void onFailure(String file, StorageException failure, Runnable retry) {
     if (failure.retryable()) {
       if (retries.size() == RaftStorage.MOST_REMEMBERED) {
         retries.remove(0); // peers keep redialling, and the oldest links have closed
       }
       retries.add(retry);
     }
-    onWriteFailed.accept(failure);
+    onWriteFailed.accept(file, failure);
   }
 }

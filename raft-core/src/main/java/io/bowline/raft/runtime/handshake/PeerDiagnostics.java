@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.transport.DirectoryState;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -144,5 +145,20 @@ public final class PeerDiagnostics {
         + now
         + ")"
         + RESTORED_COPY;
+  }
+
+  /** Builds the error for a start that a peer remembers, and that is older than all records. */
+  static String describeForgottenBoot(NodeId peer, Identity self, StartPair remembered) {
+    return peer
+        + " remembers start "
+        + remembered.counter()
+        + " of "
+        + self.node()
+        + ", which is now at start "
+        + self.startCounter()
+        + " and has no record that old. If the data directory of "
+        + self.node()
+        + " was never restored from a copy, stop that node and run `bowline confirm DIR`;"
+        + " see docs/operations/copies.md";
   }
 }

@@ -10,6 +10,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.shared.BootFile;
+import io.bowline.raft.storage.shared.BootRecords;
 import io.bowline.raft.storage.shared.MetadataFileCheck;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,6 +31,7 @@ final class DirectoryMetadata {
   private final Path directory;
   private final Poison poison;
   private final DiskReserve reserve;
+  private final BootFile boots;
   private Map<Incarnation, StartPair> peers;
   private volatile Identity identity;
   private boolean closed;
@@ -39,13 +42,19 @@ final class DirectoryMetadata {
       Poison poison,
       DiskReserve reserve,
       Identity identity,
-      Map<Incarnation, StartPair> peers) {
+      Map<Incarnation, StartPair> peers,
+      BootRecords bootRecords) {
+    this.boots = new BootFile(disk, directory, reserve, bootRecords, identity.current());
     this.disk = disk;
     this.directory = directory;
     this.poison = poison;
     this.reserve = reserve;
     this.identity = identity;
     this.peers = new LinkedHashMap<>(peers);
+  }
+
+  BootFile boots() {
+    return boots;
   }
 
   Identity identity() {
@@ -126,6 +135,7 @@ final class DirectoryMetadata {
   /** Rejects all later writes. */
   synchronized void close() {
     closed = true;
+    boots.close();
   }
 
   /** Implements {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */

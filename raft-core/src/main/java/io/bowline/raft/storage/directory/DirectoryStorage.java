@@ -10,6 +10,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
@@ -84,6 +85,11 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void fence(String why) throws StorageException {
     metadata.fence(why);
+  }
+
+  @Override
+  public BootArchive bootArchive() {
+    return metadata.boots();
   }
 
   @Override

@@ -25,6 +25,8 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
+import io.bowline.raft.storage.shared.BootFile;
+import io.bowline.raft.storage.shared.BootRecords;
 import io.bowline.raft.storage.shared.DirectoryLock;
 import io.bowline.raft.storage.shared.EmptyDirectoryCheck;
 import io.bowline.raft.storage.shared.LevelCheck;
@@ -253,8 +255,9 @@ public final class SegmentedStorage implements StorageProvider {
       WholeFile.publish(disk, unfinished, directory.resolve(IdentityFile.NAME));
       TermVoteFile ballot =
           TermVoteFile.open(disk, directory, TermVoteFile.readSlots(disk, directory, identity));
+      BootRecords boots = new BootRecords(identity.incarnation().high());
       DirectoryMetadata metadata =
-          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers);
+          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers, boots);
       return new DirectoryStorage(
           lock, metadata, ballot, log, snapshots, poison, RecoveryReport.FRESH);
     } catch (IOException | RuntimeException | Error e) {
@@ -322,7 +325,10 @@ public final class SegmentedStorage implements StorageProvider {
     levels.requireSupported(found, snapshots.newest());
     levels.requireSupported(log.lastCommittedMembership(slots.newest().hints().commit()));
     Identity next = found.nextStart(random.nextLong());
-    return reopen(lock, next, peers, slots, log, snapshots, random);
+    BootRecords boots =
+        BootFile.prepareStart(
+            disk, directory, found.incarnation().high(), found.starts(), next.current());
+    return reopen(lock, next, peers, boots, slots, log, snapshots, random);
   }
 
   /**
@@ -392,6 +398,7 @@ public final class SegmentedStorage implements StorageProvider {
       Closeable lock,
       Identity identity,
       Map<Incarnation, StartPair> peers,
+      BootRecords boots,
       TermVoteFile.Slots slots,
       LogDirectory files,
       SnapshotFiles snapshots,
@@ -413,7 +420,7 @@ public final class SegmentedStorage implements StorageProvider {
       Poison poison = new Poison();
       SegmentedLog log = files.reopen(identity, random, poison);
       DirectoryMetadata metadata =
-          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers);
+          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers, boots);
       RaftStorage storage = open(lock, metadata, ballot, log, snapshots, poison, files.report());
       opened = true;
       return storage;

@@ -25,6 +25,8 @@ public final class EmptyDirectoryCheck {
           "set-aside",
           "destroyed",
           "identity.tmp",
+          BootFile.NAME,
+          BootFile.TEMP_NAME,
           DirectoryLock.LOCK,
           DirectoryLock.OWNER,
           DiskReserve.NAME);

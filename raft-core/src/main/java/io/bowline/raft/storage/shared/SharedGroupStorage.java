@@ -12,6 +12,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
@@ -240,6 +241,11 @@ final class SharedGroupStorage implements RaftStorage {
           handshakeWrites.decrementAndGet();
           done.accept(evicted, error);
         });
+  }
+
+  @Override
+  public BootArchive bootArchive() {
+    return directory.boots;
   }
 
   @Override

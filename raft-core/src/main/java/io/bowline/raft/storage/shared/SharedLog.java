@@ -69,6 +69,7 @@ public final class SharedLog implements AutoCloseable {
   final SharedLogRecovery recovery;
 
   final ReplicaIdentities identities;
+  final BootFile boots;
 
   /**
    * The write lock is held while marking the directory's replicas as unusable because they were
@@ -88,9 +89,20 @@ public final class SharedLog implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private SharedLog(
-      SegmentFiles segments, Closeable lock, Dependencies dependencies, long segmentBytes)
+      SegmentFiles segments,
+      BootRecords bootRecords,
+      Closeable lock,
+      Dependencies dependencies,
+      long segmentBytes)
       throws IOException {
     this.segments = segments;
+    this.boots =
+        new BootFile(
+            segments.disk,
+            segments.directory,
+            segments.reserve,
+            bootRecords,
+            segments.manifest().starts().current());
     this.lock = lock;
     this.segmentBytes = segmentBytes;
     RandomGenerator random =
@@ -137,10 +149,21 @@ public final class SharedLog implements AutoCloseable {
             new DiskReserve(disk, directory)
                 .call(
                     () -> {
+                      SharedLogManifest found = readManifest(disk, directory, cluster, node);
                       SharedLogManifest manifest =
-                          manifestForStart(disk, directory, cluster, node, dependencies.random());
+                          manifestForStart(found, cluster, node, dependencies.random());
+                      BootRecords boots =
+                          found == null
+                              ? new BootRecords(manifest.id())
+                              : BootFile.prepareStart(
+                                  disk,
+                                  directory,
+                                  found.id(),
+                                  found.starts(),
+                                  manifest.starts().current());
                       return new SharedLog(
                           new SegmentFiles(disk, directory, manifest),
+                          boots,
                           lock,
                           dependencies,
                           options.segmentBytes());
@@ -158,9 +181,7 @@ public final class SharedLog implements AutoCloseable {
   }
 
   private static SharedLogManifest manifestForStart(
-      Disk disk, Path directory, ClusterId cluster, NodeId node, RandomGenerator random)
-      throws IOException {
-    SharedLogManifest found = readManifest(disk, directory, cluster, node);
+      @Nullable SharedLogManifest found, ClusterId cluster, NodeId node, RandomGenerator random) {
     long nonce = random.nextLong();
     return found != null
         ? found.withNextBootId(nonce)
@@ -405,6 +426,7 @@ public final class SharedLog implements AutoCloseable {
     if (closed.getAndSet(true)) {
       return;
     }
+    boots.close();
     long durable = commitWriter.close();
     try (lock;
         active;

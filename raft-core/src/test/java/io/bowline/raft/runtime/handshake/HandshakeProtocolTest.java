@@ -142,7 +142,7 @@ class HandshakeProtocolTest {
             Runnable::run,
             Runnable::run,
             PEER_INCARNATION::equals,
-            failure -> {
+            (file, failure) -> {
               throw new AssertionError(failure);
             });
     protocol =

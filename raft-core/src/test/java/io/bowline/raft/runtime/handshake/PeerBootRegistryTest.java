@@ -24,7 +24,12 @@ class PeerBootRegistryTest {
   private final ArrayDeque<Runnable> background = new ArrayDeque<>();
   private final List<Object> results = new ArrayList<>();
   private final PeerBootRegistry registry =
-      new PeerBootRegistry(storage, background::add, Runnable::run, MEMBER::equals, results::add);
+      new PeerBootRegistry(
+          storage,
+          background::add,
+          Runnable::run,
+          MEMBER::equals,
+          (file, failure) -> results.add(failure));
 
   PeerBootRegistryTest() throws StorageException {}
 

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
       SnapshotCommand.class,
       LogCommand.class,
       RenewIncarnationCommand.class,
+      ConfirmCommand.class,
       RecoverCommand.class,
       RestoreCommand.class,
       MigrateCommand.class

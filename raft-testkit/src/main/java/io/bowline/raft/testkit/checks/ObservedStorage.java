@@ -13,6 +13,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
@@ -105,6 +106,11 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public @Nullable StartPair sharedBootId(Incarnation peer) {
     return storage.sharedBootId(peer);
+  }
+
+  @Override
+  public @Nullable BootArchive bootArchive() {
+    return storage.bootArchive();
   }
 
   @Override

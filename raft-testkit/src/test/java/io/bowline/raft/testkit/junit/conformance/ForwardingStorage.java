@@ -12,6 +12,7 @@ import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
@@ -92,6 +93,11 @@ class ForwardingStorage implements RaftStorage {
   @Override
   public @Nullable StartPair sharedBootId(Incarnation peer) {
     return storage.sharedBootId(peer);
+  }
+
+  @Override
+  public @Nullable BootArchive bootArchive() {
+    return storage.bootArchive();
   }
 
   @Override
