@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -74,8 +75,24 @@ final class GoldenDataHost implements AutoCloseable {
   }
 
   HostDirectory hostDirectory(Path path) throws RaftException {
+    return hostDirectory(path, group -> {});
+  }
+
+  HostDirectory hostDirectory(Path path, Consumer<GroupId> cleanup) throws RaftException {
     return host.directory(
-        path, OPTIONS, (unused, id) -> group(id, new ConcatenatingStateMachine()));
+        path,
+        OPTIONS,
+        new GroupFactory() {
+          @Override
+          public GroupBuilder<?, ?> describe(RaftHost unused, GroupId id) {
+            return group(id, new ConcatenatingStateMachine());
+          }
+
+          @Override
+          public void destroyed(RaftHost unused, GroupId id) {
+            cleanup.accept(id);
+          }
+        });
   }
 
   /**

@@ -12,6 +12,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
@@ -21,6 +22,8 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.multigroup.LostReplica;
+import io.bowline.raft.multigroup.RebuildJournal;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -65,6 +68,8 @@ final class GoldenDataWriter {
   public static void main(String[] args) throws Exception {
     new GoldenDataWriter(Path.of(args[0])).writeGroupDirectory();
     new GoldenDataWriter(Path.of(args[0])).writeHostDirectory();
+    new GoldenDataWriter(Path.of(args[0])).writeInterruptedRebuilds();
+    new GoldenDataWriter(Path.of(args[0])).writeInterruptedDestroy();
   }
 
   static SessionHeader header(long session, long sequence) {
@@ -113,6 +118,55 @@ final class GoldenDataWriter {
             output.resolve("host-" + group + ".txt"),
             GoldenDataHost.describe(copy.place(group), group));
       }
+    }
+  }
+
+  /**
+   * Leaves a copy of the group directory just after the decision to rebuild it, and a copy of the
+   * host directory whose new replicas wait to become members.
+   */
+  private void writeInterruptedRebuilds() throws Exception {
+    Path group = copy("group", output.resolve("rebuilding-group"));
+    new RebuildJournal(new FileDisk(), group).begin(List.of(lostReplica(GROUP, "group.txt")));
+
+    Path host = copy("host", output.resolve("rebuilding-host"));
+    new RebuildJournal(new FileDisk(), host)
+        .begin(
+            List.of(
+                lostReplica(JOINED_GROUP, "host-joined.txt"),
+                lostReplica(GROUP, "host-journal.txt")));
+    try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
+      n1.hostDirectory(host);
+    }
+  }
+
+  private LostReplica lostReplica(GroupId group, String listing) throws IOException {
+    return new LostReplica(group, incarnationIn(output.resolve(listing)));
+  }
+
+  /** Returns the incarnation from the first line of a replica's listing. */
+  static Incarnation incarnationIn(Path listing) throws IOException {
+    String line = Files.readAllLines(listing).get(0);
+    return Incarnation.parse(line.substring(line.indexOf('[') + 1, line.indexOf(',')));
+  }
+
+  /** Leaves a copy of the host directory in which the application has yet to clean up a group. */
+  private void writeInterruptedDestroy() throws Exception {
+    try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
+      HostDirectory directory =
+          n1.hostDirectory(
+              copy("host", output.resolve("destroying-host")),
+              group -> {
+                throw new IllegalStateException("the cleanup is interrupted");
+              });
+      RaftNode<String, String> node =
+          n1.group(JOINED_GROUP, new ConcatenatingStateMachine())
+              .storage(directory.place(JOINED_GROUP))
+              .resume();
+      NodeStatus status = node.status().join();
+      FoundingId id = requireNonNull(status.founding().founding());
+      assertThat(directory.destroy(JOINED_GROUP, id, status.incarnation()).join())
+          .contains("the cleanup is interrupted");
     }
   }
 
@@ -217,11 +271,16 @@ final class GoldenDataWriter {
    * the storage, which would modify the original files.
    */
   private Path copy(String name) throws IOException {
-    try (Stream<Path> files = Files.walk(output.resolve(name))) {
+    return copy(name, scratch.resolve(name));
+  }
+
+  private Path copy(String name, Path target) throws IOException {
+    Path source = output.resolve(name);
+    try (Stream<Path> files = Files.walk(source)) {
       for (Path file : files.toList()) {
-        Files.copy(file, scratch.resolve(output.relativize(file)));
+        Files.copy(file, target.resolve(source.relativize(file)));
       }
     }
-    return scratch.resolve(name);
+    return target;
   }
 }
