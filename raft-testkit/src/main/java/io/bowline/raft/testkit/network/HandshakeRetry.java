@@ -17,7 +17,7 @@ final class HandshakeRetry extends Event {
 
   @Override
   public void happen() {
-    connection.open(group);
+    connection.retry(group);
   }
 
   @Override

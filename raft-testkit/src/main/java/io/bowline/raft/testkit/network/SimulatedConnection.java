@@ -14,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * An established connection between two nodes. Requests flow from the dialer to the acceptor, and
@@ -36,6 +38,7 @@ final class SimulatedConnection {
    */
   private final Map<GroupId, GroupWord> pendingHellos = new LinkedHashMap<>();
 
+  private final Set<GroupId> awaitingRetry = new TreeSet<>();
   private boolean broken;
   private boolean dialerGaveUp;
 
@@ -188,7 +191,16 @@ final class SimulatedConnection {
   }
 
   private void openLater(GroupId group) {
-    dialer.openLater(this, group);
+    // Both ends may refuse one attempt. Two retries for it would double the attempts in each round.
+    if (awaitingRetry.add(group)) {
+      dialer.openLater(this, group);
+    }
+  }
+
+  /** Repeats a refused handshake. */
+  void retry(GroupId group) {
+    awaitingRetry.remove(group);
+    open(group);
   }
 
   /** A handshake refusal in transit. */
