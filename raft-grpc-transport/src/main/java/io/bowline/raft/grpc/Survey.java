@@ -110,7 +110,8 @@ public record Survey(List<Answer> answers) {
 
   /**
    * Returns the nodes' reports by group ID. Each list starts with the leader's report, if any, and
-   * is otherwise ordered by descending term and commit index.
+   * is otherwise ordered by descending term and commit index. If the bootstrap IDs differ, as with
+   * a replica that is left over from a destroyed group, the most common ID precedes the others.
    */
   public Map<String, List<Seen>> groups() {
     Map<String, List<Seen>> groups = new TreeMap<>();
@@ -125,13 +126,21 @@ public record Survey(List<Answer> answers) {
                         .add(new Seen(answer.address(), host, view)));
       }
     }
-    Comparator<GroupView> byFreshness =
+    groups.values().forEach(Survey::sortByAuthority);
+    return groups;
+  }
+
+  private static void sortByAuthority(List<Seen> reports) {
+    Map<String, Long> replicasById =
+        reports.stream()
+            .map(seen -> seen.group().getFounding())
+            .filter(id -> !id.isEmpty())
+            .collect(Collectors.groupingBy(id -> id, Collectors.counting()));
+    Comparator<GroupView> byAuthority =
         Comparator.comparing(GroupView::hasMayFail)
+            .thenComparing(view -> replicasById.getOrDefault(view.getFounding(), 0L))
             .thenComparing(GroupView::getTerm)
             .thenComparing(GroupView::getCommitIndex);
-    groups
-        .values()
-        .forEach(all -> all.sort(Comparator.comparing(Seen::group, byFreshness.reversed())));
-    return groups;
+    reports.sort(Comparator.comparing(Seen::group, byAuthority.reversed()));
   }
 }

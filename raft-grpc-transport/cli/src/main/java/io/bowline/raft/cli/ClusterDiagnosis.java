@@ -247,7 +247,7 @@ final class ClusterDiagnosis {
         node,
         seen -> seen.group().getFounding(),
         "the nodes were bootstrapped separately, and these are two groups that can "
-            + "never merge, so stop one of them");
+            + "never merge, so stop one of them, or destroy the leftovers of a destroyed group");
     reportIfDifferent(
         Rank.ADVICE,
         "the application levels of group " + id,

@@ -71,8 +71,20 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
             || member.getIncarnation().equals(seen.group().getIncarnation()));
   }
 
-  /** Returns the cause and remedy if the node has a member's ID but not that member's data. */
+  /**
+   * Returns the cause and remedy if the node holds another group of this name, or has a member's ID
+   * but not that member's data.
+   */
   Optional<String> describeLostData(Survey.Seen seen) {
+    String bootstrapId = seen.group().getFounding();
+    if (!bootstrapId.isEmpty()
+        && !best().getFounding().isEmpty()
+        && !bootstrapId.equals(best().getFounding())) {
+      return Optional.of(
+          "it belongs to another group of this name, with bootstrap ID "
+              + bootstrapId
+              + ": see docs/operations/founding.md");
+    }
     String id = seen.host().getNode();
     return best().getMembersList().stream()
         .filter(member -> member.getId().equals(id) && !isMember(seen))

@@ -98,6 +98,26 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void leftoverReplicaWithAHigherTermDoesNotSpeakForTheNewGroup() {
+    HostView.Builder leftover = host("n3");
+    GroupView.Builder old =
+        leftover.getGroupsBuilder(0).setFounding("old").setTerm(9).setIncarnation("old n3");
+    old.getMembersBuilderList().forEach(member -> member.setIncarnation("old " + member.getId()));
+    HostView.Builder electing = host("n1");
+    electing.getGroupsBuilder(0).clearMayFail();
+    Survey survey =
+        new Survey(
+            List.of(
+                new Survey.Answer("a:1", electing.build(), "", 0),
+                new Survey.Answer("b:1", host("n2").build(), "", 0),
+                new Survey.Answer("c:1", leftover.build(), "", 0)));
+
+    assertThat(ClusterDiagnosis.of(survey))
+        .noneMatch(finding -> finding.contains("recover") || finding.contains("admin replace"))
+        .anyMatch(finding -> finding.startsWith("n3") && finding.contains("bootstrap ID old"));
+  }
+
+  @Test
   void reportsHostProblems() {
     assertThat(findings(-2_500, host -> {}))
         .singleElement()
