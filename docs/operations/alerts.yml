@@ -3,7 +3,7 @@ groups:
   - name: bowline
     rules:
       - alert: BowlineNoLeader
-        expr: max by (job, group) (bowline_leading) == 0
+        expr: max by (job, group) (bowline_leading unless bowline_members == 0) == 0
         for: 30s
         labels:
           severity: critical
@@ -11,7 +11,10 @@ groups:
           summary: 'Group {{ $labels.group }} has no leader and cannot accept writes'
           runbook: docs/operations/no-leader.md
       - alert: BowlineMemberMissing
-        expr: sum by (job, group) (bowline_serving) < max by (job, group) (bowline_members)
+        # Only the leader's member count is current. Members that are still joining do not count.
+        expr: >-
+          sum by (job, group) (bowline_serving or bowline_peer_joining)
+          < max by (job, group) (bowline_members * bowline_leading)
         for: 1m
         labels:
           severity: warning
@@ -27,14 +30,19 @@ groups:
           summary: 'A host has a corrupt file that it has not repaired; do not restart it yet'
           runbook: docs/operations/damaged-log.md
       - alert: BowlineLeaderFlaps
-        expr: max by (job, group) (increase(bowline_elections_total[5m])) > 4
+        # A rolling restart causes up to one election per member.
+        expr: >-
+          max by (job, group) (increase(bowline_elections_total[5m]))
+          > clamp_min(max by (job, group) (bowline_members) + 1, 4)
         labels:
           severity: warning
         annotations:
-          summary: 'Group {{ $labels.group }} had more than four elections in five minutes'
+          summary: 'Group {{ $labels.group }} had more elections in five minutes than a rolling restart causes'
           runbook: docs/operations/no-leader.md
       - alert: BowlinePeerLags
-        expr: max by (job, group, peer) (min_over_time(bowline_peer_lag_entries[30s])) > 1000
+        expr: >-
+          max by (job, group, peer) (min_over_time(bowline_peer_lag_entries[30s]) unless bowline_peer_joining == 1)
+          > 1000
         for: 30s
         labels:
           severity: warning

@@ -25,7 +25,6 @@ final class PeerConnectionTracker {
     if (replica == null) {
       replicas.remove(id);
       lost.add(id);
-
     } else {
       replicas.put(id, replica);
       lost.remove(id);
@@ -52,8 +51,12 @@ final class PeerConnectionTracker {
     connected.add(peer);
   }
 
+  /** Whether this incarnation is connected. Its successor's connection does not count. */
   boolean isConnected(Peer peer) {
-    return connected.contains(peer) && !isLost(peer.id());
+    ReplicaInfo current = replicas.get(peer.id());
+    return connected.contains(peer)
+        && !isLost(peer.id())
+        && (current == null || current.incarnation().equals(peer.incarnation()));
   }
 
   /**

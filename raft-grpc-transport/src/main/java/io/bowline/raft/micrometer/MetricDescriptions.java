@@ -13,7 +13,7 @@ final class MetricDescriptions {
           Map.entry("bowline.leading", "1 if the node is the leader, otherwise 0"),
           Map.entry("bowline.term", "Current term"),
           Map.entry("bowline.elections.total", "Terms in which this node learned of a leader"),
-          Map.entry("bowline.members", "Current members, including learners"),
+          Map.entry("bowline.members", "Current members, including learners; 0 on a removed node"),
           Map.entry("bowline.commit.index", "Highest index known to be committed"),
           Map.entry("bowline.apply.index", "Highest index applied to the state machine"),
           Map.entry("bowline.apply.commands.total", "Commands applied to the state machine"),
@@ -66,6 +66,9 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.peer.inflight.bytes",
               "Size of the entries sent to the peer and not yet acknowledged"),
+          Map.entry(
+              "bowline.peer.joining",
+              "1 while a reachable learner catches up for the first time; otherwise 0 or absent"),
           Map.entry(
               "bowline.peer.state",
               "Replication state: 1 probing or unreachable, 2 replicating, 3 sending a snapshot"));

@@ -159,6 +159,10 @@ public final class NodeMetrics {
     set("bowline.peer.state", peer, state);
   }
 
+  void setPeerJoining(NodeId peer, boolean joining) {
+    set("bowline.peer.joining", peer, joining ? 1 : 0);
+  }
+
   public void countWrittenBytes(long bytes) {
     add("bowline.log.written.bytes", bytes);
   }

@@ -52,6 +52,7 @@ public final class NodeObserver {
   private TimedEvent election = TimedEvent.NONE;
 
   private long lastTermWithLeader;
+  private boolean removed;
 
   public NodeObserver(
       GroupId group,
@@ -254,15 +255,18 @@ public final class NodeObserver {
 
   public void onMembershipChanged(long index, Membership membership) {
     log.info("members changed", "index", index, "members", membership.describe());
-    metrics.setMemberCount(membership.members().size());
+    metrics.setMemberCount(removed ? 0 : membership.members().size());
     listener.membershipChanged(membership);
     feed.publish(
         RaftEvent.Kind.MEMBERSHIP,
         "index " + index + ": " + String.join(", ", membership.describe()));
   }
 
+  /** Reports the removal. This node's view of the group is frozen now, so it is withdrawn. */
   public void onRemoved(long index) {
-    warn(
+    removed = true;
+    metrics.setMemberCount(0);
+    log.info(
         "this node was removed from group "
             + group
             + " at index "

@@ -1,7 +1,11 @@
 package io.bowline.raft.runtime.observe;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.ServingProblem;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
@@ -20,6 +24,11 @@ public final class PeerMetricsSampler {
   private final NodeMetrics metrics;
   private final LongUnaryOperator bytesFrom;
   private Set<NodeId> publishedPeers = Set.of();
+  private Set<NodeId> joiningPeers = Set.of();
+
+  /** The peers that have been up to date at some time during this leadership. */
+  private final Set<Peer> caughtUp = new HashSet<>();
+
   private boolean hasSampled;
   private long lastSampleNanos;
 
@@ -41,7 +50,30 @@ public final class PeerMetricsSampler {
     }
   }
 
+  /** Publishes which peers are new learners, whose lag is expected and must raise no alert. */
+  private void publishJoining(CoreStatus core) {
+    caughtUp.retainAll(core.peers().stream().map(CoreStatus.Replication::to).toList());
+    Set<NodeId> joining = new LinkedHashSet<>();
+    for (CoreStatus.Replication peer : core.peers()) {
+      Member member = core.effective().member(peer.to());
+      if (peer.problem() == null) {
+        caughtUp.add(peer.to());
+      } else if (peer.problem() != ServingProblem.UNREACHABLE
+          && member != null
+          && !member.role().votes()
+          && !caughtUp.contains(peer.to())) {
+        joining.add(member.id());
+        metrics.setPeerJoining(member.id(), true);
+      }
+    }
+    joiningPeers.stream()
+        .filter(peer -> !joining.contains(peer))
+        .forEach(peer -> metrics.setPeerJoining(peer, false));
+    joiningPeers = joining;
+  }
+
   private void publish(CoreStatus core) {
+    publishJoining(core);
     Set<NodeId> peers = new LinkedHashSet<>();
     for (CoreStatus.Replication to : core.peers()) {
       NodeId peer = to.to().id();

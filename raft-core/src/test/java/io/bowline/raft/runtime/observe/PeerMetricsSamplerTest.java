@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.observe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
@@ -12,6 +13,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +45,10 @@ class PeerMetricsSamplerTest {
 
   private static CoreStatus core(List<CoreStatus.Replication> peers) {
     NodeId self = NodeId.of("n1");
-    Membership members = Membership.of(Member.voter(self, "a:1"), Member.voter(N2, "b:2"));
+    Membership members =
+        Membership.of(
+            Member.voter(self, "a:1"),
+            Member.voter(N2, "b:2").as(Member.Role.LEARNER).named(PEER.incarnation()));
     EntryId last = new EntryId(9, 3);
     return new CoreStatus(
         self,
@@ -95,6 +100,24 @@ class PeerMetricsSamplerTest {
             "bowline.peer.lag.bytes of n2 = 0",
             "bowline.peer.inflight.bytes of n2 = 0",
             "bowline.peer.state of n2 = 0");
+  }
+
+  @Test
+  void learnerIsJoiningOnlyWhileItIsReachableAndHasNeverCaughtUp() {
+    long now = 0;
+    for (ServingProblem problem :
+        Arrays.asList(
+            ServingProblem.UNREACHABLE,
+            ServingProblem.NEEDS_SNAPSHOT,
+            null,
+            ServingProblem.LOG_LAGGING)) {
+      var peer = new CoreStatus.Replication(PEER, "replicate", 1, 8, 7, 0, null, null, problem);
+      sampler.sampleIfDue(now++ * SECOND, () -> core(List.of(peer)));
+    }
+
+    assertThat(published)
+        .filteredOn(line -> line.contains("joining"))
+        .containsExactly("bowline.peer.joining of n2 = 1", "bowline.peer.joining of n2 = 0");
   }
 
   @Test

@@ -1,0 +1,138 @@
+# Input for promtool; see AlertRulesTest. Samples are one minute apart.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a removed node keeps running
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 2x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_members{node="n3"}', values: 0x10}
+      - {series: 'bowline_serving{node="n3"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a halted node has not learned of its removal
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 2x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_members{node="n3"}', values: 3x10}
+      - {series: 'bowline_serving{node="n3"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples: []
+
+  - name: only a removed node is left of a destroyed group
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_members{node="n3"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a new learner catches up
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 3x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_peer_joining{node="n1",peer="n3"}', values: 1x10}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 90000-5000x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples: []
+
+  - name: five nodes restart in turn
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 5x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{node="n3"}', values: 1x10}
+      - {series: 'bowline_serving{node="n4"}', values: 1x10}
+      - {series: 'bowline_serving{node="n5"}', values: 1x10}
+      - {series: 'bowline_elections_total{node="n1"}', values: 0 0 0 1 2 3 4 5 5 5 5}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a member is down
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 3x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 0+5000x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineMemberMissing"}', value: 1}
+          - {labels: '{alertname="BowlinePeerLags"}', value: 1}
+
+  - name: no node leads
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 0x10}
+      - {series: 'bowline_members{node="n1"}', values: 3x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineNoLeader"}', value: 1}
+
+  - name: bootstrap never completes
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineNoLeader"}', value: 1}
+
+  - name: the leader keeps changing
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_members{node="n1"}', values: 3x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{node="n3"}', values: 1x10}
+      - {series: 'bowline_elections_total{node="n1"}', values: 0+2x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineLeaderFlaps"}', value: 1}
+
+  - name: a disk is slow and has a corrupt file
+    interval: 1m
+    input_series:
+      - {series: 'bowline_scrub_corrupt_files{node="n1"}', values: 1x10}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="0.1"}', values: 0x10}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="1"}', values: 0+60x10}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="+Inf"}', values: 0+60x10}
+    promql_expr_test:
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m])) > bool 0
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineCorruptFile"}', value: 1}
+          - {labels: '{alertname="BowlineSlowDisk"}', value: 1}
