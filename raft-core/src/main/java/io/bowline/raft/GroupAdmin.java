@@ -7,11 +7,11 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.HostMessage.Reply;
 import io.bowline.raft.multigroup.ReplicaRequestSender;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -46,17 +46,63 @@ public final class GroupAdmin {
   }
 
   /**
-   * Creates a group by bootstrapping a replica on each initial member's host. The group serves
-   * requests once all of them have connected and completed bootstrap (docs/design/identity.md).
+   * Creates a group by bootstrapping a replica on each initial member's host. Once every host has
+   * its replica, the call waits until they have completed bootstrap (docs/design/identity.md). It
+   * fails, and names the host, if a replica that is left over from a destroyed group of this name
+   * is in the way. Destroy that replica and repeat the call.
    *
    * @param group an ID that is unused, or whose group was destroyed on all of these hosts
    * @param initial the initial voters
    * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group, Membership initial) {
-    return sendToAll(
-        initial.members().stream().map(Member::id).toList(),
-        requestId -> new HostMessage.CreateReplica(requestId, group, initial));
+    long deadline = environment.nanoTime() + timeoutNanos;
+    Map<NodeId, CompletableFuture<Reply>> replies =
+        sendToAll(
+            initial.members().stream().map(Member::id).toList(),
+            requestId -> new HostMessage.CreateReplica(requestId, group, initial));
+    return CompletableFuture.allOf(replies.values().toArray(new CompletableFuture<?>[0]))
+        .thenCompose(
+            ended ->
+                outcome(
+                    replies.values().stream().allMatch(reply -> reply.join().problem().isEmpty())
+                        ? checkAll(group, replies, deadline)
+                        : replies));
+  }
+
+  /**
+   * Checks the created replicas. A failure before the deadline ends the other checks, because
+   * bootstrap needs every replica.
+   */
+  private Map<NodeId, CompletableFuture<Reply>> checkAll(
+      GroupId group, Map<NodeId, CompletableFuture<Reply>> created, long deadline) {
+    Map<NodeId, CompletableFuture<Reply>> checks = new TreeMap<>();
+    created.forEach((host, reply) -> checks.put(host, check(group, host, reply.join(), deadline)));
+    for (CompletableFuture<Reply> check : checks.values()) {
+      var unused =
+          check.thenAccept(
+              result -> {
+                if (!result.problem().isEmpty() && environment.nanoTime() - deadline < 0) {
+                  checks.values().forEach(other -> other.complete(new Reply(0, "")));
+                }
+              });
+    }
+    return checks;
+  }
+
+  /**
+   * Waits until a replica has completed bootstrap. A replica that existed already may come from an
+   * earlier attempt or from a destroyed group, so it must also prove that its group has a leader.
+   */
+  private CompletableFuture<Reply> check(GroupId group, NodeId host, Reply reply, long deadline) {
+    HostMessage.Created created = reply.created();
+    return created == null
+        ? CompletableFuture.completedFuture(reply)
+        : requests.send(
+            host,
+            requestId ->
+                new HostMessage.CheckReplica(requestId, group, created.existingId() != null),
+            deadline - environment.nanoTime());
   }
 
   /**
@@ -64,13 +110,44 @@ public final class GroupAdmin {
    * RaftAdmin#add} afterwards to make it a member. A host that lost its disk accepts this request
    * too, but {@link RaftHost#replaceLostReplicas} restores all its groups in one call.
    *
+   * <p>A replica that has joined already is kept. The call then fails if that replica was removed,
+   * or belongs to another group of this name, or finds no leader within the timeout.
+   *
    * @param group an existing group
    * @param on the host on which to create the replica
    * @return the outcome for that host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> join(GroupId group, NodeId on) {
-    return sendToAll(
-        List.of(on), requestId -> new HostMessage.CreateReplica(requestId, group, null));
+    long deadline = environment.nanoTime() + timeoutNanos;
+    CompletableFuture<Reply> created =
+        requests.send(
+            on, requestId -> new HostMessage.CreateReplica(requestId, group, null), timeoutNanos);
+    return outcome(
+        Map.of(on, created.thenCompose(reply -> checkJoined(group, on, reply, deadline))));
+  }
+
+  private CompletableFuture<Reply> checkJoined(
+      GroupId group, NodeId host, Reply reply, long deadline) {
+    HostMessage.Created created = reply.created();
+    FoundingId theirs = created == null ? null : created.existingId();
+    if (theirs == null) {
+      return CompletableFuture.completedFuture(reply);
+    }
+    FoundingId ours = requests.localBootstrapId(group);
+    if (ours == null || ours.equals(theirs)) {
+      return check(group, host, reply, deadline);
+    }
+    return CompletableFuture.completedFuture(
+        new Reply(
+            reply.requestId(),
+            "the host's replica of group '"
+                + group
+                + "' has bootstrap ID "
+                + theirs
+                + ", but the caller's has "
+                + ours
+                + ". Destroy the replica that is left over from a destroyed group, and repeat the"
+                + " request"));
   }
 
   /**
@@ -86,14 +163,21 @@ public final class GroupAdmin {
    */
   public CompletableFuture<GroupsOutcome<NodeId>> destroy(
       GroupId group, FoundingId bootstrapId, Collection<NodeId> on) {
-    return sendToAll(
-        on, requestId -> new HostMessage.DestroyReplica(requestId, group, bootstrapId));
+    return outcome(
+        sendToAll(on, requestId -> new HostMessage.DestroyReplica(requestId, group, bootstrapId)));
   }
 
-  private CompletableFuture<GroupsOutcome<NodeId>> sendToAll(
+  private Map<NodeId, CompletableFuture<Reply>> sendToAll(
       Collection<NodeId> hosts, LongFunction<HostMessage.Request> requestFactory) {
-    Map<NodeId, CompletableFuture<String>> all = new TreeMap<>();
+    Map<NodeId, CompletableFuture<Reply>> all = new TreeMap<>();
     hosts.forEach(other -> all.put(other, requests.send(other, requestFactory, timeoutNanos)));
-    return GroupsOutcome.of(all, environment.executor(NodeEnvironment.Stage.CALLBACK));
+    return all;
+  }
+
+  private CompletableFuture<GroupsOutcome<NodeId>> outcome(
+      Map<NodeId, CompletableFuture<Reply>> replies) {
+    Map<NodeId, CompletableFuture<String>> problems = new TreeMap<>();
+    replies.forEach((host, reply) -> problems.put(host, reply.thenApply(Reply::problem)));
+    return GroupsOutcome.of(problems, environment.executor(NodeEnvironment.Stage.CALLBACK));
   }
 }

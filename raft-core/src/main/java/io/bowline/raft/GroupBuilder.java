@@ -376,7 +376,7 @@ public final class GroupBuilder<C, R> {
             host.environment().disk(),
             Objects.requireNonNull(directory),
             storageOptions,
-            environment.executor(NodeEnvironment.Stage.BACKGROUND));
+            environment.executor(NodeEnvironment.Stage.MAINTENANCE));
   }
 
   /** Opens storage by bootstrapping, joining or resuming. */

@@ -17,7 +17,9 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -27,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,18 +51,32 @@ public final class HostDirectory {
   final ScrubTarget scrubTarget;
   private static final int MAX_FULLY_LOGGED_STARTS = 8;
 
+  /** A log needs three segments and a spare beyond its live data. */
+  private static final int AMPLE_FREE_SEGMENTS = 4;
+
   private final RaftHost host;
+  private final Path path;
+  private final double ampleFreeBytes;
   private final SharedLog log;
   private final DestroyJournal journal;
   private final GroupFactory factory;
-  private final Set<GroupId> busyGroups = ConcurrentHashMap.newKeySet();
+
+  /** The groups with an operation in progress, each with a description of its current step. */
+  private final Map<GroupId, Supplier<String>> operations = new ConcurrentHashMap<>();
 
   private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   private HostDirectory(
-      RaftHost host, SharedLog log, DestroyJournal journal, GroupFactory factory) {
+      RaftHost host,
+      Path path,
+      StorageOptions options,
+      SharedLog log,
+      DestroyJournal journal,
+      GroupFactory factory) {
     this.host = host;
+    this.path = path;
+    this.ampleFreeBytes = (double) AMPLE_FREE_SEGMENTS * options.segmentBytes();
     this.log = log;
     this.journal = journal;
     this.factory = factory;
@@ -75,14 +92,15 @@ public final class HostDirectory {
         new SharedLog.Dependencies(
             environment.disk(),
             environment.executor(Stage.LOG),
-            environment.executor(Stage.BACKGROUND),
+            environment.executor(Stage.MAINTENANCE),
             environment.random("directory " + path),
             environment.blockingLogExecutor());
     try {
       SharedLog log = SharedLog.open(path, host.cluster(), host.node(), options, parts);
       try {
         HostDirectory directory =
-            new HostDirectory(host, log, new DestroyJournal(environment.disk(), path), factory);
+            new HostDirectory(
+                host, path, options, log, new DestroyJournal(environment.disk(), path), factory);
         directory.finishInterruptedDestroys();
         host.directories.add(directory);
         return directory;
@@ -214,12 +232,15 @@ public final class HostDirectory {
 
   /** Runs the operation in the background. The result is an error message, or empty on success. */
   private CompletableFuture<String> run(GroupId group, ReplicaOperation work) {
-    busyGroups.add(group);
+    operations.put(group, () -> "the operation is queued behind those of other groups");
     CompletableFuture<String> problem = new CompletableFuture<>();
     host.environment()
-        .executor(Stage.STATE)
+        .executor(Stage.LIFECYCLE)
         .execute(
             () -> {
+              operations.put(
+                  group,
+                  () -> "the host is waiting for its disk, the GroupFactory or the state machine");
               String why = "";
               try {
                 work.run();
@@ -229,7 +250,7 @@ public final class HostDirectory {
                 why = e.toString();
                 throw e; // Rethrow the error so that the executor logs its stack trace.
               } finally {
-                busyGroups.remove(group);
+                operations.remove(group);
                 problem.complete(why);
               }
             });
@@ -264,36 +285,106 @@ public final class HostDirectory {
     return journal.wasEverUsed();
   }
 
-  boolean isBusyWith(GroupId group) {
-    return busyGroups.contains(group);
+  /** Describes the running operation on the group, or returns null if there is none. */
+  @Nullable String describeOperation(GroupId group) {
+    Supplier<String> step = operations.get(group);
+    return step == null ? null : step.get();
+  }
+
+  /** Returns the bootstrap ID of the group's replica, or null if it has none yet. Does no I/O. */
+  @Nullable FoundingId bootstrapId(GroupId group) {
+    try {
+      Founding founding = place(group).owner().founding();
+      return founding.isComplete() ? founding.id() : null;
+    } catch (StorageException absent) {
+      return null;
+    }
   }
 
   /**
-   * Bootstraps a replica, or creates a joining replica if {@code initial} is null. A replica that
-   * an identical request created earlier is kept, and opened if necessary.
+   * Bootstraps a replica, or creates a joining replica if {@code initial} is null, in the host's
+   * most suitable directory. If this directory holds a replica that an identical request could have
+   * created, that replica is kept, and opened if necessary.
    */
   CompletableFuture<String> createReplica(GroupId group, @Nullable Membership initial) {
-    return run(
+    // A replica that has met another group of its name stays out of bootstrap until it is reopened
+    // (identity.md rule 7). That group may have been destroyed since.
+    RaftNode<?, ?> node = host.groups.get(group);
+    boolean reopens =
+        node != null
+            && initial != null
+            && holds(group)
+            && bootstrapId(group) == null
+            && node.runtime().bootstrapStatus().stopped() != null;
+    return closeAndRun(group, reopens ? node : null, () -> openReplica(group, initial));
+  }
+
+  private void openReplica(GroupId group, @Nullable Membership initial)
+      throws RaftException, StorageException {
+    finishDestroy(group);
+    if (!holds(group)) {
+      GroupBuilder<?, ?> builder = chooseDirectory().describe(group);
+      if (initial == null) {
+        builder.join();
+      } else {
+        builder.bootstrap(initial);
+      }
+      return;
+    }
+    Identity found = place(group).owner();
+    if (initial == null ? !found.past().joined() : found.list().listHash() != initial.listHash()) {
+      FoundingId bootstrapId = bootstrapId(group);
+      throw new RaftException(
+          "the host already has a different replica of group '"
+              + group
+              + (bootstrapId == null ? "'" : "', with bootstrap ID " + bootstrapId)
+              + ". Destroy that first");
+    } else if (!host.groups.containsKey(group)) {
+      describe(group).resume();
+    }
+  }
+
+  /** Returns the directory with the fewest groups among those with the most headroom. Blocks. */
+  private HostDirectory chooseDirectory() {
+    record Candidate(HostDirectory directory, double headroom, int groups) {}
+    return host.directories.stream()
+        .map(one -> new Candidate(one, one.headroom(), one.groups().size()))
+        .min(
+            Comparator.comparingDouble(Candidate::headroom)
+                .reversed()
+                .thenComparingInt(Candidate::groups))
+        .map(Candidate::directory)
+        .orElse(this);
+  }
+
+  /**
+   * Rates the room for a new group, from 0 for no free space to 1 for {@link #AMPLE_FREE_SEGMENTS}
+   * or more. The result is negative if the log cannot be written now.
+   */
+  private double headroom() {
+    if (!log.isWritable()) {
+      return -1;
+    }
+    try {
+      return Math.min(1, host.environment().disk().usableBytes(path) / ampleFreeBytes);
+    } catch (IOException unknown) {
+      return 0;
+    }
+  }
+
+  /** Like {@link #run}, but first closes the node, if there is one. */
+  private CompletableFuture<String> closeAndRun(
+      GroupId group, @Nullable RaftNode<?, ?> node, ReplicaOperation work) {
+    if (node == null) {
+      return run(group, work);
+    }
+    operations.put(
         group,
         () -> {
-          finishDestroy(group);
-          Identity found = holds(group) ? place(group).owner() : null;
-          if (found != null
-              && (initial == null
-                  ? !found.past().joined()
-                  : found.list().listHash() != initial.listHash())) {
-            throw new RaftException(
-                "the host already has a different replica of group '"
-                    + group
-                    + "'. Destroy that first");
-          } else if (found == null && initial == null) {
-            describe(group).join();
-          } else if (found == null) {
-            describe(group).bootstrap(Objects.requireNonNull(initial));
-          } else if (!host.groups.containsKey(group)) {
-            describe(group).resume();
-          }
+          String blocker = node.runtime().closeBlocker();
+          return "the replica is closing" + (blocker == null ? "" : ", and " + blocker);
         });
+    return node.beginClose(RaftNode.CLOSE_TIMEOUT).thenCompose(closed -> run(group, work));
   }
 
   /**
@@ -306,29 +397,22 @@ public final class HostDirectory {
    */
   CompletableFuture<String> destroy(
       GroupId group, FoundingId bootstrapId, @Nullable Incarnation incarnation) {
-    busyGroups.add(group);
-    RaftNode<?, ?> node = host.groups.get(group);
     String other = reasonNotToDestroy(group, bootstrapId);
-    CompletableFuture<?> closed =
-        node == null || other != null
-            ? CompletableFuture.completedFuture("")
-            : node.beginClose(RaftNode.CLOSE_TIMEOUT);
-    return closed.thenCompose(
-        any ->
-            run(
-                group,
-                () -> {
-                  if (other != null) {
-                    throw new RaftException(other);
-                  }
-                  if (incarnation != null && incarnation.equals(incarnation(group))) {
-                    log.runWithReserve(() -> journal.begin(group, incarnation));
-                    host.services.requestGuard.recordChange(group);
-                    log.destroy(group);
-                    journal.confirm(group);
-                  }
-                  finishDestroy(group);
-                }));
+    return closeAndRun(
+        group,
+        other == null ? host.groups.get(group) : null,
+        () -> {
+          if (other != null) {
+            throw new RaftException(other);
+          }
+          if (incarnation != null && incarnation.equals(incarnation(group))) {
+            log.runWithReserve(() -> journal.begin(group, incarnation));
+            host.services.requestGuard.recordChange(group);
+            log.destroy(group);
+            journal.confirm(group);
+          }
+          finishDestroy(group);
+        });
   }
 
   /**

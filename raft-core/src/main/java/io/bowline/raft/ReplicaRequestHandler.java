@@ -1,5 +1,8 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
@@ -10,6 +13,7 @@ import io.bowline.raft.multigroup.OpenGroups;
 import io.bowline.raft.multigroup.ReplicaRequestGuard;
 import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
 import io.bowline.raft.multigroup.ReplicaRequestSender;
+import io.bowline.raft.runtime.NodeRuntime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -17,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives requests to create or destroy a replica on this host, and passes them to the directory
- * that stores the host's groups. It refuses stale requests: delayed ones that could undo a newer
- * create or destroy. {@link ReplicaRequestSender} is the sending side.
+ * Receives requests to create, check or destroy a replica on this host, and passes them to the
+ * directory that stores the host's groups. It refuses stale requests: delayed ones that could undo
+ * a newer create or destroy. {@link ReplicaRequestSender} is the sending side.
  *
  * <p>Thread-safe, and does no I/O on the caller's thread. Checking a request and starting its work
  * are one atomic step. Answers are sent outside the lock, because the application may supply its
@@ -27,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private static final int MAX_PROBLEM_LENGTH = 2_000;
+  private static final String LEFTOVER_REMEDY =
+      " is left over from a destroyed group, destroy it and repeat the request";
 
   private final NodeId self;
   private final OpenGroups openGroups;
@@ -48,12 +54,17 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   }
 
   /**
-   * Handles a create or destroy request in the format of older releases. That format does not say
-   * when the request was made, so the request is executed even if a newer one has overtaken it.
+   * Handles a check, or a create or destroy request in the format of older releases. That format
+   * does not say when the request was made, so the request is executed even if a newer one has
+   * overtaken it.
    */
   @Override
   public void onPlainRequest(NodeId from, HostMessage.Request request) {
-    if (!ReplicaRequestSender.isCompatibilityCopy(request)) {
+    if (request instanceof HostMessage.CheckReplica check) {
+      if (isAllowed(from, check)) {
+        sender.send(from, check(check));
+      }
+    } else if (!ReplicaRequestSender.isCompatibilityCopy(request)) {
       handle(from, request, null);
     }
   }
@@ -72,25 +83,52 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
             .allMatch(group -> openGroups.replica(group) != null);
   }
 
+  private boolean isAllowed(NodeId from, HostMessage.Request request) {
+    // An empty host knows no peers and has no data to lose, so any host may ask it to join a group.
+    return from.equals(self)
+        || openGroups.peerHosts().contains(from)
+        || (request.isJoin() && isEmptyHost());
+  }
+
   private void handle(
       NodeId from, HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
-    // An empty host knows no peers and has no data to lose, so any host may ask it to join a group.
-    if (from.equals(self)
-        || openGroups.peerHosts().contains(from)
-        || (request.isJoin() && isEmptyHost())) {
-      CompletableFuture<HostMessage> reply = start(request, guarded);
-      if (reply != null) {
-        var unused = reply.thenAccept(message -> sender.send(from, message));
-      }
+    if (isAllowed(from, request)) {
+      var unused = start(request, guarded).thenAccept(message -> sender.send(from, message));
     }
+  }
+
+  private HostMessage check(HostMessage.CheckReplica request) {
+    String subject = "the host's replica of group '" + request.group() + "'";
+    OpenGroups.Replica replica = openGroups.replica(request.group());
+    if (replica == null) {
+      return directories.stream().anyMatch(directory -> directory.holds(request.group()))
+          ? inProgress(request, subject + " is not open")
+          : answer(request, subject + " was created, but is no longer there");
+    }
+    NodeRuntime runtime = replica.runtime();
+    FoundingId bootstrapId = runtime.bootstrapId();
+    if (runtime.haltedBecause() != null) {
+      return answer(request, subject + " has halted: " + runtime.haltedBecause());
+    } else if (bootstrapId == null) {
+      FoundingStatus status = runtime.bootstrapStatus();
+      return status.stopped() == null || status.state() == Founding.State.COMPLETE
+          ? inProgress(request, status.text())
+          : answer(request, status.stopped() + ". If the other replica" + LEFTOVER_REMEDY);
+    }
+    subject += ", with bootstrap ID " + bootstrapId + ",";
+    if (runtime.removedAt().isPresent()) {
+      return answer(request, subject + " was removed from its group. Destroy it first");
+    }
+    return request.needsLeader() && runtime.view().leader() == null
+        ? inProgress(request, subject + " knows no leader. If it" + LEFTOVER_REMEDY)
+        : answer(request, "");
   }
 
   /**
    * Checks a create or destroy request, starts it if it is acceptable, and returns the future
-   * reply. Returns null if another operation on the same group is still running; the sender then
-   * gets no reply and retries.
+   * reply. While an operation on the group is running, the sender is told so and retries.
    */
-  private synchronized @Nullable CompletableFuture<HostMessage> start(
+  private synchronized CompletableFuture<HostMessage> start(
       HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
     HostDirectory directory = directoryFor(directories, group);
@@ -101,8 +139,9 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
               "the host has no host directory in which to store replicas: open one with"
                   + " RaftHost.directory"));
     }
-    if (directory.isBusyWith(group)) {
-      return null;
+    String running = directory.describeOperation(group);
+    if (running != null) {
+      return CompletableFuture.completedFuture(inProgress(request, running));
     }
     Incarnation current = directory.incarnation(group);
     if (guarded != null) {
@@ -125,23 +164,32 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
         guard.recordNoOp(guarded);
       }
     }
-    CompletableFuture<String> problem =
-        request instanceof HostMessage.DestroyReplica destroy
-            ? directory.destroy(group, destroy.bootstrapId(), current)
-            : directory.createReplica(group, ((HostMessage.CreateReplica) request).initial());
-    return problem.thenApply(text -> answer(request, text));
+    if (request instanceof HostMessage.DestroyReplica destroy) {
+      return directory
+          .destroy(group, destroy.bootstrapId(), current)
+          .thenApply(problem -> answer(request, problem));
+    }
+    HostMessage.Created created = new HostMessage.Created(directory.bootstrapId(group));
+    return directory
+        .createReplica(group, ((HostMessage.CreateReplica) request).initial())
+        .thenApply(
+            problem ->
+                problem.isEmpty() && guarded != null
+                    ? new HostMessage.Reply(request.requestId(), "", created)
+                    : answer(request, problem));
   }
 
   /**
-   * Returns the storage directory that already holds the group or has unfinished work for it. For a
-   * new group, returns the directory with the fewest groups.
+   * Returns the directory that runs the operations on a group: the one that is busy with it, holds
+   * it or has unfinished work for it, or else the first. {@link HostDirectory#createReplica} may
+   * store a new replica in another directory.
    */
   static @Nullable HostDirectory directoryFor(List<HostDirectory> directories, GroupId group) {
     return directories.stream()
         .min(
-            Comparator.comparing((HostDirectory one) -> !one.holds(group) && !one.isBusyWith(group))
-                .thenComparing(one -> !one.awaitsCleanup(group))
-                .thenComparingInt(one -> one.groups().size()))
+            Comparator.comparing((HostDirectory one) -> one.describeOperation(group) == null)
+                .thenComparing(one -> !one.holds(group))
+                .thenComparing(one -> !one.awaitsCleanup(group)))
         .orElse(null);
   }
 
@@ -183,7 +231,14 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   }
 
   private static HostMessage answer(HostMessage.Request request, String problem) {
-    return new HostMessage.Reply(
-        request.requestId(), problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)));
+    return new HostMessage.Reply(request.requestId(), truncate(problem));
+  }
+
+  private static HostMessage inProgress(HostMessage.Request request, String reason) {
+    return new HostMessage.InProgress(request.requestId(), truncate(reason));
+  }
+
+  private static String truncate(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH));
   }
 }

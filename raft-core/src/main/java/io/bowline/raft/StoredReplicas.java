@@ -32,7 +32,7 @@ record StoredReplicas(Map<GroupId, RaftNode<?, ?>> open, List<HostDirectory> dir
       return CompletableFuture.completedFuture(
           "the group is not open on this host: open it with join(), or open a host directory");
     }
-    return directory.isBusyWith(group)
+    return directory.describeOperation(group) != null
         ? CompletableFuture.completedFuture("another operation on the group is in progress")
         : directory.createReplica(group, null);
   }

@@ -94,6 +94,9 @@ class ExtensionPointFailureTest {
     ROWS.put("APPLY.execute", ExpectedEffect.SERVES);
     ROWS.put("BACKGROUND.execute", ExpectedEffect.SERVES);
     ROWS.put("STATE.execute", ExpectedEffect.SERVES);
+    ROWS.put("RESTORE.execute", ExpectedEffect.SERVES);
+    ROWS.put("MAINTENANCE.execute", ExpectedEffect.SERVES);
+    ROWS.put("LIFECYCLE.execute", ExpectedEffect.SERVES);
     for (Class<?> part : List.of(Disk.class, DiskFile.class)) {
       methods(part).forEach(method -> ROWS.put(method, ExpectedEffect.MAY_HALT));
     }

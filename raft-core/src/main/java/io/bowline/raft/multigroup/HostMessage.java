@@ -47,7 +47,7 @@ public sealed interface HostMessage {
    */
   record TransferFinished(StartTransfer move, long nextTerm) implements HostMessage {}
 
-  /** A request to create or destroy the receiver's replica of a group. */
+  /** A request to create, check or destroy the receiver's replica of a group. */
   sealed interface Request extends HostMessage {
     /** The request ID, which the reply repeats. */
     long requestId();
@@ -73,6 +73,18 @@ public sealed interface HostMessage {
    * protects a different group that was created under the same name.
    */
   record DestroyReplica(long requestId, GroupId group, FoundingId bootstrapId) implements Request {}
+
+  /**
+   * Asks whether the receiver's replica has completed bootstrap. The receiver answers {@link
+   * InProgress} until it has, or until it cannot. The request changes nothing, so it is not
+   * guarded.
+   *
+   * @param needsLeader whether the replica must also know a leader
+   */
+  record CheckReplica(long requestId, GroupId group, boolean needsLeader) implements Request {}
+
+  /** Tells the sender of a {@link Request} why it has no {@link Reply} yet. */
+  record InProgress(long requestId, String reason) implements HostMessage {}
 
   /**
    * Wraps a request to create or destroy a replica with the data that the receiver needs to
@@ -101,8 +113,25 @@ public sealed interface HostMessage {
    */
   record Nonce(long bootId, long issuedNanos) {}
 
-  /** The result of a {@link Request}. {@code problem} is empty on success. */
-  record Reply(long requestId, String problem) implements HostMessage {}
+  /**
+   * The result of a {@link Request}.
+   *
+   * @param problem empty on success
+   * @param created set after a successful {@link CreateReplica}, except by older releases, which
+   *     also ignore {@link CheckReplica}
+   */
+  record Reply(long requestId, String problem, @Nullable Created created) implements HostMessage {
+    public Reply(long requestId, String problem) {
+      this(requestId, problem, null);
+    }
+  }
+
+  /**
+   * The replica that satisfies a {@link CreateReplica}.
+   *
+   * @param existingId the bootstrap ID if the replica existed and had one already, otherwise null
+   */
+  record Created(@Nullable FoundingId existingId) {}
 
   /** A message that serves to replace a host's lost replicas (identity.md rules 21 and 22). */
   sealed interface Replacement extends HostMessage {}
@@ -127,6 +156,7 @@ public sealed interface HostMessage {
    * @param hasQuorum whether a quorum answered this leader after the query arrived, and no
    *     membership change is in flight
    * @param problem why a requested replacement was refused; otherwise empty
+   * @param bootstrapId tells groups of the same name apart; null from older releases
    */
   record MembershipReport(
       Nonce nonce,
@@ -136,7 +166,8 @@ public sealed interface HostMessage {
       boolean hasQuorum,
       String problem,
       long index,
-      Membership membership)
+      Membership membership,
+      @Nullable FoundingId bootstrapId)
       implements Replacement {}
 
   /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */

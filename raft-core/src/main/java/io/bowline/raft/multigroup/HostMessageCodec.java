@@ -64,11 +64,15 @@ public final class HostMessageCodec {
     } else if (message instanceof HostMessage.DestroyReplica destroy) {
       writeHeader(out, 7, destroy.requestId());
       out.writeUTF(destroy.group().value());
-      out.writeLong(destroy.bootstrapId().high());
-      out.writeLong(destroy.bootstrapId().low());
+      writeBootstrapId(out, destroy.bootstrapId());
     } else if (message instanceof HostMessage.Reply answer) {
       writeHeader(out, 8, answer.requestId());
       out.writeUTF(answer.problem());
+      HostMessage.Created created = answer.created();
+      if (created != null) {
+        out.writeByte(1);
+        writeBootstrapId(out, created.existingId());
+      }
     } else if (message instanceof HostMessage.Guarded guarded) {
       writeHeader(out, 9, guarded.ageNanos());
       HostMessage.Nonce nonce = guarded.nonce();
@@ -106,13 +110,30 @@ public final class HostMessageCodec {
       out.writeUTF(report.problem());
       out.writeLong(report.index());
       out.write(report.membership().encode());
+      writeBootstrapId(out, report.bootstrapId());
     } else if (message instanceof HostMessage.ReplaceReplica replace) {
       writeHeader(out, 14, replace.nonce().bootId(), replace.nonce().issuedNanos());
       out.writeUTF(replace.group().value());
       out.writeLong(replace.lost().high());
       out.writeLong(replace.lost().low());
+    } else if (message instanceof HostMessage.CheckReplica check) {
+      writeHeader(out, 15, check.requestId());
+      out.writeUTF(check.group().value());
+      out.writeBoolean(check.needsLeader());
+    } else if (message instanceof HostMessage.InProgress progress) {
+      writeHeader(out, 16, progress.requestId());
+      out.writeUTF(progress.reason());
     } else {
       throw new AssertionError("the codec has no encoding for the host message " + message);
+    }
+  }
+
+  /** Writes nothing for null, so an optional ID must be the last field. */
+  private static void writeBootstrapId(DataOutputStream out, @Nullable FoundingId id)
+      throws IOException {
+    if (id != null) {
+      out.writeLong(id.high());
+      out.writeLong(id.low());
     }
   }
 
@@ -177,7 +198,11 @@ public final class HostMessageCodec {
       case 4 -> move(in);
       case 5 -> new HostMessage.TransferFinished(move(in), in.readLong());
       case 6, 7 -> request(kind, in);
-      case 8 -> new HostMessage.Reply(in.readLong(), in.readUTF());
+      case 8 ->
+          new HostMessage.Reply(
+              in.readLong(),
+              in.readUTF(),
+              in.read() == 1 ? new HostMessage.Created(optionalBootstrapId(in)) : null);
       case 9 ->
           new HostMessage.Guarded(
               in.readLong(),
@@ -189,21 +214,41 @@ public final class HostMessageCodec {
       case 12 ->
           new HostMessage.MembershipQuery(
               nonce(in), in.readBoolean(), in.readBoolean() ? GroupId.of(in.readUTF()) : null);
-      case 13 ->
-          new HostMessage.MembershipReport(
-              nonce(in),
-              GroupId.of(in.readUTF()),
-              in.readInt(),
-              in.readBoolean(),
-              in.readBoolean(),
-              in.readUTF(),
-              in.readLong(),
-              Membership.decode(ByteBuffer.wrap(in.readAllBytes())));
+      case 13 -> report(in);
       case 14 ->
           new HostMessage.ReplaceReplica(
               nonce(in), GroupId.of(in.readUTF()), new Incarnation(in.readLong(), in.readLong()));
+      case 15 ->
+          new HostMessage.CheckReplica(in.readLong(), GroupId.of(in.readUTF()), in.readBoolean());
+      case 16 -> new HostMessage.InProgress(in.readLong(), in.readUTF());
       default -> null;
     };
+  }
+
+  private static HostMessage.MembershipReport report(DataInputStream in) throws IOException {
+    return new HostMessage.MembershipReport(
+        nonce(in),
+        GroupId.of(in.readUTF()),
+        in.readInt(),
+        in.readBoolean(),
+        in.readBoolean(),
+        in.readUTF(),
+        in.readLong(),
+        membership(in),
+        optionalBootstrapId(in));
+  }
+
+  /** Reads a membership that other fields may follow. It has no length prefix. */
+  private static Membership membership(DataInputStream in) throws IOException {
+    in.mark(Integer.MAX_VALUE);
+    Membership membership = Membership.decode(ByteBuffer.wrap(in.readAllBytes()));
+    in.reset();
+    in.skipNBytes(membership.encode().length);
+    return membership;
+  }
+
+  private static @Nullable FoundingId optionalBootstrapId(DataInputStream in) throws IOException {
+    return in.available() == 0 ? null : new FoundingId(in.readLong(), in.readLong());
   }
 
   private static HostMessage.Request request(int kind, DataInputStream in) throws IOException {

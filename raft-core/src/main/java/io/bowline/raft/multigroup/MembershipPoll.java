@@ -1,5 +1,6 @@
 package io.bowline.raft.multigroup;
 
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -7,8 +8,11 @@ import io.bowline.raft.multigroup.HostMessage.MembershipReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.transport.Transport;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * Repeatedly asks the peers about the groups that this host belongs to, and keeps the newest
  * committed membership of each. It needs no local replica. It learns the peers' addresses from its
  * creator, from their announcements and from the reported memberships.
+ *
+ * <p>A host that missed the destruction of a group still reports it, even after a new group has
+ * taken the name. Log indexes of the two cannot be compared, so reports are kept per bootstrap ID.
  *
  * <p>Thread-safe. The transport is called only from {@link #tick}, and never under the lock.
  */
@@ -33,16 +40,47 @@ public final class MembershipPoll {
 
   private static final int MAX_PEERS = 1024;
   private static final int MAX_GROUPS = 100_000;
+  private static final int MAX_HISTORIES_PER_GROUP = 8;
 
   /**
    * The current knowledge about a group.
    *
    * @param leader the host that recently reported that it leads, if any
    * @param hasQuorum whether that leader confirmed its quorum under this membership
+   * @param bootstrapId null if an older release reported the group
    */
-  record GroupReport(Membership membership, @Nullable NodeId leader, boolean hasQuorum) {}
+  record GroupReport(
+      Membership membership,
+      @Nullable NodeId leader,
+      boolean hasQuorum,
+      @Nullable FoundingId bootstrapId) {}
 
   private record LeaderClaim(NodeId leader, MembershipReport report) {}
+
+  /** The reports that share a group name and a bootstrap ID. */
+  private static final class History {
+    MembershipReport newest;
+    @Nullable LeaderClaim claim;
+
+    History(MembershipReport first) {
+      newest = first;
+    }
+
+    @Nullable FoundingId bootstrapId() {
+      return newest.bootstrapId();
+    }
+
+    void add(NodeId from, MembershipReport report) {
+      if (report.index() >= newest.index()) {
+        newest = report;
+      }
+      if (report.isLeader()) {
+        claim = new LeaderClaim(from, report);
+      } else if (claim != null && claim.leader().equals(from)) {
+        claim = null;
+      }
+    }
+  }
 
   private final long id;
   private final NodeId self;
@@ -55,8 +93,7 @@ public final class MembershipPoll {
 
   // Guarded by this.
   private final Map<NodeId, List<String>> addresses = new TreeMap<>();
-  private final Map<GroupId, MembershipReport> newest = new TreeMap<>();
-  private final Map<GroupId, LeaderClaim> leaders = new TreeMap<>();
+  private final Map<GroupId, List<History>> histories = new TreeMap<>();
   private final Map<GroupId, String> problems = new TreeMap<>();
   private final Map<NodeId, Set<GroupId>> reportedBy = new TreeMap<>();
   private final Set<NodeId> fullyReported = new TreeSet<>();
@@ -139,19 +176,13 @@ public final class MembershipPoll {
   synchronized void onReport(NodeId from, MembershipReport report) {
     GroupId group = report.group();
     if (!addresses.containsKey(from)
-        || (newest.size() >= MAX_GROUPS && !newest.containsKey(group))) {
+        || (histories.size() >= MAX_GROUPS && !histories.containsKey(group))) {
       return;
     }
-    if (newest.isEmpty()) {
+    if (histories.isEmpty()) {
       firstReportNanos = environment.nanoTime();
     }
-    newest.merge(group, report, (known, next) -> next.index() >= known.index() ? next : known);
-    LeaderClaim claim = leaders.get(group);
-    if (report.isLeader()) {
-      leaders.put(group, new LeaderClaim(from, report));
-    } else if (claim != null && claim.leader().equals(from)) {
-      leaders.remove(group);
-    }
+    historyOf(report).add(from, report);
     if (!report.problem().isEmpty()) {
       problems.put(group, report.problem());
     }
@@ -165,21 +196,57 @@ public final class MembershipPoll {
     }
   }
 
+  private History historyOf(MembershipReport report) {
+    List<History> known = histories.computeIfAbsent(report.group(), any -> new ArrayList<>());
+    for (History history : known) {
+      if (Objects.equals(history.bootstrapId(), report.bootstrapId())) {
+        return history;
+      }
+    }
+    if (known.size() == MAX_HISTORIES_PER_GROUP) {
+      known.remove(0);
+    }
+    History history = new History(report);
+    known.add(history);
+    return history;
+  }
+
+  /**
+   * Returns one report per group name. Of several groups with one name, it prefers the group that
+   * has a leader, and then the group that lists this host, so that no lost replica is overlooked
+   * during an election.
+   */
   synchronized Map<GroupId, GroupReport> reports() {
+    Comparator<GroupReport> preference =
+        Comparator.comparing((GroupReport report) -> report.leader() != null)
+            .thenComparing(report -> report.membership().member(self) != null)
+            .thenComparing(GroupReport::hasQuorum);
     long now = environment.nanoTime();
     Map<GroupId, GroupReport> reports = new TreeMap<>();
-    newest.forEach(
-        (group, report) -> {
-          LeaderClaim claim = leaders.get(group);
-          if (claim == null || now - claim.report().nonce().issuedNanos() > REPORT_LIFETIME_NANOS) {
-            reports.put(group, new GroupReport(report.membership(), null, false));
-          } else {
-            boolean hasQuorum =
-                claim.report().hasQuorum() && claim.report().index() == report.index();
-            reports.put(group, new GroupReport(report.membership(), claim.leader(), hasQuorum));
-          }
-        });
+    histories.forEach(
+        (group, all) ->
+            reports.put(
+                group,
+                all.stream().map(one -> summarize(one, all, now)).max(preference).orElseThrow()));
     return reports;
+  }
+
+  private static GroupReport summarize(History history, List<History> all, long now) {
+    FoundingId bootstrapId = history.bootstrapId();
+    MembershipReport newest = history.newest;
+    for (History other : all) {
+      // The reports of an older release may belong to any history.
+      if ((bootstrapId == null || other.bootstrapId() == null)
+          && other.newest.index() > newest.index()) {
+        newest = other.newest;
+      }
+    }
+    LeaderClaim claim = history.claim;
+    if (claim == null || now - claim.report().nonce().issuedNanos() > REPORT_LIFETIME_NANOS) {
+      return new GroupReport(newest.membership(), null, false, bootstrapId);
+    }
+    boolean hasQuorum = claim.report().hasQuorum() && claim.report().index() == newest.index();
+    return new GroupReport(newest.membership(), claim.leader(), hasQuorum, bootstrapId);
   }
 
   /** Returns and forgets the reason why the group's leader last refused a replacement. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class MultiGroupServices implements HostMessageSender {
-  /** Executes incoming requests to create or destroy a replica on this host. */
+  /** Executes incoming requests to create, check or destroy a replica on this host. */
   public interface RequestHandler {
     void onPlainRequest(NodeId from, HostMessage.Request request);
 
@@ -69,7 +69,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.heartbeats = new CoalescedHeartbeats(environment, this);
     this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
     this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
-    this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest);
+    this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest, openGroups);
     this.requestGuard =
         new ReplicaRequestGuard(
             environment::nanoTime, environment.random("request nonces").nextLong());
@@ -163,6 +163,8 @@ public final class MultiGroupServices implements HostMessageSender {
       requestHandler.onGuardedRequest(from, guarded);
     } else if (message instanceof HostMessage.Challenge challenge) {
       groupRequests.onChallenge(from, challenge);
+    } else if (message instanceof HostMessage.InProgress progress) {
+      groupRequests.onProgress(from, progress);
     } else if (message instanceof HostMessage.Reply answer) {
       groupRequests.onReply(from, answer);
     } else if (message instanceof HostMessage.Replacement replacement) {

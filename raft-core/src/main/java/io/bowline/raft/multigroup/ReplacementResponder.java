@@ -133,7 +133,8 @@ final class ReplacementResponder {
                       hasQuorum && isStable,
                       problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)),
                       index,
-                      core.committed().membership()));
+                      core.committed().membership(),
+                      replica.runtime().bootstrapId()));
             });
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.multigroup;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Incarnation;
@@ -176,7 +177,19 @@ public final class ReplicaReplacer {
     NodeId leader = report == null ? null : report.leader();
     OpenGroups.Replica successor = openGroups.replica(group);
     String halted = successor == null ? null : successor.runtime().haltedBecause();
-    if (halted != null) {
+    FoundingId localId = successor == null ? null : successor.runtime().bootstrapId();
+    FoundingId groupId = report == null || leader == null ? null : report.bootstrapId();
+    if (localId != null && groupId != null && !localId.equals(groupId)) {
+      backOff(
+          group,
+          attempt,
+          "this host's replica has bootstrap ID "
+              + localId
+              + ", but the group has "
+              + groupId
+              + ". If the replica is left over from a destroyed group, destroy it",
+          now);
+    } else if (halted != null) {
       backOff(group, attempt, "this host's replica has halted: " + halted, now);
     } else if (leader == null || (successor == null && known != null)) {
       attempt.problem =

@@ -1,5 +1,7 @@
 package io.bowline.raft.multigroup;
 
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -10,12 +12,12 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to create or destroy a replica, and retries each until it is answered or times
- * out.
+ * Sends requests to create, check or destroy a replica, and retries each until it is answered or
+ * times out.
  *
- * <p>A request takes two round trips. The receiver answers the first {@link HostMessage.Guarded}
- * with a {@link HostMessage.Challenge}, and acts when the sender repeats the challenge's nonce and
- * incarnation. {@link ReplicaRequestGuard} explains why.
+ * <p>A request that changes a replica takes two round trips. The receiver answers the first {@link
+ * HostMessage.Guarded} with a {@link HostMessage.Challenge}, and acts when the sender repeats the
+ * challenge's nonce and incarnation. {@link ReplicaRequestGuard} explains why.
  *
  * <p>Older releases ignore guarded requests, so each attempt also sends the plain request. A tag in
  * the request ID makes current releases ignore that copy. No version is negotiated, so a lost
@@ -25,6 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRequestSender {
   private static final long RETRY_NANOS = 500_000_000L;
+
+  private static final String CLOSED = "this host was closed before the answer arrived";
+
+  /** A bootstrap takes milliseconds, so checks start at this interval, which then doubles. */
+  private static final long FIRST_CHECK_RETRY_NANOS = 10_000_000L;
+
+  /** A host that has not answered for this long counts as silent. */
+  private static final long SILENCE_NANOS = 6 * RETRY_NANOS;
 
   /**
    * A marker in the upper 32 bits of every request ID. It tells the receiver that the sender also
@@ -39,7 +49,12 @@ public final class ReplicaRequestSender {
     final HostMessage.Request request;
     final long startedNanos;
     final long timeoutNanos;
-    final CompletableFuture<String> problem = new CompletableFuture<>();
+    final CompletableFuture<HostMessage.Reply> reply = new CompletableFuture<>();
+
+    /** The host's latest reason for not replying yet, and when it arrived. */
+    @Nullable String progress;
+
+    long progressNanos;
 
     /**
      * The short-lived token that the receiving host last issued for this request. Retries include
@@ -63,11 +78,15 @@ public final class ReplicaRequestSender {
 
   private final NodeEnvironment environment;
   private final HostMessageSender sender;
+  private final OpenGroups openGroups;
   private final Map<Long, Pending> pendingById = new TreeMap<>();
   private int sequence;
+  private boolean stopped;
 
   /** Creates the sender of a host that has just started. */
-  public ReplicaRequestSender(NodeEnvironment environment, HostMessageSender sender) {
+  public ReplicaRequestSender(
+      NodeEnvironment environment, HostMessageSender sender, OpenGroups openGroups) {
+    this.openGroups = openGroups;
     this.environment = environment;
     this.sender = sender;
     this.sequence = environment.random("errands").nextInt();
@@ -81,26 +100,44 @@ public final class ReplicaRequestSender {
     return request.requestId() >>> Integer.SIZE == GUARDED_TAG;
   }
 
+  /** Returns the bootstrap ID of this host's open replica of the group, or null if it has none. */
+  public @Nullable FoundingId localBootstrapId(GroupId group) {
+    OpenGroups.Replica local = openGroups.replica(group);
+    return local == null ? null : local.runtime().bootstrapId();
+  }
+
   /**
    * Sends a request to a host.
    *
    * @param request builds the request from its ID
-   * @return completes on any thread with the error message, which is empty on success
+   * @return completes on any thread; a caller that completes it ends the retries
    */
-  public CompletableFuture<String> send(
+  public CompletableFuture<HostMessage.Reply> send(
       NodeId host, LongFunction<HostMessage.Request> request, long timeoutNanos) {
     long id;
     Pending pending;
     synchronized (this) {
+      if (stopped) {
+        return CompletableFuture.completedFuture(new HostMessage.Reply(0, CLOSED));
+      }
       id = (GUARDED_TAG << Integer.SIZE) | Integer.toUnsignedLong(++sequence);
       pending = new Pending(host, request.apply(id), environment.nanoTime(), timeoutNanos);
       pendingById.put(id, pending);
     }
-    attempt(id);
-    return pending.problem;
+    var unused = pending.reply.thenRun(() -> forget(id));
+    attempt(
+        id,
+        pending.request instanceof HostMessage.CheckReplica
+            ? FIRST_CHECK_RETRY_NANOS
+            : RETRY_NANOS);
+    return pending.reply;
   }
 
-  private void attempt(long id) {
+  private synchronized void forget(long id) {
+    pendingById.remove(id);
+  }
+
+  private void attempt(long id, long retryNanos) {
     Pending pending;
     synchronized (this) {
       pending = pendingById.get(id);
@@ -109,15 +146,38 @@ public final class ReplicaRequestSender {
       return;
     }
     if (environment.nanoTime() - pending.startedNanos >= pending.timeoutNanos) {
-      fail(
-          pending,
-          "the host has not answered, and may have carried out the request. Check that it is running"
-              + " and shares a group with this host");
+      fail(pending, describeTimeout(pending));
       return;
     }
-    sender.send(pending.host, guarded(pending));
+    if (!(pending.request instanceof HostMessage.CheckReplica)) {
+      sender.send(pending.host, guarded(pending));
+    }
     sender.send(pending.host, pending.request);
-    Runnable unused = environment.schedule(environment.nanoTime() + RETRY_NANOS, () -> attempt(id));
+    Runnable unused =
+        environment.schedule(
+            environment.nanoTime() + retryNanos,
+            () -> attempt(id, Math.min(2 * retryNanos, RETRY_NANOS)));
+  }
+
+  private synchronized String describeTimeout(Pending pending) {
+    if (pending.progress != null
+        && environment.nanoTime() - pending.progressNanos < SILENCE_NANOS) {
+      return "the request timed out, and may still take effect: " + pending.progress;
+    } else if (pending.nonce != null || pending.request instanceof HostMessage.CheckReplica) {
+      return "the host answered at first, but has not confirmed the result. Check that it is still"
+          + " running, and repeat the request";
+    }
+    return "the host has not answered, and may have carried out the request. Check that it is"
+        + " running and shares a group with this host";
+  }
+
+  /** Remembers why the host has not replied yet, for the message of a timeout. */
+  public synchronized void onProgress(NodeId from, HostMessage.InProgress progress) {
+    Pending pending = pendingById.get(progress.requestId());
+    if (pending != null && pending.host.equals(from)) {
+      pending.progress = progress.reason();
+      pending.progressNanos = environment.nanoTime();
+    }
   }
 
   private synchronized HostMessage.Guarded guarded(Pending pending) {
@@ -156,19 +216,18 @@ public final class ReplicaRequestSender {
       if (pending == null || !pending.host.equals(from)) {
         return;
       }
-      pendingById.remove(answer.requestId());
     }
-    pending.problem.complete(answer.problem());
+    pending.reply.complete(answer);
   }
 
   /** Fails all pending requests because this host is closing. */
   public void stop() {
     Map<Long, Pending> all;
     synchronized (this) {
+      stopped = true;
       all = new TreeMap<>(pendingById);
     }
-    all.values()
-        .forEach(pending -> fail(pending, "this host was closed before the answer arrived"));
+    all.values().forEach(pending -> fail(pending, CLOSED));
   }
 
   private void fail(Pending pending, String problem) {

@@ -46,7 +46,21 @@ class HostMessageCodecTest {
           new HostMessage.MembershipQuery(NONCE, true, null),
           new HostMessage.MembershipQuery(NONCE, false, GROUP),
           new HostMessage.MembershipReport(
-              NONCE, GROUP, 2, true, false, "no", 7, Membership.of(Member.voter(N1, "h:1"))),
+              NONCE, GROUP, 2, true, false, "no", 7, Membership.of(Member.voter(N1, "h:1")), null),
+          new HostMessage.MembershipReport(
+              NONCE,
+              GROUP,
+              2,
+              true,
+              false,
+              "no",
+              7,
+              Membership.of(Member.voter(N1, "h:1")),
+              new FoundingId(5, 6)),
+          new HostMessage.CheckReplica(1, GROUP, true),
+          new HostMessage.InProgress(1, "closing"),
+          new HostMessage.Reply(2, "", new HostMessage.Created(null)),
+          new HostMessage.Reply(2, "", new HostMessage.Created(new FoundingId(5, 6))),
           new HostMessage.ReplaceReplica(NONCE, GROUP, new Incarnation(5, 6)),
           new HostMessage.Reply(2, "no"));
 
@@ -86,6 +100,25 @@ class HostMessageCodecTest {
         .isEqualTo("09" + "0000000000000002" + "01" + nonce + "01" + incarnation + join);
     assertThat(HexFormat.of().formatHex(bytes(CHALLENGE)))
         .isEqualTo("0a" + "0000000000000001" + nonce + "00");
+  }
+
+  @Test
+  void bootstrapIdsOnlyExtendTheMessagesOfOlderReleases() {
+    FoundingId id = new FoundingId(5, 6);
+    Membership members = Membership.of(Member.voter(N1, "h:1"));
+    byte[] oldReport =
+        bytes(new HostMessage.MembershipReport(NONCE, GROUP, 1, true, true, "", 7, members, null));
+
+    assertThat(oldReport).endsWith(members.encode());
+    assertThat(
+            bytes(
+                new HostMessage.MembershipReport(NONCE, GROUP, 1, true, true, "", 7, members, id)))
+        .startsWith(oldReport);
+    assertThat(
+            HexFormat.of()
+                .formatHex(bytes(new HostMessage.Reply(2, "", new HostMessage.Created(id)))))
+        .isEqualTo(
+            "08" + "0000000000000002" + "0000" + "01" + "0000000000000005" + "0000000000000006");
   }
 
   @Test

@@ -114,14 +114,14 @@ public final class ReplicatedState {
 
   /**
    * Returns the executor on which the apply stage runs. While a snapshot must be restored, which is
-   * slow, this is the executor for long tasks ({@code STATE}).
+   * slow, this is the executor for restores ({@code RESTORE}).
    */
   Executor executor() {
     return task ->
         environment
             .executor(
                 prerequisite == Prerequisite.RESTORE
-                    ? NodeEnvironment.Stage.STATE
+                    ? NodeEnvironment.Stage.RESTORE
                     : NodeEnvironment.Stage.APPLY)
             .execute(task);
   }

@@ -6,6 +6,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +39,9 @@ public final class GuardedEnvironment implements NodeEnvironment {
           stage, new RetryingExecutor(environment.executor(stage), "the executor of " + stage));
     }
     executors.put(Stage.CALLBACK, callbacks);
-    executors.put(Stage.BACKGROUND, new BackgroundExecutor(environment.executor(Stage.BACKGROUND)));
+    for (Stage stage : List.of(Stage.BACKGROUND, Stage.MAINTENANCE)) {
+      executors.put(stage, new BackgroundExecutor(environment.executor(stage)));
+    }
   }
 
   /** Returns the helper that catches and logs exceptions from this node's calls into user code. */

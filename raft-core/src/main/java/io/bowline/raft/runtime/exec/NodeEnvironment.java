@@ -25,10 +25,7 @@ public interface NodeEnvironment extends AutoCloseable {
   @Override
   default void close() {}
 
-  /**
-   * Sleeps to limit the disk bandwidth of a snapshot task on the {@link Stage#STATE} executor. Does
-   * nothing in a simulation.
-   */
+  /** Sleeps to limit the disk bandwidth of a snapshot task. Does nothing in a simulation. */
   default void pause(long nanos) {}
 
   /** Identifies an executor by the kind of work that it runs. */
@@ -40,14 +37,20 @@ public interface NodeEnvironment extends AutoCloseable {
     /** Runs state machines. */
     APPLY,
     /**
-     * Runs short disk tasks off the write path: preallocating segments, reading entries and
-     * snapshots for lagging peers, and saving peers' boot IDs.
+     * Runs short disk tasks that a peer waits for: reading entries and snapshots for lagging peers,
+     * and saving bootstrap records and peers' boot IDs. The scrubber also uses one thread.
      */
     BACKGROUND,
     /** Completes user futures and calls user listeners. */
     CALLBACK,
-    /** Runs long tasks that write, verify or restore snapshots. */
-    STATE
+    /** Writes snapshots. These tasks are long and can wait, so no urgent work may queue here. */
+    STATE,
+    /** Verifies received snapshots and restores snapshots. A replica cannot serve meanwhile. */
+    RESTORE,
+    /** Opens, creates and destroys the replicas in host directories. */
+    LIFECYCLE,
+    /** Runs disk tasks that can wait: preallocating, cleaning and deleting log segments. */
+    MAINTENANCE
   }
 
   /** The monotonic clock, in nanoseconds since an arbitrary origin. */

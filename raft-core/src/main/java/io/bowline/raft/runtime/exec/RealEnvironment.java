@@ -6,6 +6,8 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import java.security.SecureRandom;
 import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -27,7 +29,6 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final int APPLY_THREADS = 8;
   private static final int BACKGROUND_THREADS = 4;
   private static final int CALLBACK_THREADS = 8;
-  private static final int STATE_THREADS = 4;
   private static final int SPARE_CALLBACK_THREADS = 256;
   private static final long SPARE_KEEP_ALIVE_SECONDS = 5;
 
@@ -72,12 +73,13 @@ public final class RealEnvironment implements NodeEnvironment {
         Stage.APPLY,
         StageExecutor.ofShortTasks(name + "-apply", APPLY_THREADS, this::scheduleScaleUp));
     executors.put(
-        Stage.BACKGROUND,
-        StageExecutor.withoutCoreThreads(name + "-background", BACKGROUND_THREADS));
-    executors.put(
         Stage.CALLBACK,
         StageExecutor.ofShortTasks(name + "-callback", CALLBACK_THREADS, this::scheduleScaleUp));
-    executors.put(Stage.STATE, StageExecutor.withoutCoreThreads(name + "-state", STATE_THREADS));
+    for (Stage stage :
+        List.of(Stage.BACKGROUND, Stage.STATE, Stage.RESTORE, Stage.LIFECYCLE, Stage.MAINTENANCE)) {
+      String pool = name + "-" + stage.name().toLowerCase(Locale.ROOT);
+      executors.put(stage, StageExecutor.withoutCoreThreads(pool, BACKGROUND_THREADS));
+    }
     spare =
         new ThreadPoolExecutor(
             0,
@@ -89,7 +91,10 @@ public final class RealEnvironment implements NodeEnvironment {
     timers = new BatchingTimerExecutor(new DaemonThreadFactory(name + "-timer"));
     executors.forEach(
         (stage, executor) -> {
-          long delay = stage == Stage.STATE ? LONG_STATE_TASK_NANOS : LONG_TASK_NANOS;
+          long delay =
+              stage == Stage.STATE || stage == Stage.RESTORE
+                  ? LONG_STATE_TASK_NANOS
+                  : LONG_TASK_NANOS;
           executor.detachLongTasks(check -> schedule(nanoTime() + delay, check));
         });
   }

@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  * Sends and receives snapshots, with one chunk per transfer in memory. The sending leader retries
  * after any failure.
  *
- * <p>Called by the Raft stage; disk I/O runs on the background and {@code STATE} executors. {@link
- * #receiving} guards the receiving state, and this object's lock guards the cleanup timer.
+ * <p>Called by the Raft stage; disk I/O runs on the background and {@code RESTORE} executors.
+ * {@link #receiving} guards the receiving state, and this object's lock guards the cleanup timer.
  */
 public final class SnapshotTransfer {
   private final @Nullable SnapshotFiles files;
   private final @Nullable SnapshotSender sender;
   private final NodeEnvironment environment;
   private final Executor background;
-  private final Executor stateExecutor;
+  private final Executor restoreExecutor;
   private final SnapshotThrottle throttle;
   private final SnapshotProgress progress;
   private final long maxPinnedLogBytes;
@@ -71,7 +71,7 @@ public final class SnapshotTransfer {
       Consumer<ReplicationIoResult> raftStage) {
     this.environment = nodeEnvironment;
     this.background = nodeEnvironment.executor(NodeEnvironment.Stage.BACKGROUND);
-    this.stateExecutor = nodeEnvironment.executor(NodeEnvironment.Stage.STATE);
+    this.restoreExecutor = nodeEnvironment.executor(NodeEnvironment.Stage.RESTORE);
     this.guard = nodeEnvironment.guard();
     this.throttle = throttle;
     this.progress = progress;
@@ -170,7 +170,7 @@ public final class SnapshotTransfer {
       receiving.set(isComplete);
     }
     if (isComplete) {
-      stateExecutor.execute(() -> complete(into, from, chunk));
+      restoreExecutor.execute(() -> complete(into, from, chunk));
     }
   }
 

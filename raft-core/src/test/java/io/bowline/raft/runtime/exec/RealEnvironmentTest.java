@@ -37,7 +37,7 @@ class RealEnvironmentTest {
     CountDownLatch served = new CountDownLatch(Stage.values().length);
     try (RealEnvironment real = new RealEnvironment("hung", null)) {
       for (Stage stage : Stage.values()) {
-        for (int i = 0; i < (stage == Stage.STATE ? 4 : 20); i++) {
+        for (int i = 0; i < (stage == Stage.STATE || stage == Stage.RESTORE ? 4 : 20); i++) {
           real.executor(stage).execute(released::join);
         }
         real.executor(stage).execute(served::countDown);

@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.StageExecutor;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
@@ -82,7 +83,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     this.lateness = random.split("lateness");
     this.lends = random.split("lending").nextBoolean();
     int number = 0;
-    for (Stage stage : Stage.values()) {
+    for (Stage stage : EnumSet.range(Stage.RAFT, Stage.STATE)) {
       Prng own = random.split("stage " + number);
       long work = stage == Stage.APPLY ? applyNanos : 0;
       stages.put(
@@ -163,9 +164,18 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return spare;
   }
 
-  /** Returns a stage's executor, so that a fault can block it. */
+  /**
+   * Returns a stage's executor, so that a fault can block it. Stages that have their own pools only
+   * to avoid queueing share an executor here, so that a fault blocks all work of one kind.
+   */
   public StageExecutor stage(Stage stage) {
-    StageExecutor executor = stages.get(stage);
+    StageExecutor executor =
+        stages.get(
+            switch (stage) {
+              case RESTORE, LIFECYCLE -> Stage.STATE;
+              case MAINTENANCE -> Stage.BACKGROUND;
+              default -> stage;
+            });
     if (executor == null) {
       throw new AssertionError("no executor for " + stage);
     }
