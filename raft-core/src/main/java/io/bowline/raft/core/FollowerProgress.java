@@ -41,6 +41,9 @@ final class FollowerProgress {
     }
   }
 
+  /** A large batch that is sent more often than this is being lost, not delayed. */
+  private static final int MAX_LARGE_BATCH_SENDS = 2;
+
   private final Peer peer;
 
   private int replication;
@@ -63,6 +66,9 @@ final class FollowerProgress {
   private long oldestInflightSince;
 
   private boolean reportedSlowEntry;
+
+  /** How often a large batch was sent first in an empty window since the match index last rose. */
+  private int largeBatchSends;
 
   /**
    * The retransmission backoff. It grows each time in-flight batches time out, and resets when the
@@ -198,6 +204,32 @@ final class FollowerProgress {
     return inflight.bytes();
   }
 
+  /** Returns whether no batch has been in flight since the given time. */
+  boolean isIdleSince(long time) {
+    return inflight.isEmpty() && windowMovedAt <= time;
+  }
+
+  /** Returns whether the oldest in-flight batch may need over an election timeout to arrive. */
+  boolean awaitsLargeBatch() {
+    return inflight.oldestBytes() > SendWindow.MIN_BYTES;
+  }
+
+  /**
+   * Returns whether a large batch may still be crossing a slow link. It gets an election timeout
+   * for each {@link SendWindow#MIN_BYTES}, unless it keeps being lost.
+   */
+  boolean mayBeReceiving(long now, CoreConfig config) {
+    return awaitsLargeBatch()
+        && largeBatchSends <= MAX_LARGE_BATCH_SENDS
+        && (now - oldestInflightSince) / config.electionTimeoutNanos()
+            <= inflight.oldestBytes() / SendWindow.MIN_BYTES;
+  }
+
+  /** Returns whether a large batch has been in flight for long enough to show a slow link. */
+  boolean isLargeBatchSlow(long now, CoreConfig config) {
+    return awaitsLargeBatch() && now - oldestInflightSince > config.electionTimeoutNanos() / 2;
+  }
+
   /** Records that the runtime was asked to send entries starting at the next index. */
   void onSendRequested() {
     Invariant.ONE_RANGE_ASKED.require(requestedIndex == 0, nextIndex, requestedIndex);
@@ -247,6 +279,7 @@ final class FollowerProgress {
     if (inflight.isEmpty()) {
       windowMovedAt = now;
       oldestInflightSince = now;
+      largeBatchSends += bytes > SendWindow.MIN_BYTES ? 1 : 0;
     }
     inflight.add(lastIndex, bytes);
   }
@@ -291,7 +324,7 @@ final class FollowerProgress {
    */
   long takeSlowEntryBytes(long since) {
     if (reportedSlowEntry
-        || inflight.oldestBytes() <= window.bytes()
+        || inflight.oldestBytes() <= Math.max(window.bytes(), SendWindow.MIN_BYTES)
         || oldestInflightSince > since) {
       return 0;
     }
@@ -307,6 +340,7 @@ final class FollowerProgress {
   // ---- replies
 
   void onMatched(long index, long now) {
+    largeBatchSends = index > matchIndex ? 0 : largeBatchSends;
     matchIndex = hasReplied ? Math.max(matchIndex, index) : index;
     lastSeenAt = now;
     hasReplied = true;

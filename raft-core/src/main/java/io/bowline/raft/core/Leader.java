@@ -307,7 +307,7 @@ final class Leader implements Role {
       peer.updateCondition(reply.applied(), reply.full());
       peer.setDeclinesLeadership(reply.declinesLeadership());
       if (isRecent || roundHistory.hasSample(reply.round())) {
-        peer.window().onRoundTrip(sentAt, state.now(), state.config);
+        peer.window().onRoundTrip(sentAt, state.now(), peer.isIdleSince(sentAt), state.config);
       }
       if (isRecent) {
         lease.onGrant(peer.peer(), reply, sentAt);

@@ -257,11 +257,13 @@ final class Replicator {
     }
     if (reply.matched()) {
       long inflight = peer.inflightBytes();
+      // A transport may pace a large entry. Timely heartbeats then do not justify a larger window.
+      boolean wasSlow = peer.isLargeBatchSlow(state.now(), state.config);
       peer.onMatched(reply.matchIndex(), state.now());
       peer.window()
           .onAcknowledged(
               inflight,
-              inflight - peer.inflightBytes(),
+              wasSlow ? 0 : inflight - peer.inflightBytes(),
               state.now() - peer.lastContact(),
               state.config);
     } else if (peer.acceptRejection(reply.matchIndex())) {
@@ -306,7 +308,7 @@ final class Replicator {
    */
   private void onWindowStalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;
-    if (peer.state() == FollowerProgress.State.REPLICATE
+    if ((peer.state() == FollowerProgress.State.REPLICATE || peer.awaitsLargeBatch())
         && last >= state.log.terms().before().index()) {
       peer.onStallProbeSent(state.now());
       sendEmpty(peer, state.log.idAt(last));
@@ -329,6 +331,16 @@ final class Replicator {
 
   long quorumMatchIndex() {
     return quorumValue(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
+  }
+
+  /**
+   * Returns whether the quorum's match index will rise once the large batches arrive that may still
+   * be in transit (protocol.md rule 35).
+   */
+  boolean quorumMayBeReceiving() {
+    ProgressValue expected =
+        peer -> peer.mayBeReceiving(state.now(), state.config) ? Long.MAX_VALUE : peer.matchIndex();
+    return quorumValue(expected, state.disk.durableIndex(), 0) > quorumMatchIndex();
   }
 
   long quorumRound() {

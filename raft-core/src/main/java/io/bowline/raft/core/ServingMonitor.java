@@ -184,7 +184,8 @@ final class ServingMonitor {
   private boolean isCommitStalledFor(int timeouts) {
     return stalledIndex >= 0
         && state.now() - stalledSince >= timeouts * timeoutNanos
-        && replicator.quorumMatchIndex() == stalledIndex;
+        && replicator.quorumMatchIndex() == stalledIndex
+        && !replicator.quorumMayBeReceiving();
   }
 
   /**

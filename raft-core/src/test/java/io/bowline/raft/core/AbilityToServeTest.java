@@ -88,6 +88,49 @@ class AbilityToServeTest {
     assertThat(effects(Effect.AppendOwn.class)).hasSize(1);
   }
 
+  private void sendLargeEntry() {
+    step("Sent to=n2 replication=1 lastIndex=2 bytes=" + 10 * SendWindow.MIN_BYTES);
+  }
+
+  private void rejectLargeEntry() {
+    step("AppendReply from=n2 term=2 replication=1 matched=false matchIndex=2 lastIndex=1");
+  }
+
+  @Test
+  void leaderWaitsForALargeEntryInProportionToItsSize() {
+    writeTo();
+    sendLargeEntry();
+    runHeartbeats(105, "applied=1", "applied=1");
+    assertThat(effects(Effect.RoleChanged.class)).isEmpty();
+    runHeartbeats(10, "applied=1", "applied=1");
+    assertThat(effects(Effect.RoleChanged.class)).isNotEmpty();
+  }
+
+  @Test
+  void largeEntryIsNotResentWhileItProbesASlowLink() {
+    writeTo();
+    sendLargeEntry();
+    rejectLargeEntry();
+    sendLargeEntry();
+    effects.clear();
+    runHeartbeats(80, "applied=1", "applied=1");
+    assertThat(effects(Effect.SendEntries.class)).isEmpty();
+    assertThat(effects(Effect.RoleChanged.class)).isEmpty();
+  }
+
+  @Test
+  void leaderDoesNotWaitForALargeEntryThatKeepsGettingLost() {
+    writeTo();
+    sendLargeEntry();
+    for (int loss = 0; loss < 2; loss++) {
+      rejectLargeEntry();
+      step("AppendReply from=n2 term=2 replication=1 matched=true matchIndex=1 lastIndex=1");
+      sendLargeEntry();
+    }
+    runHeartbeats(55, "applied=1", "applied=1");
+    assertThat(effects(Effect.RoleChanged.class)).isNotEmpty();
+  }
+
   @Test
   void leaderWithHungStateMachineTransfersToTheVoterThatApplies() {
     writeTo("n2", "n3");

@@ -35,23 +35,38 @@ class SendWindowTest {
   @ParameterizedTest
   @CsvSource({"250, 1", "1250, 1", "1250, 100", "12500, 50", "125000, 20"})
   void windowSaturatesLinkWithoutStarvingHeartbeats(long bytesPerMilli, long roundTripMillis) {
+    assertSaturates(new SendWindow(), bytesPerMilli, roundTripMillis, 30_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, 80", "20, 150", "1, 300"})
+  void windowGrowsAgainAfterTheRouteGetsLonger(long beforeMillis, long afterMillis) {
     SendWindow window = new SendWindow();
+    window.onRoundTrip(-beforeMillis * MILLI, 0, true, CONFIG);
+
+    assertSaturates(window, 12_500, afterMillis, 60_000);
+  }
+
+  private static void assertSaturates(
+      SendWindow window, long bytesPerMilli, long roundTripMillis, long runMillis) {
     ArrayDeque<Sent> link = new ArrayDeque<>();
     long freeAt = 0;
     long inflight = 0;
     long carried = 0;
+    long ackedAt = 0;
     long contact = 0;
     long longest = 0;
 
-    for (long now = 0; now < 30_000 * MILLI; now += MILLI) {
+    for (long now = 0; now < runMillis * MILLI; now += MILLI) {
       while (!link.isEmpty() && link.element().answeredAt() <= now) {
         Sent next = link.remove();
         if (next.bytes() == 0) {
-          window.onRoundTrip(next.at(), now, CONFIG);
+          window.onRoundTrip(next.at(), now, inflight == 0 && ackedAt <= next.at(), CONFIG);
           contact = next.at();
         } else {
           window.onAcknowledged(inflight, next.bytes(), now - contact, CONFIG);
           inflight -= next.bytes();
+          ackedAt = now;
           carried += next.bytes();
         }
       }
@@ -71,6 +86,6 @@ class SendWindowTest {
     assertThat(longest)
         .as("longest time without heartbeat contact")
         .isLessThan(CONFIG.electionTimeoutNanos());
-    assertThat(carried).isGreaterThan(bytesPerMilli * 30_000 * 8 / 10);
+    assertThat(carried).isGreaterThan(bytesPerMilli * runMillis * 8 / 10);
   }
 }

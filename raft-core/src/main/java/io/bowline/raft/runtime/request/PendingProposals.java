@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.request;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SessionHeader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +20,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Shared by the Raft and apply stages, which take this object's lock per batch.
  */
 public final class PendingProposals {
+  /** Appending a retry of a command above this size again could occupy a slow link for seconds. */
+  private static final int LARGE_COMMAND_BYTES = 64 << 10;
+
   /** Proposals that were appended together, at consecutive indexes. */
   private static final class AppendedBatch {
     final EntryId first;
     final int count;
-    List<? extends Proposal> proposals;
+    final boolean hasLargeCommand;
+    // The list is replaced, never modified, because the apply stage reads it without the lock.
+    volatile List<? extends Proposal> proposals;
     // How many proposals, counted from the start of this batch, the node has finished processing.
     int settled;
     long minDeadlineNanos;
@@ -42,9 +48,12 @@ public final class PendingProposals {
       this.count = proposals.size();
       this.proposals = proposals;
       long earliest = Long.MAX_VALUE;
+      boolean hasLarge = false;
       for (Proposal proposal : proposals) {
         earliest = Math.min(earliest, proposal.deadlineNanos);
+        hasLarge |= isLargeCommand(proposal);
       }
+      this.hasLargeCommand = hasLarge;
       this.minDeadlineNanos = earliest;
     }
 
@@ -94,9 +103,50 @@ public final class PendingProposals {
   /** Ordered by term, and by index within a term. */
   private final ArrayDeque<AppendedBatch> batches = new ArrayDeque<>();
 
+  /** The last entry that the apply stage has matched with its proposal. */
+  private EntryId lastClaimed = EntryId.ZERO;
+
   /** Adds proposals that were appended at consecutive indexes from {@code first}. */
   synchronized void add(EntryId first, List<? extends Proposal> proposals) {
     batches.add(new AppendedBatch(first, proposals));
+  }
+
+  static boolean isLargeCommand(Proposal proposal) {
+    return proposal.payloadBytes() > LARGE_COMMAND_BYTES && proposal.session != null;
+  }
+
+  /**
+   * Lets the retry of a large command take the place of an earlier attempt, so that it gets the
+   * outcome of that attempt's entry. Returns the attempt, which the caller must complete and
+   * settle, or null if none was appended in this term and has yet to reach the apply stage.
+   */
+  synchronized @Nullable Proposal replaceAttempt(Proposal retry, long term) {
+    for (AppendedBatch batch : batches) {
+      if (!batch.hasLargeCommand || batch.first.term() != term || lastClaimed.term() > term) {
+        continue;
+      }
+      for (int i = batch.settled; i < batch.proposals.size(); i++) {
+        if (batch.first.index() + i > lastClaimed.index()
+            && isSameCommand(batch.proposals.get(i), retry)) {
+          List<Proposal> replaced = new ArrayList<>(batch.proposals);
+          Proposal attempt = replaced.set(i, retry);
+          batch.proposals = replaced;
+          batch.minDeadlineNanos = Math.min(batch.minDeadlineNanos, retry.deadlineNanos);
+          return attempt;
+        }
+      }
+    }
+    return null;
+  }
+
+  private static boolean isSameCommand(Proposal first, Proposal second) {
+    SessionHeader one = first.session;
+    SessionHeader other = second.session;
+    return one != null
+        && other != null
+        && one.session() == other.session()
+        && one.sequence() == other.sequence()
+        && one.key().equals(other.key());
   }
 
   synchronized boolean isEmpty() {
@@ -112,6 +162,7 @@ public final class PendingProposals {
     EntryId last = committed.last();
     List<AppendedBatch> claimed = null;
     synchronized (this) {
+      lastClaimed = last;
       for (AppendedBatch batch : batches) {
         if (!isSettledBy(batch, last)) {
           break;
@@ -161,6 +212,7 @@ public final class PendingProposals {
   public void onSnapshotRestored(EntryId last, CompletionBatch outcomes) {
     List<AppendedBatch> settled = new ArrayList<>();
     synchronized (this) {
+      lastClaimed = last;
       for (AppendedBatch batch : batches) {
         if (isSettledBy(batch, last)) {
           settled.add(batch);

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime.request;
 
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.observe.NodeMetrics;
@@ -52,6 +53,9 @@ public final class ProposalTracker {
   private boolean transferring;
   private long commitIndex;
 
+  /** The term in which this node leads and has appended proposals, or 0. */
+  private long appendedTerm;
+
   /** When the current batch was handed to the core. */
   private long submittedNanos;
 
@@ -83,7 +87,7 @@ public final class ProposalTracker {
     if (transferring || !deferred.isEmpty()) {
       deferOrResume();
     }
-    collected.removeIf(proposal -> refuseIfExpired(proposal, now));
+    collected.removeIf(proposal -> refuseIfExpired(proposal, now) || joinEarlierAttempt(proposal));
     if (collected.isEmpty()) {
       return null;
     }
@@ -99,6 +103,24 @@ public final class ProposalTracker {
     }
     submittedNanos = now;
     return new Batch(new Input.Propose(tickets.getAsLong(), collected.size(), bytes), collected);
+  }
+
+  /**
+   * Returns whether the proposal is the retry of a large command, and now waits for the entry of an
+   * earlier attempt. On a slow link, a client retries several times before that entry commits, and
+   * each copy would delay all later entries as long again (protocol.md rule 35).
+   */
+  private boolean joinEarlierAttempt(Proposal retry) {
+    Proposal attempt =
+        PendingProposals.isLargeCommand(retry) ? pending.replaceAttempt(retry, appendedTerm) : null;
+    if (attempt == null) {
+      return false;
+    }
+    Payload unused = retry.takePayload();
+    deadlines.fireBy(retry.deadlineNanos);
+    outcomes.unknown(attempt, "a retry of this command receives its outcome");
+    outcomes.settle(attempt);
+    return true;
   }
 
   /**
@@ -125,6 +147,7 @@ public final class ProposalTracker {
   /** Records that the core appended the proposals at consecutive indexes from {@code first}. */
   public void onAppended(EntryId first, List<? extends Proposal> proposals) {
     pending.add(first, proposals);
+    appendedTerm = first.term();
     batcher.onAppended(first.index() + proposals.size() - 1, submittedNanos);
   }
 
@@ -134,6 +157,7 @@ public final class ProposalTracker {
 
   /** Stops holding proposals back for a batch that this node may never see committed. */
   public void onRoleChanged() {
+    appendedTerm = 0;
     batcher.reset();
     if (!collected.isEmpty()) {
       requestIteration.run();

@@ -7,6 +7,8 @@ import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.runtime.log.TailCacheTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,17 @@ class PendingProposalsTest {
       this.name = name;
     }
 
+    /** Creates an attempt of a large command in a session. */
+    RecordingProposal(long session, long sequence) {
+      super(
+          EntryType.SESSION_COMMAND,
+          new SessionHeader(session, new SessionKey(1, 2), sequence, 1),
+          Payload.of(new byte[1 << 17]),
+          Long.MAX_VALUE,
+          null);
+      this.name = "large";
+    }
+
     @Override
     protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
       results.add(name + " committed at " + index);
@@ -55,6 +68,30 @@ class PendingProposalsTest {
   private List<String> deliverResults() {
     outcomes.deliver(Runnable::run);
     return results;
+  }
+
+  @Test
+  void retryOfALargeCommandTakesThePlaceOfItsEarlierAttempt() {
+    RecordingProposal small = proposal("small");
+    RecordingProposal attempt = new RecordingProposal(1, 7);
+    RecordingProposal retry = new RecordingProposal(1, 7);
+    pending.add(new EntryId(5, 2), List.of(small, attempt));
+    assertThat(pending.claim(TailCacheTest.batch(5, 1, 2), outcomes)).containsExactly(small);
+
+    assertThat(pending.replaceAttempt(retry, 2)).isSameAs(attempt);
+
+    assertThat(pending.claim(TailCacheTest.batch(6, 1, 2), outcomes)).containsExactly(retry);
+  }
+
+  @Test
+  void retryReplacesNoOtherCommandAndNoAttemptThatIsOldOrBeingApplied() {
+    pending.add(new EntryId(5, 2), List.of(new RecordingProposal(1, 7)));
+
+    assertThat(pending.replaceAttempt(new RecordingProposal(1, 8), 2)).isNull();
+    assertThat(pending.replaceAttempt(new RecordingProposal(3, 7), 2)).isNull();
+    assertThat(pending.replaceAttempt(new RecordingProposal(1, 7), 3)).isNull();
+    pending.claim(TailCacheTest.batch(5, 1, 2), outcomes);
+    assertThat(pending.replaceAttempt(new RecordingProposal(1, 7), 2)).isNull();
   }
 
   @Test

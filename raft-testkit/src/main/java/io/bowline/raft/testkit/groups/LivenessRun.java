@@ -48,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code NO_FUTILE_TRANSFER}: equally slow replicas keep their leader.
  *   <li>{@code FULL_DISKS_SERVE_READS}: with all disks full, an established leader serves reads and
  *       refuses writes with {@code DiskFull}.
+ *   <li>{@code LARGE_COMMAND_COMMITS}: a command that takes many election timeouts to cross the
+ *       links commits without an election, and other calls succeed.
  *   <li>{@code GROUPS_SERVE}, {@code GROUPS_CATCH_UP}: the cluster works before and after the
  *       fault.
  * </ul>
@@ -125,6 +127,7 @@ public final class LivenessRun {
     switch (settings.scenario()) {
       case ALL_EQUALLY_SLOW -> checkEquallySlowReplicas();
       case ALL_DISKS_FULL -> checkAllDisksFull();
+      case ALL_LINKS_SLOW -> checkLargeCommandOnSlowLinks();
       default -> checkMinorityFault();
     }
     checkRecovery();
@@ -202,7 +205,7 @@ public final class LivenessRun {
         long bytesPerSecond = random.logUniform(minimum, 4 * minimum);
         forPeerPaths(host, (from, to) -> network.limitBandwidth(from, to, bytesPerSecond));
       }
-      case ALL_EQUALLY_SLOW, ALL_DISKS_FULL ->
+      case ALL_EQUALLY_SLOW, ALL_DISKS_FULL, ALL_LINKS_SLOW ->
           throw new AssertionError(settings.scenario() + " is not a fault of one host");
     }
   }
@@ -258,6 +261,19 @@ public final class LivenessRun {
         transfers == 0 && firstGroup.elections() == elections,
         "NO_FUTILE_TRANSFER",
         "the leadership moved although every replica needs " + batchNanos / 1e9 + " s per batch");
+  }
+
+  private void checkLargeCommandOnSlowLinks() {
+    String check = "LARGE_COMMAND_COMMITS";
+    int bytesPerSecond = random.nextInt(70 << 10, 128 << 10);
+    for (LivenessHost from : hosts) {
+      hosts.forEach(to -> network.limitBandwidth(from.slot, to.slot, bytesPerSecond));
+    }
+    int elections = firstGroup.elections();
+    callCheck = check;
+    workloads.values().forEach(calls -> calls.setNextCommandBytes(8 * bytesPerSecond));
+    callFor(timeouts(12));
+    require(firstGroup.elections() == elections, check, "a large command caused an election");
   }
 
   private void checkAllDisksFull() {

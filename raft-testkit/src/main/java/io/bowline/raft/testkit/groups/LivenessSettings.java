@@ -39,7 +39,8 @@ record LivenessSettings(
     STALLED_DISK(1),
     PARTITION(1),
     ALL_EQUALLY_SLOW(1),
-    ALL_DISKS_FULL(1);
+    ALL_DISKS_FULL(1),
+    ALL_LINKS_SLOW(1);
 
     /** The relative frequency in a campaign. */
     private final int weight;
@@ -60,7 +61,9 @@ record LivenessSettings(
   static LivenessSettings draw(Scenario scenario, Prng random) {
     // A fault on all hosts must not move the leadership, so nothing else may move it either.
     boolean leaderMayMove =
-        scenario != Scenario.ALL_EQUALLY_SLOW && scenario != Scenario.ALL_DISKS_FULL;
+        scenario != Scenario.ALL_EQUALLY_SLOW
+            && scenario != Scenario.ALL_DISKS_FULL
+            && scenario != Scenario.ALL_LINKS_SLOW;
     int hosts = random.nextInt(4) == 0 ? 5 : 3;
     return new LivenessSettings(
         scenario,

@@ -45,6 +45,9 @@ final class LivenessWorkload {
   private int activeClients;
   private long commands;
 
+  /** The size of the next command, or 0 for a random size. */
+  private int nextCommandBytes;
+
   LivenessWorkload(
       Simulation simulation,
       SimulatedNetwork network,
@@ -88,6 +91,10 @@ final class LivenessWorkload {
     }
   }
 
+  void setNextCommandBytes(int bytes) {
+    nextCommandBytes = bytes;
+  }
+
   boolean isFinished() {
     return activeClients == 0;
   }
@@ -113,7 +120,9 @@ final class LivenessWorkload {
   }
 
   private CompletableFuture<Outcome<Long>> write() {
-    return writer.submit(++commands + " ".repeat(random.nextInt(MAX_COMMAND_BYTES)));
+    int bytes = nextCommandBytes > 0 ? nextCommandBytes : random.nextInt(MAX_COMMAND_BYTES);
+    nextCommandBytes = 0;
+    return writer.submit(++commands + " ".repeat(bytes));
   }
 
   private CompletableFuture<Outcome<Long>> read() {
