@@ -122,6 +122,30 @@ public final class Frame {
     return (int) INT.get(b, at + PAYLOAD_CRC);
   }
 
+  /**
+   * Returns the sum of the header checksums of consecutive frames. It depends on every index, term,
+   * time and payload, so a log can recognize intact frames that it did not write. A CRC32C of the
+   * headers could not do that: it is the same for any data that ends with its own CRC32C.
+   *
+   * @param b the encoded frames
+   * @param from the offset of the first frame
+   * @param to the offset after the last frame; an incomplete frame ends the sum
+   * @return the sum, modulo 2^32
+   */
+  public static int fingerprint(byte[] b, int from, int to) {
+    int sum = 0;
+    int at = from;
+    while (to - at >= HEADER_BYTES) {
+      int length = payloadLength(b, at);
+      if (length < 0 || length > to - at - HEADER_BYTES) {
+        break;
+      }
+      sum += (int) INT.get(b, at + HEADER_CRC);
+      at += HEADER_BYTES + length;
+    }
+    return sum;
+  }
+
   /** Reads a little-endian long at a byte offset within the payload. */
   static long payloadLong(byte[] b, int at, int offset) {
     Objects.checkFromIndexSize(offset, Long.BYTES, payloadLength(b, at));

@@ -346,6 +346,7 @@ final class TermVoteFile implements AutoCloseable {
     private final Path path;
     private final DiskFile open;
     private volatile int slotToRepair = NONE;
+    private int unreadableSlot;
 
     FileCheck(Path path, DiskFile open) {
       this.path = path;
@@ -362,28 +363,39 @@ final class TermVoteFile implements AutoCloseable {
       int slotIndex = findCorruptSlot();
       if (slotIndex != NONE) {
         throw new CorruptFileException(
-            "the copy of the term and vote in slot " + slotIndex + " fails its checksum");
+            "the copy of the term and vote in slot "
+                + slotIndex
+                + " fails its checksum or belongs to another replica");
       }
       return new Verified(2L * TermVoteSlot.BLOCK_BYTES, true);
     }
 
     @Override
-    public Map<GroupId, Long> repair() throws IOException {
-      slotToRepair = findCorruptSlot();
+    public Map<GroupId, Long> repair() {
+      try {
+        slotToRepair = findCorruptSlot();
+      } catch (IOException unreadable) {
+        // The bad sector may be in either slot, so rewrite them in turn.
+        unreadableSlot ^= 1;
+        slotToRepair = unreadableSlot;
+      }
       return Map.of();
     }
 
     private int findCorruptSlot() throws IOException {
       ByteBuffer bytes = Fields.buffer(MIN_READ_BYTES);
+      Incarnation owner;
       synchronized (TermVoteFile.this) {
         open.read(bytes, 0);
+        owner = newest.incarnation();
       }
       for (int slotIndex = 0; slotIndex < 2; slotIndex++) {
         ByteBuffer slot =
             bytes
                 .slice(slotIndex * TermVoteSlot.BLOCK_BYTES, TermVoteSlot.BLOCK_BYTES)
                 .order(bytes.order());
-        if (TermVoteSlot.decode(path, slot, slotIndex) == null) {
+        TermVoteSlot found = TermVoteSlot.decode(path, slot, slotIndex);
+        if (found == null || !found.incarnation().equals(owner)) {
           return slotIndex;
         }
       }

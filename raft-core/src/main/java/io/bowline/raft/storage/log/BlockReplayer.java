@@ -79,7 +79,7 @@ final class BlockReplayer {
       requireMonotonicTime(found.segment(), scanned);
       termIndex.append(scanned.runs(), scanned.memberships(), scanned.lastTime());
     }
-    index.add(found.segment(), block, scanned::walk);
+    index.add(found.segment(), block, scanned.fingerprint(), scanned::walk);
     applied = scanned;
     appliedIn = found.segment();
   }

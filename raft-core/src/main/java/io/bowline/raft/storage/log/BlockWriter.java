@@ -189,7 +189,11 @@ final class BlockWriter {
     finish();
     for (int i = 0; i < written.length; i++) { // expose blocks to readers only once written
       EntryBatch batch = pieces.get(i).batch();
-      index.add(segment, written[i], visitor -> FrameCursor.walk(batch, visitor));
+      index.add(
+          segment,
+          written[i],
+          FrameCursor.fingerprint(batch),
+          visitor -> FrameCursor.walk(batch, visitor));
     }
   }
 
@@ -203,7 +207,7 @@ final class BlockWriter {
     BlockHeader block = block(BlockHeader.Kind.SYNC, last.index() + 1, last, EntryBatch.EMPTY);
     stage(block, EntryBatch.EMPTY);
     finish();
-    index.add(segment, block, null);
+    index.add(segment, block, 0, null);
   }
 
   /** Writes only the segment header. */

@@ -11,9 +11,9 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Reads log entries from segment files and verifies their checksums. The block headers and padding
- * between entries are removed within the read buffer, so the result holds only contiguous encoded
- * entries. Thread-safe.
+ * Reads log entries from segment files and verifies their checksums and fingerprints. The block
+ * headers and padding between entries are removed within the read buffer, so the result holds only
+ * contiguous encoded entries. Thread-safe.
  */
 final class EntryReader {
   private final SparseLogIndex index;
@@ -113,6 +113,7 @@ final class EntryReader {
     int at = from;
     int frames = part.left();
     int target = to;
+    int fingerprint = 0;
     // A block's header shows whether the block holds entries that a later write replaced. If the
     // range starts after the header, assume that it does, and check each entry's index.
     boolean mayBeOverwritten = part.left() > 0;
@@ -127,17 +128,18 @@ final class EntryReader {
         mayBeOverwritten = block.last().index() > part.last();
       }
       int length = Math.min(frames, end - at);
+      fingerprint += Frame.fingerprint(bytes, at, at + length);
       int kept = mayBeOverwritten ? bytesUpTo(part.last(), bytes, at, length) : length;
       System.arraycopy(bytes, at, bytes, target, kept);
       target += kept;
-      if (kept < length) {
-        break; // the remaining entries were overwritten by a later block
-      }
       at += length;
       if (frames == length) {
         at = (int) (part.segment().align(at + shift) - shift);
       }
       frames = 0;
+    }
+    if (fingerprint != part.fingerprint()) {
+      throw damaged(part, "the entries are corrupt, or are not those that were written here");
     }
     return target;
   }

@@ -24,15 +24,25 @@ final class FrameCursor {
     return run.value();
   }
 
-  /** Visits each frame with its entry index and its byte offset from the first frame. */
+  /** Returns the {@link Frame#fingerprint} of the batch. */
+  static int fingerprint(EntryBatch batch) {
+    int[] sum = new int[1];
+    batch.writeTo((bytes, from, length) -> sum[0] += Frame.fingerprint(bytes, from, from + length));
+    return sum[0];
+  }
+
+  /** Visits each frame. */
   static void walk(EntryBatch batch, SparseLogIndex.FrameVisitor visitor) {
     int[] before = new int[1];
+    int[] sum = new int[1];
     batch.writeTo(
         (bytes, offset, length) -> {
           int at = offset;
           while (at < offset + length) {
-            visitor.frame(Frame.index(bytes, at), before[0] + at - offset);
-            at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+            visitor.frame(Frame.index(bytes, at), before[0] + at - offset, sum[0]);
+            int next = at + Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+            sum[0] += Frame.fingerprint(bytes, at, next);
+            at = next;
           }
           before[0] += length;
         });

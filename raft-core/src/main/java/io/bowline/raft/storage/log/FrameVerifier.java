@@ -33,6 +33,7 @@ final class FrameVerifier {
   private List<IntactBlock.Anchor> anchors = List.of();
   private long firstTime;
   private long lastTime;
+  private int fingerprint;
 
   FrameVerifier(
       Path path,
@@ -75,7 +76,7 @@ final class FrameVerifier {
       if (at - lastAnchor >= IntactBlock.ANCHOR_STEP) {
         lastAnchor = at;
         anchors = anchors.isEmpty() ? new ArrayList<>() : anchors;
-        anchors.add(new IntactBlock.Anchor(index, at - from));
+        anchors.add(new IntactBlock.Anchor(index, at - from, fingerprint));
       }
       long time = Frame.time(bytes, at);
       if (time < lastTime || time > Fields.MOST) {
@@ -86,7 +87,9 @@ final class FrameVerifier {
       }
       firstTime = index == block.first() ? time : firstTime;
       lastTime = time;
-      at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+      int next = at + Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+      fingerprint += Frame.fingerprint(bytes, at, next);
+      at = next;
     }
     endTermRun(runTerm, runFirst, block.last().index());
     if (!headersAgree && corruptions.isEmpty()) {
@@ -183,9 +186,23 @@ final class FrameVerifier {
     return corruptions;
   }
 
+  /** Returns the {@link Frame#fingerprint} of the verified frames. */
+  int fingerprint() {
+    return fingerprint;
+  }
+
   /** Returns the verified block. Valid only if no corruption was found. */
   IntactBlock block(int headersCrc, long blocks, long entries) {
     return new IntactBlock(
-        block, runs, memberships, firstTime, lastTime, anchors, headersCrc, blocks, entries);
+        block,
+        runs,
+        memberships,
+        firstTime,
+        lastTime,
+        anchors,
+        fingerprint,
+        headersCrc,
+        blocks,
+        entries);
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
  *
  * @param anchors the positions of some entries within a long block, so that a read can start in its
  *     middle
+ * @param fingerprint the {@link io.bowline.raft.model.Frame#fingerprint} of the block's entries
  * @param headersCrc CRC32C of the segment's block headers, up to and including this one
  * @param blocks the number of blocks in the segment so far
  * @param entries the number of entries in those blocks
@@ -21,6 +22,7 @@ record IntactBlock(
     long firstTime,
     long lastTime,
     List<Anchor> anchors,
+    int fingerprint,
     int headersCrc,
     long blocks,
     long entries) {
@@ -34,7 +36,7 @@ record IntactBlock(
    * The position of one entry in a log block: its log index, and its byte offset from the end of
    * the block header.
    */
-  record Anchor(long index, int at) {}
+  record Anchor(long index, int at, int fingerprintBefore) {}
 
   long number() {
     return block.number();
@@ -42,7 +44,7 @@ record IntactBlock(
 
   void walk(SparseLogIndex.FrameVisitor visitor) {
     for (Anchor anchor : anchors) {
-      visitor.frame(anchor.index(), anchor.at());
+      visitor.frame(anchor.index(), anchor.at(), anchor.fingerprintBefore());
     }
   }
 }

@@ -4,6 +4,9 @@ import java.nio.file.Path;
 
 /** A log file with a valid header. */
 final class Segment {
+  /** The {@link io.bowline.raft.model.Frame#fingerprint} of all entries before {@code end}. */
+  record Contents(long end, int fingerprint) {}
+
   private final Path path;
   private final SegmentHeader header;
   private long bytes;
@@ -13,6 +16,7 @@ final class Segment {
   private volatile long lastIndex = -1;
   private volatile boolean dropped;
   private volatile boolean corrupt;
+  private volatile Contents contents = new Contents(0, 0);
 
   Segment(Path path, SegmentHeader header) {
     this.path = path;
@@ -62,6 +66,16 @@ final class Segment {
 
   void setDurableBytes(long end) {
     durableBytes = end;
+  }
+
+  Contents contents() {
+    return contents;
+  }
+
+  /** Accounts for the next block, which ends at the aligned offset {@code end}. */
+  void addBlock(long end, int fingerprint) {
+    Contents before = contents;
+    contents = new Contents(end, before.fingerprint() + fingerprint);
   }
 
   /** Records that the footer is durable, and that {@code next} continues the log. */

@@ -14,8 +14,28 @@ import java.util.zip.CRC32C;
 /**
  * Verifies one segment of an open log, including overwritten entries. A corrupt segment is sealed
  * if it is still active, and is then removed by compaction.
+ *
+ * <p>The stored checksums accept intact entries of the same indexes and sizes from another file.
+ * The check therefore also compares the segment's fingerprint with the one in memory.
  */
-record SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) implements StoredFile {
+final class SegmentCheck implements StoredFile {
+  private final Disk disk;
+  private final Segment segment;
+  private final SealedSegments sealed;
+  private final Segment.Contents expected;
+
+  /** The part of the file that the successful steps so far have read. */
+  private Segment.Contents found = new Segment.Contents(0, 0);
+
+  private boolean hasForeignEntries;
+
+  SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) {
+    this.disk = disk;
+    this.segment = segment;
+    this.sealed = sealed;
+    this.expected = segment.contents();
+  }
+
   @Override
   public Path path() {
     return segment.path();
@@ -32,7 +52,7 @@ record SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) implement
       return verify(FileReadWindow.forScrubbing(file), offset, end);
     } catch (IOException e) {
       // Test for compaction last, because it may delete or reuse the file during either read.
-      if ((hasFooter && e instanceof CorruptFileException && passesRecovery())
+      if ((hasFooter && e instanceof CorruptFileException && !hasForeignEntries && passesRecovery())
           || segment.isDropped()) {
         return new Verified(offset, true);
       }
@@ -50,6 +70,8 @@ record SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) implement
     FrameHeaderChecksum frameChecksum = new FrameHeaderChecksum();
     long epoch = segment.header().epoch();
     long at = Math.max(offset, segment.firstBlockOffset());
+    boolean continues = offset == 0 || offset == found.end();
+    int fingerprint = offset == 0 ? 0 : found.fingerprint();
     while (at < end && at - offset < STEP_BYTES) {
       load(window, at, BlockHeader.HEADER_BYTES);
       SegmentFooter footer = SegmentFooter.decode(window.view(), window.positionOf(at), at, crc);
@@ -73,6 +95,14 @@ record SegmentCheck(Disk disk, Segment segment, SealedSegments sealed) implement
             "in the block at byte " + at + ", " + frames.corruptions().get(0).describeIndexes());
       }
       at = segment.align(block.end());
+      fingerprint += frames.fingerprint();
+      if (continues && at == expected.end() && fingerprint != expected.fingerprint()) {
+        hasForeignEntries = true;
+        throw new CorruptFileException("it holds intact entries that were written elsewhere");
+      }
+    }
+    if (continues) {
+      found = new Segment.Contents(at, fingerprint);
     }
     return new Verified(at, at >= end);
   }

@@ -18,6 +18,7 @@ final class SparseLogIndex {
   private long[] offset = new long[16];
   private long[] end = new long[16];
   private int[] left = new int[16];
+  private int[] fingerprint = new int[16];
   private int size;
   private long lastIndex;
 
@@ -27,8 +28,10 @@ final class SparseLogIndex {
    * @param left if the range starts within a block, the bytes of entries that remain in that block;
    *     0 if it starts with a block header
    * @param last the last valid log index; later entries in the range have been overwritten
+   * @param fingerprint the {@link io.bowline.raft.model.Frame#fingerprint} of all entries in the
+   *     range, including overwritten ones
    */
-  record FileRange(Segment segment, long offset, long end, int left, long last) {
+  record FileRange(Segment segment, long offset, long end, int left, long last, int fingerprint) {
     int length() {
       return Math.toIntExact(end - offset);
     }
@@ -38,8 +41,10 @@ final class SparseLogIndex {
    * Adds a written log block to the index. {@code frames} iterates over its entries, and is used
    * only if the block is long enough to need indexed positions inside it.
    */
-  synchronized void add(Segment in, BlockHeader block, @Nullable FrameWalk frames) {
+  synchronized void add(
+      Segment in, BlockHeader block, int blockFingerprint, @Nullable FrameWalk frames) {
     long blockEnd = in.align(block.end());
+    in.addBlock(blockEnd, blockFingerprint);
     if (block.count() == 0) {
       if (continues(in, block.offset())) {
         end[size - 1] = blockEnd;
@@ -57,14 +62,17 @@ final class SparseLogIndex {
       int framesEnd = block.byteLength();
       long framesAt = block.offset() + BlockHeader.HEADER_BYTES;
       frames.walk(
-          (index, at) -> {
+          (index, at, before) -> {
             if (isFull(framesAt + at)) {
               end[size - 1] = framesAt + at;
+              fingerprint[size - 1] += before;
               push(index, in, framesAt + at, framesEnd - at);
+              fingerprint[size - 1] = -before;
             }
           });
     }
     end[size - 1] = blockEnd;
+    fingerprint[size - 1] += blockFingerprint;
     lastIndex = block.last().index();
   }
 
@@ -88,6 +96,7 @@ final class SparseLogIndex {
     System.arraycopy(offset, from, offset, 0, size);
     System.arraycopy(end, from, end, 0, size);
     System.arraycopy(left, from, left, 0, size);
+    System.arraycopy(fingerprint, from, fingerprint, 0, size);
   }
 
   /** Clears the index, for a log that restarts after {@code index}. */
@@ -110,10 +119,12 @@ final class SparseLogIndex {
       offset = Arrays.copyOf(offset, 2 * size);
       end = Arrays.copyOf(end, 2 * size);
       left = Arrays.copyOf(left, 2 * size);
+      fingerprint = Arrays.copyOf(fingerprint, 2 * size);
     }
     first[size] = index;
     segment[size] = in;
     offset[size] = at;
+    fingerprint[size] = 0;
     left[size++] = framesLeft;
   }
 
@@ -151,7 +162,7 @@ final class SparseLogIndex {
     FileRange[] parts = new FileRange[to - from];
     for (int i = from; i < to; i++) {
       long last = i + 1 < size ? first[i + 1] - 1 : lastIndex;
-      parts[i - from] = new FileRange(segment[i], offset[i], end[i], left[i], last);
+      parts[i - from] = new FileRange(segment[i], offset[i], end[i], left[i], last, fingerprint[i]);
     }
     return parts;
   }
@@ -161,8 +172,11 @@ final class SparseLogIndex {
     void walk(FrameVisitor visitor);
   }
 
-  /** Receives each frame's entry index and its offset from the end of the block header. */
+  /**
+   * Receives each frame's entry index, its offset from the end of the block header, and the
+   * fingerprint of the block's earlier frames.
+   */
   interface FrameVisitor {
-    void frame(long index, int at);
+    void frame(long index, int at, int fingerprintBefore);
   }
 }

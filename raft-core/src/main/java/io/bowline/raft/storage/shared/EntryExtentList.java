@@ -1,8 +1,10 @@
 package io.bowline.raft.storage.shared;
 
+import java.util.Arrays;
+
 /**
  * Lists where one group's entries are stored in the shared log, in index order. Each element
- * (extent) locates a run of consecutive entries and takes 24 bytes. Not thread-safe.
+ * (extent) locates a run of consecutive entries and takes 28 bytes. Not thread-safe.
  */
 final class EntryExtentList {
   private static final int LONGS_PER_EXTENT = 3;
@@ -12,6 +14,8 @@ final class EntryExtentList {
 
   /** Three longs per extent: first index, log position, and entry count packed with byte length. */
   private long[] numbers;
+
+  private int[] fingerprints;
 
   private int head;
   private int size;
@@ -23,6 +27,7 @@ final class EntryExtentList {
 
   EntryExtentList(int capacity) {
     numbers = new long[capacity * LONGS_PER_EXTENT];
+    fingerprints = new int[capacity];
   }
 
   int size() {
@@ -64,7 +69,11 @@ final class EntryExtentList {
     int at = (head + i) * LONGS_PER_EXTENT;
     long count = numbers[at + 2] >>> 32;
     return new EntryExtent(
-        numbers[at], numbers[at] + count - 1, numbers[at + 1], (int) numbers[at + 2]);
+        numbers[at],
+        numbers[at] + count - 1,
+        numbers[at + 1],
+        (int) numbers[at + 2],
+        fingerprints[head + i]);
   }
 
   void set(int i, EntryExtent extent) {
@@ -77,6 +86,7 @@ final class EntryExtentList {
     numbers[at] = extent.first();
     numbers[at + 1] = extent.logPosition();
     numbers[at + 2] = (extent.last() - extent.first() + 1) << 32 | extent.length();
+    fingerprints[head + i] = extent.fingerprint();
   }
 
   /** Adds the location of the next run of entries to the end of the list. */
@@ -89,9 +99,11 @@ final class EntryExtentList {
   }
 
   private void resize() {
-    long[] next = new long[(size + size / 2 + 4) * LONGS_PER_EXTENT];
+    int capacity = size + size / 2 + 4;
+    long[] next = new long[capacity * LONGS_PER_EXTENT];
     System.arraycopy(numbers, head * LONGS_PER_EXTENT, next, 0, size * LONGS_PER_EXTENT);
     numbers = next;
+    fingerprints = Arrays.copyOfRange(fingerprints, head, head + capacity);
     head = 0;
   }
 

@@ -5,6 +5,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Frame;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -53,22 +54,31 @@ final class ExtentReader implements Closeable {
       throw new NoSuchFileException(segments.path(segment).toString());
     }
     try {
-      return EntryBatch.decode(bytes.array(), 0, got).range(extent.first(), extent.last());
+      EntryBatch entries = EntryBatch.decode(bytes.array(), 0, got);
+      if (Frame.fingerprint(bytes.array(), 0, got) != extent.fingerprint()) {
+        segments.unusableSegment = segment;
+        throw corrupt(extent, "they are not the entries that were written there");
+      }
+      return entries.range(extent.first(), extent.last());
     } catch (CorruptFrameException | IndexOutOfBoundsException e) {
-      throw new StorageException(
-          segments.path(segment)
-              + ": entries "
-              + extent.first()
-              + " to "
-              + extent.last()
-              + " at byte "
-              + SegmentFiles.offset(extent.logPosition())
-              + " are corrupt ("
-              + e.getMessage()
-              + "). "
-              + StorageException.WAYS_OUT,
-          new CorruptFileException(String.valueOf(e.getMessage())));
+      throw corrupt(extent, String.valueOf(e.getMessage()));
     }
+  }
+
+  private StorageException corrupt(EntryExtent extent, String why) {
+    return new StorageException(
+        segments.path(segment)
+            + ": entries "
+            + extent.first()
+            + " to "
+            + extent.last()
+            + " at byte "
+            + SegmentFiles.offset(extent.logPosition())
+            + " are corrupt ("
+            + why
+            + "). "
+            + StorageException.WAYS_OUT,
+        new CorruptFileException(why));
   }
 
   private DiskFile open(long number) throws IOException {

@@ -28,6 +28,9 @@ final class SegmentFiles {
   /** Receives the number of a segment whose entries could not be read. */
   volatile LongConsumer failedReadListener = segment -> {};
 
+  /** A segment whose entries cannot be read back, even if its blocks pass their checksums; or 0. */
+  volatile long unusableSegment;
+
   /** The sizes of sealed segments, by segment number. */
   private final TreeMap<Long, Long> sizes = new TreeMap<>();
 

@@ -67,6 +67,9 @@ public final class SnapshotFiles {
   /** Snapshots that this process has read and verified completely. */
   private final Set<String> verified = new LinkedHashSet<>();
 
+  /** The ID with which each snapshot was published or first read. */
+  private final Map<String, SnapshotId> ids = new LinkedHashMap<>();
+
   private final Map<String, Integer> readers = new LinkedHashMap<>();
   private long generation;
   private boolean writing;
@@ -329,6 +332,7 @@ public final class SnapshotFiles {
       WholeFile.publish(disk, temp, directory.resolve(name));
       damaged.remove(name);
       verified.add(name);
+      ids.put(name, meta.id());
       if (!names.contains(name)) {
         names.add(name);
         Collections.sort(names);
@@ -445,10 +449,12 @@ public final class SnapshotFiles {
     if (!kept().contains(last)) {
       throw new CorruptFileException("an earlier read found invalid data");
     }
+    long generationAtOpen = generation();
     try (DiskFile file = disk.open(path(last))) {
       ByteBuffer bytes = Fields.buffer(SnapshotChunkHeader.MAX_CHUNK_BYTES);
       SnapshotChunkHeader chunk =
           SnapshotChunkHeader.decode(bytes, file.read(bytes, offset), offset, new CRC32C());
+      requireOwnChunk(name(last), chunk.id(), generationAtOpen);
       if (chunk.kind() != SnapshotChunkHeader.Kind.END) {
         return chunk.end();
       }
@@ -459,13 +465,30 @@ public final class SnapshotFiles {
     }
   }
 
+  /** Rejects an intact chunk of another snapshot, as a misdirected write leaves it. */
+  private synchronized void requireOwnChunk(String name, SnapshotId id, long generationAtOpen)
+      throws CorruptFileException {
+    if (generation == generationAtOpen
+        && names.contains(name)
+        && !ids.computeIfAbsent(name, any -> id).equals(id)) {
+      throw new CorruptFileException(name + " holds a chunk of another snapshot");
+    }
+  }
+
   private SnapshotReader reader(String name, SnapshotPace pace) throws IOException {
+    long generationAtOpen = generation();
     DiskFile file = disk.open(directory.resolve(name));
     boolean opened = false;
     try {
       Runnable whenClosed = idOf(name) == null ? () -> {} : () -> releaseReader(name);
       SnapshotReader reader =
           new SnapshotReader(directory.resolve(name).toString(), file, pace, whenClosed);
+      // A start discards a log that ends before its newest snapshot, so this index must be right.
+      EntryId last = reader.meta().last();
+      if (idOf(name) != null && !last.equals(idOf(name))) {
+        throw new CorruptFileException(name + " holds the snapshot at " + last);
+      }
+      requireOwnChunk(name, reader.meta().id(), generationAtOpen);
       opened = true;
       return reader;
     } finally {
@@ -528,6 +551,7 @@ public final class SnapshotFiles {
           WholeFile.deleteIfThere(disk, directory.resolve(name));
           names.remove(i);
           verified.remove(name);
+          ids.remove(name);
           if (damaged.remove(name)) {
             disk.syncDirectory(directory); // after a crash, the file would count as intact again
           }

@@ -44,6 +44,7 @@ class SparseLogIndexTest {
         in,
         new BlockHeader(
             BlockHeader.Kind.APPEND, 1, offset, 1, 0, 0, before, first, last, 2, bytes, 0, 0),
+        0,
         null);
   }
 
@@ -53,7 +54,7 @@ class SparseLogIndexTest {
     add(one, 1024, 3, 100);
 
     assertThat(index.find(3, 1))
-        .containsExactly(new SparseLogIndex.FileRange(one, 512, 1536, 0, 4));
+        .containsExactly(new SparseLogIndex.FileRange(one, 512, 1536, 0, 4, 0));
   }
 
   @Test
@@ -64,9 +65,9 @@ class SparseLogIndexTest {
 
     assertThat(index.find(1, 1 << 20))
         .containsExactly(
-            new SparseLogIndex.FileRange(one, 512, 1024, 0, 2),
-            new SparseLogIndex.FileRange(one, 2048, 2560, 0, 4),
-            new SparseLogIndex.FileRange(two, 2560, 3072, 0, 6));
+            new SparseLogIndex.FileRange(one, 512, 1024, 0, 2, 0),
+            new SparseLogIndex.FileRange(one, 2048, 2560, 0, 4, 0),
+            new SparseLogIndex.FileRange(two, 2560, 3072, 0, 6, 0));
   }
 
   @Test
@@ -101,7 +102,7 @@ class SparseLogIndexTest {
               bytes,
               0,
               0);
-      index.add(one, block, visitor -> walked.add(bytes));
+      index.add(one, block, 0, visitor -> walked.add(bytes));
     }
 
     assertThat(walked).containsExactly(SparseLogIndex.ANCHOR_BYTES + 1);

@@ -11,9 +11,9 @@ class EntryExtentListTest {
   @Test
   void estimateIgnoresTheSizesOfEarlierEntries() {
     EntryExtentList extents = new EntryExtentList();
-    extents.add(new EntryExtent(1, 10_000, 0, 100_000));
+    extents.add(new EntryExtent(1, 10_000, 0, 100_000, 0));
     for (long index = 10_001; index <= 15_000; index++) {
-      extents.add(new EntryExtent(index, index, 0, 100_000));
+      extents.add(new EntryExtent(index, index, 0, 100_000, 0));
     }
 
     assertThat(extents.bytesFrom(1)).isEqualTo(5_001 * LARGE);
