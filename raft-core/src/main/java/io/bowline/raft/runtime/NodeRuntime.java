@@ -225,6 +225,7 @@ public final class NodeRuntime {
             apply,
             writer,
             state.canRestore(),
+            () -> removedAt().isPresent(),
             environment,
             metrics,
             observer.events());

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.scrub;
 
+import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -26,10 +28,13 @@ final class RepairTracker {
   private static final long MAX_DELAY_NANOS = 10_000_000_000L;
   private static final String IN_PROGRESS = "A repair is in progress";
 
+  /** After this time, a repair without a known obstacle reports the step that it waits for. */
+  private static final long SLOW_REPAIR_NANOS = 60_000_000_000L;
+
   /** Further corrupt files are found again by a later pass. */
   private static final int MAX_REPAIRS = 256;
 
-  private record Repair(FileCursor cursor, String finding, String state) {
+  private record Repair(FileCursor cursor, String finding, long sinceNanos, String state) {
     String describe() {
       return finding + ". " + state;
     }
@@ -68,16 +73,19 @@ final class RepairTracker {
     if (repairs.size() == MAX_REPAIRS) {
       return;
     }
-    Path path = cursor.file().path();
-    String finding =
-        path
-            + (cause instanceof NoSuchFileException
-                ? " is missing"
-                : " is corrupt: " + cause.getMessage());
-    update(new Repair(cursor, finding, IN_PROGRESS));
+    String finding = cursor.file().path() + describe(cause);
+    update(new Repair(cursor, finding, environment.nanoTime(), IN_PROGRESS));
     publishGauges(cursor.target());
     delayNanos = MIN_DELAY_NANOS;
     nextRoundNanos = environment.nanoTime();
+  }
+
+  private static String describe(IOException cause) {
+    if (cause instanceof NoSuchFileException) {
+      return " is missing";
+    }
+    return (CorruptFileException.caused(cause) ? " is corrupt: " : " stays unreadable: ")
+        + cause.getMessage();
   }
 
   void runRound() {
@@ -106,7 +114,10 @@ final class RepairTracker {
       log.info(text);
       cursor.target().replicas().forEach(replica -> replica.publishEvent(text));
     } else {
-      update(new Repair(cursor, repair.finding(), requestNextStep(cursor)));
+      boolean isSlow = environment.nanoTime() - repair.sinceNanos() >= SLOW_REPAIR_NANOS;
+      update(
+          new Repair(
+              cursor, repair.finding(), repair.sinceNanos(), requestNextStep(cursor, isSlow)));
     }
   }
 
@@ -120,7 +131,7 @@ final class RepairTracker {
   }
 
   /** Returns the state of the repair, for the operator. */
-  private static String requestNextStep(FileCursor cursor) {
+  private static String requestNextStep(FileCursor cursor, boolean isSlow) {
     Map<GroupId, Long> snapshots;
     try {
       snapshots = new TreeMap<>(cursor.file().repair());
@@ -128,7 +139,7 @@ final class RepairTracker {
       return "The repair failed and will be retried: " + e.getMessage();
     }
     cursor.target().startRepairWrites();
-    String state = IN_PROGRESS;
+    String state = isSlow ? describeSlowStep(snapshots.keySet()) : IN_PROGRESS;
     for (ReplicaRepairer replica : cursor.target().replicas()) {
       Long index = snapshots.remove(replica.group());
       String obstacle = index == null ? null : replica.snapshotAndCompact(index);
@@ -138,7 +149,15 @@ final class RepairTracker {
     }
     return snapshots.isEmpty()
         ? state
-        : blockedBy(snapshots.keySet().iterator().next(), "it is not running");
+        : blockedBy(
+            snapshots.keySet().iterator().next(), "it is not running. Open or destroy its replica");
+  }
+
+  private static String describeSlowStep(Set<GroupId> needSnapshots) {
+    return "The repair has taken over a minute, and waits for "
+        + (needSnapshots.isEmpty()
+            ? "writes to the log. They need free space, and an empty log needs its first entry"
+            : "a snapshot of group '" + needSnapshots.iterator().next() + "'");
   }
 
   private static String blockedBy(GroupId group, String obstacle) {

@@ -14,6 +14,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ public final class ReplicaRepairer implements ScrubTarget {
   private final ApplyPipeline apply;
   private final LogWriter writer;
   private final boolean supportsSnapshots;
+  private final BooleanSupplier isRemoved;
   private final NodeEnvironment environment;
   private final NodeMetrics metrics;
   private final EventFeed events;
@@ -54,6 +56,7 @@ public final class ReplicaRepairer implements ScrubTarget {
       ApplyPipeline apply,
       LogWriter writer,
       boolean supportsSnapshots,
+      BooleanSupplier isRemoved,
       NodeEnvironment environment,
       NodeMetrics metrics,
       EventFeed events) {
@@ -62,6 +65,7 @@ public final class ReplicaRepairer implements ScrubTarget {
     this.apply = apply;
     this.writer = writer;
     this.supportsSnapshots = supportsSnapshots;
+    this.isRemoved = isRemoved;
     this.environment = environment;
     this.metrics = metrics;
     this.events = events;
@@ -117,10 +121,16 @@ public final class ReplicaRepairer implements ScrubTarget {
    * @return the obstacle to the repair, or null if there is none
    */
   @Nullable String snapshotAndCompact(long index) {
-    if (!supportsSnapshots) {
+    if (isRemoved.getAsBoolean() && (!supportsSnapshots || apply.lastApplied() < index)) {
+      // No leader will ever tell it what is committed. Its entries must not simply be dropped,
+      // because after a restart it votes until it learns of its removal again.
+      return "its replica here was removed from the group. Destroy that replica";
+    } else if (!supportsSnapshots) {
       return "its state machine does not support snapshots";
     } else if (apply.lastApplied() < index) {
-      return "it has not applied the entries up to index " + index;
+      return "it has not applied the entries up to index "
+          + index
+          + ", for which it needs a leader. If the group was destroyed or recovered without this replica, destroy the replica";
     } else if (index > 0 && index <= discardedIndex && hasSnapshotAtOrAfter(index)) {
       writer.compact(index);
       return null;

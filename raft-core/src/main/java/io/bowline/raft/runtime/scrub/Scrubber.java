@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.scrub;
 
 import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.runtime.exec.Actor;
@@ -37,6 +38,12 @@ public final class Scrubber extends Actor {
   private static final int MAX_REPORTED_PROBLEMS = 16;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
+  // A part that keeps failing to read is a bad sector, and is repaired like corruption. That loses
+  // nothing if the error was temporary after all, but costs a snapshot, so the scrubber waits for
+  // this many failed checks over this much time.
+  private static final int BAD_SECTOR_CHECKS = 3;
+  private static final long BAD_SECTOR_NANOS = 10 * NANOS_PER_SECOND;
+
   private final NodeEnvironment environment;
   private final GuardedLogger log;
   private final Supplier<List<ScrubTarget>> targets;
@@ -52,7 +59,8 @@ public final class Scrubber extends Actor {
   private final NavigableMap<Path, FileCursor> suspects =
       Collections.synchronizedNavigableMap(new TreeMap<>());
 
-  private record ReadError(String text, long pass) {}
+  /** A series of failed checks of the part at {@code offset}, the latest in {@code pass}. */
+  private record ReadError(String text, long pass, long offset, int checks, long sinceNanos) {}
 
   /** Files that could not be read in the current or the previous pass. */
   private final Map<Path, ReadError> unreadable = new LinkedHashMap<>();
@@ -211,8 +219,20 @@ public final class Scrubber extends Actor {
     cursor.count(NodeMetrics::countScrubReadError);
     Path path = cursor.file().path();
     String text = path + " cannot be read (" + cause.getMessage() + "). Check the disk";
-    if ((unreadable.size() < MAX_REPORTED_PROBLEMS || unreadable.containsKey(path))
-        && unreadable.put(path, new ReadError(text, passes)) == null) {
+    long now = environment.nanoTime();
+    ReadError before = unreadable.get(path);
+    ReadError error =
+        before != null && before.offset() == cursor.offset()
+            ? new ReadError(text, passes, before.offset(), before.checks() + 1, before.sinceNanos())
+            : new ReadError(text, passes, cursor.offset(), 1, now);
+    if (error.checks() >= BAD_SECTOR_CHECKS
+        && now - error.sinceNanos() >= BAD_SECTOR_NANOS
+        && !StorageException.isRetryable(cause)
+        && !StorageException.isForbidden(cause)) {
+      unreadable.remove(path);
+      repairs.add(cursor, cause);
+    } else if ((unreadable.size() < MAX_REPORTED_PROBLEMS || before != null)
+        && unreadable.put(path, error) == null) {
       log.warn(cause, text);
       cursor.target().replicas().forEach(replica -> replica.publishEvent(text));
     }

@@ -71,6 +71,9 @@ final class GroupCommitWriter {
   /** Whether a flush may achieve something although the disk is full. */
   private volatile boolean flushDespiteShortage;
 
+  /** The approximate space that writes of replicas have taken. Written only under the lock. */
+  private volatile long replicaBytes;
+
   private volatile long provenBlock;
   private volatile @Nullable IOException spaceShortage;
   private volatile @Nullable IOException failure;
@@ -95,6 +98,11 @@ final class GroupCommitWriter {
 
   boolean isProven(long block) {
     return provenBlock >= block;
+  }
+
+  /** Returns how far the log has grown since the start, not counting the cleaner's copies. */
+  long replicaBytes() {
+    return replicaBytes;
   }
 
   @Nullable IOException spaceShortage() {
@@ -348,13 +356,18 @@ final class GroupCommitWriter {
       batch.clear();
       return null;
     }
+    long added = 0;
     for (PendingWrite write : batch) {
+      // Charge each write a page of padding and a page for its proof, which is an upper bound.
+      added += write.owner == null ? 0 : write.maxBytes + 2 * BlockHeader.PAGE;
       waiting.remove(write);
       write.block = write.block == 0 ? blockBeingBuilt() : write.block;
       written.add(write);
       write.records.accept(staging);
     }
     batch.clear();
+    long total = replicaBytes + added;
+    replicaBytes = total;
     try {
       return segment.write(durableBlock);
     } catch (IOException e) {

@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reclaims disk space in the shared log. A record is <i>live</i> until it is compacted or
@@ -33,6 +35,16 @@ final class SegmentCleaner {
    * On a full disk, a pass over the log must be able to free this many bytes, and 1/256 of the log.
    */
   private static final int MIN_GAIN_BYTES = 128 << 10;
+
+  /** After this many failed attempts on one segment, it is repaired like a corrupt one. */
+  private static final int MAX_ATTEMPTS = 3;
+
+  /**
+   * A pass over the segments up to {@code lastSegment}, to bring the log down to its size limit.
+   *
+   * @param garbageAtStart the value of {@link #garbageCreated} when the pass began
+   */
+  private record Pass(long lastSegment, long bytesAtStart, long garbageAtStart) {}
 
   private record LiveExtent(GroupLogIndex log, EntryExtent extent) {}
 
@@ -53,6 +65,12 @@ final class SegmentCleaner {
    * next segment or for {@link #resume}, instead of failing again after every write.
    */
   private volatile long pausedAtSegment;
+
+  /** How often the live entries of the oldest segment could not be read. */
+  private final AtomicInteger failedAttempts = new AtomicInteger();
+
+  private volatile @Nullable Pass sizePass;
+  private volatile boolean hasReportedPadding;
 
   /** The last segment of the latest pass that a full disk started. */
   private volatile long passEndSegment;
@@ -96,18 +114,66 @@ final class SegmentCleaner {
     cleanIfNeeded();
   }
 
+  /** Retries a segment that could not be cleaned, because the scrubber has found it intact. */
+  void onVerified(long segment) {
+    if (pausedAtSegment != 0 && segment == segments.manifest().firstSegment()) {
+      resume();
+    }
+  }
+
   /** Starts cleaning if needed and not already running. Callable from any thread. */
   void cleanIfNeeded() {
     boolean needsSpace = cleansForSpace();
-    if ((active.bytes() > 2 * (contents.liveBytes.get() + segmentBytes)
-            || segments.manifest().firstSegment() <= corruptSegment
-            || needsSpace)
+    if ((cleansForSize() || segments.manifest().firstSegment() <= corruptSegment || needsSpace)
         && pausedAtSegment != segments.manifest().newestSegment()
         && segments.manifest().firstSegment() < segments.manifest().newestSegment()
         && writer.failure() == null
         && running.compareAndSet(false, true)) {
       runInBackground(this::cleanOldest);
     }
+  }
+
+  /**
+   * Returns whether to clean because the log exceeds its size limit. Copies need padding too, so a
+   * pass over all segments can end above the limit. If it freed nothing, the next one waits until
+   * it can gain enough to be worth the copying. Otherwise the cleaner would rewrite an idle log
+   * endlessly.
+   */
+  private boolean cleansForSize() {
+    long live = contents.liveBytes.get();
+    if (active.bytes() <= 2 * (live + segmentBytes)) {
+      return false;
+    }
+    Pass pass = sizePass;
+    SharedLogManifest manifest = segments.manifest();
+    if (pass != null && manifest.firstSegment() <= pass.lastSegment()) {
+      return true;
+    }
+    if (pass == null
+        || pass.bytesAtStart() - active.bytes() >= segmentBytes
+        || garbageCreated() - pass.garbageAtStart() >= Math.max(segmentBytes, live / 2)) {
+      sizePass = new Pass(manifest.newestSegment(), active.bytes(), garbageCreated());
+      return true;
+    }
+    if (!hasReportedPadding && active.bytes() > 2 * live + 3 * segmentBytes) {
+      hasReportedPadding = true;
+      LOG.warn(
+          null,
+          "cleaning cannot shrink the shared log further, because its entries fill the segments"
+              + " poorly. To save space, raise segmentBytes to ten times the largest entry",
+          "directory",
+          segments.directory,
+          "logBytes",
+          active.bytes(),
+          "liveBytes",
+          live);
+    }
+    return false;
+  }
+
+  /** Returns a number that grows with each byte that dies, and with the padding of new blocks. */
+  private long garbageCreated() {
+    return writer.replicaBytes() - contents.liveBytes.get();
   }
 
   private void sealIfActive(long segment) {
@@ -176,6 +242,10 @@ final class SegmentCleaner {
           if (StorageException.isRetryable(e)) {
             throw e;
           }
+          // Outside a repair, an I/O error may be temporary and is not worth a snapshot.
+          if (SegmentFiles.segment(next.extent().logPosition()) <= corruptSegment) {
+            next.log().markCorrupt(next.extent());
+          }
           readable = false; // the reader has notified the scrubber, which reports the file
         }
         bytes += RecordKind.HEADER_BYTES + next.extent().length();
@@ -201,6 +271,10 @@ final class SegmentCleaner {
   }
 
   private void pause() {
+    long oldest = segments.manifest().firstSegment();
+    if (failedAttempts.incrementAndGet() == MAX_ATTEMPTS) {
+      segments.unusableSegment = oldest;
+    }
     pausedAtSegment = segments.manifest().newestSegment();
     running.set(false);
   }
@@ -213,6 +287,7 @@ final class SegmentCleaner {
             && segments.sealedBytes(oldest) <= segmentBytes + BlockHeader.PAGE
             && writer.spaceShortage() == null;
     segments.reserve.run(() -> segments.dropOldest(oldest, reusable));
+    failedAttempts.set(0);
     running.set(false);
     if (writer.spaceShortage() != null) {
       writer.scheduleFlush();

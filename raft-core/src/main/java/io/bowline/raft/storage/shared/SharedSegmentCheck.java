@@ -15,8 +15,9 @@ import java.util.Map;
  * Verifies one segment of an open shared log, including the records that are no longer needed,
  * because a start refuses any corrupt block.
  *
- * <p>The cleaner removes a corrupt segment. It copies metadata from memory, and entries have their
- * own checksums, so only a group whose own entries are corrupt has to take a snapshot.
+ * <p>The cleaner removes a corrupt segment. It copies metadata from memory, and verifies each
+ * record of entries by itself, so only a group whose own entries are corrupt has to take a
+ * snapshot.
  */
 record SharedSegmentCheck(
     SegmentFiles segments, ActiveSegment active, SegmentCleaner cleaner, long number)
@@ -29,7 +30,14 @@ record SharedSegmentCheck(
   @Override
   public Verified verify(long offset) throws IOException {
     try (DiskFile file = segments.disk.open(path())) {
-      return verify(new BufferedFile(file), offset);
+      Verified part = verify(new BufferedFile(file), offset);
+      if (part.isLast()) {
+        if (number == segments.unusableSegment) {
+          throw new CorruptFileException("some entries cannot be read back as they were written");
+        }
+        cleaner.onVerified(number);
+      }
+      return part;
     } catch (IOException e) {
       if (number < segments.manifest().firstSegment()) {
         return new Verified(offset, true);

@@ -217,6 +217,9 @@ public final class ProcessDisk implements Disk {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
       requireOpen();
+      if (file.hasUnreadableByte(position, target.remaining())) {
+        throw new IOException("simulated: bad sector");
+      }
       return file.read(target, position);
     }
 

@@ -99,6 +99,20 @@ public final class SimulatedFile {
   private long size;
   private long diskSize;
 
+  /** The offset of a byte in a bad sector, or -1. */
+  private long unreadableAt = -1;
+
+  /**
+   * Makes processes fail to read the byte at {@code offset} until they overwrite it; -1 ends that.
+   */
+  public void makeUnreadable(long offset) {
+    unreadableAt = offset;
+  }
+
+  boolean hasUnreadableByte(long position, int length) {
+    return unreadableAt >= position && unreadableAt < position + length;
+  }
+
   public long size() {
     return size;
   }
@@ -192,6 +206,9 @@ public final class SimulatedFile {
   void write(ByteBuffer source, long position, Prng random) {
     if (!source.hasRemaining()) {
       return;
+    }
+    if (hasUnreadableByte(position, source.remaining())) {
+      unreadableAt = -1;
     }
     byte[] chunk = new byte[PAGE];
     long at = position;

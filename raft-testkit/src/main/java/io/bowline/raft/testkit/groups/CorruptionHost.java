@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,13 +44,16 @@ import org.jspecify.annotations.Nullable;
  * a halt or a failed start. No operator ever touches its files.
  *
  * <p>It checks {@code NO_FALSE_CORRUPTION}: an intact directory is neither repaired nor rebuilt,
- * whatever its reads return.
+ * unless its reads have failed for so long that they look like a bad sector.
  */
 final class CorruptionHost {
   private static final long SECOND = 1_000_000_000L;
 
   /** The library leaves a directory to the operator after this many rebuilds. */
   private static final int MAX_REBUILDS = 3;
+
+  /** The scrubber repairs a file whose reads have failed for this long. */
+  private static final long BAD_SECTOR_NANOS = 10 * SECOND;
 
   /** The state of one process. */
   private final class HostProcess {
@@ -67,6 +71,8 @@ final class CorruptionHost {
     @Nullable HostDirectory directory;
     long repairedFiles;
     boolean hasFailed;
+    long firstReadErrorAt = readErrorsUntil > startedAt ? startedAt : Long.MAX_VALUE;
+    boolean mayRepairIntactFiles;
   }
 
   final int slot;
@@ -240,7 +246,7 @@ final class CorruptionHost {
     ScrubStatus status = Objects.requireNonNull(current.host).scrubStatus();
     boolean hasRepaired = status.repairedFiles() > current.repairedFiles;
     current.repairedFiles = status.repairedFiles();
-    if (flips.isEmpty() && (hasRepaired || isRepairing())) {
+    if (flips.isEmpty() && !current.mayRepairIntactFiles && (hasRepaired || isRepairing())) {
       throw failure("NO_FALSE_CORRUPTION", "repairs files that should be intact: " + status);
     }
     simulation
@@ -313,6 +319,20 @@ final class CorruptionHost {
 
   /** Flips a bit in a random group's directory, whether or not the process runs. */
   void corrupt() {
+    damage(flip -> {});
+  }
+
+  /** Makes a sector unreadable until the process ends, because no start can succeed with one. */
+  void breakSector() {
+    damage(
+        flip -> {
+          flip.toggle();
+          flip.file().makeUnreadable(flip.offset());
+          simulation.marks().hit(CorruptionCoverage.BAD_SECTOR);
+        });
+  }
+
+  private void damage(Consumer<BitRotInjector.Flip> afterFlip) {
     Group group = cluster.groups.get(random.nextInt(cluster.groups.size()));
     if (disk.list(setAside(group)).stream()
         .noneMatch(name -> name.startsWith(MAX_REBUILDS + "."))) {
@@ -320,6 +340,7 @@ final class CorruptionHost {
       if (flip != null) {
         flips.add(flip);
         simulation.trace().line(simulation.now(), slot, "flipped " + flip);
+        afterFlip.accept(flip);
       }
     }
   }
@@ -337,6 +358,11 @@ final class CorruptionHost {
   void failReads(long nanos) {
     readErrorsUntil = simulation.now() + nanos;
     readErrorRate = random.nextBoolean() ? 1 : random.nextDouble() / 4;
+    if (process != null) {
+      process.firstReadErrorAt = Math.min(process.firstReadErrorAt, simulation.now());
+      process.mayRepairIntactFiles |=
+          readErrorsUntil - process.firstReadErrorAt >= BAD_SECTOR_NANOS;
+    }
   }
 
   /** Schedules a crash at one of the given number of upcoming disk modifications. */
@@ -364,6 +390,7 @@ final class CorruptionHost {
 
   private void endProcess(long downNanos) {
     downUntil = simulation.now() + downNanos;
+    flips.forEach(flip -> flip.file().makeUnreadable(-1));
     if (process != null) {
       simulation.trace().line(simulation.now(), slot, "process ends");
       process.life.end();

@@ -101,6 +101,9 @@ public final class CorruptionRun {
       for (int flips = random.nextInt(1, 5); flips > 0; flips--) {
         host.corrupt();
       }
+      if (random.nextInt(4) == 0) {
+        host.breakSector();
+      }
     }
     underLoad = random.nextBoolean();
     if (random.nextBoolean()) {

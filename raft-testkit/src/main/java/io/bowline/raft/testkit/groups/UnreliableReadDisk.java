@@ -69,11 +69,15 @@ final class UnreliableReadDisk extends ForwardingDisk {
     return new ForwardingDiskFile(file) {
       @Override
       public int read(ByteBuffer target, long position) throws IOException {
-        if (readFails.getAsBoolean()) {
+        try {
+          if (readFails.getAsBoolean()) {
+            throw new IOException("simulated: input/output error");
+          }
+          return super.read(target, position);
+        } catch (IOException e) {
           hasFailed = true;
-          throw new IOException("simulated: input/output error");
+          throw e;
         }
-        return super.read(target, position);
       }
     };
   }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -269,6 +270,82 @@ class RunningNodeRepairTest {
     assertThat(faults.misreadOnce).isFalse();
     assertThat(status(voter).problems()).isEmpty();
     assertThat(status(voter).repairedFiles()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "HOST_DIRECTORY,ENTRY",
+    "HOST_DIRECTORY,IDENTITY",
+    "HOST_DIRECTORY,NEWEST_SNAPSHOT",
+    "GROUP_DIRECTORY,ENTRY",
+    "GROUP_DIRECTORY,TERM_AND_VOTE"
+  })
+  void repairsASectorThatStaysUnreadable(Layout layout, ByteKind kind) {
+    DamageCluster cluster = new DamageCluster(16, layout, 1, 2);
+    Machine voter = cluster.startAndFill().leader(GROUP);
+    cluster.simulation.run(Duration.ofSeconds(2));
+    ByteKind.Location at = voter.flip(kind).get(0);
+    Objects.requireNonNull(voter.disk.fileAt(at.file())).makeUnreadable(at.offset());
+
+    awaitRepairs(cluster, voter, 1);
+
+    assertThat(status(voter).readErrors()).isGreaterThanOrEqualTo(3);
+    assertRestartsIntact(cluster, voter);
+  }
+
+  @Test
+  void namesTheRemedyIfARemovedReplicaBlocksTheRepair() {
+    DamageCluster cluster = new DamageCluster(17, Layout.HOST_DIRECTORY).startAndFill();
+    Machine removed = follower(cluster);
+    RaftNode<String, Long> leader = cluster.leader(GROUP).node(GROUP);
+    cluster.get(() -> leader.admin().remove(removed.id));
+    removed.start();
+    cluster.await(
+        "the replica learns of its removal",
+        () -> cluster.get(removed.node(GROUP)::status).removedAt().isPresent());
+
+    assertBlocksUntilDestroyed(cluster, removed, "was removed from the group. Destroy");
+  }
+
+  @Test
+  void namesTheRemedyIfTheLeftoverOfADestroyedGroupBlocksTheRepair() {
+    DamageCluster cluster = new DamageCluster(18, Layout.HOST_DIRECTORY).startAndFill();
+    Machine leftover = cluster.machines.get(0);
+    leftover.crash();
+    cluster.machines.subList(1, 3).forEach(machine -> destroy(cluster, machine));
+    leftover.start();
+
+    assertBlocksUntilDestroyed(cluster, leftover, "destroyed or recovered without this replica");
+  }
+
+  private static void assertBlocksUntilDestroyed(
+      DamageCluster cluster, Machine machine, String remedy) {
+    machine.flip(ByteKind.ENTRY);
+    awaitPasses(cluster, machine, 2);
+    assertThat(status(machine).problems()).singleElement().asString().contains("'g0'", remedy);
+
+    destroy(cluster, machine);
+    awaitRepairs(cluster, machine, 1);
+  }
+
+  private static void destroy(DamageCluster cluster, Machine machine) {
+    var id = Objects.requireNonNull(cluster.get(machine.node(GROUP)::status).founding().founding());
+    cluster.get(
+        () -> machine.node(OTHER_GROUP).admin().groups().destroy(GROUP, id, List.of(machine.id)));
+  }
+
+  @Test
+  void slowRepairReportsTheStepThatItWaitsFor() {
+    DamageCluster cluster = new DamageCluster(19, Layout.HOST_DIRECTORY, 1, 1).startAndFill();
+    Machine host = cluster.leader(GROUP);
+    host.disk.full(true);
+    host.flip(ByteKind.BLOCK_HEADER);
+
+    cluster.simulation.run(Duration.ofSeconds(90));
+    assertThat(status(host).problems()).singleElement().asString().contains("need free space");
+
+    host.disk.full(false);
+    awaitRepairs(cluster, host, 1);
   }
 
   @Test

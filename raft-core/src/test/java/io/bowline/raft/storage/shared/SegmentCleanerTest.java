@@ -1,0 +1,128 @@
+package io.bowline.raft.storage.shared;
+
+import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.Frame;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.directory.StorageFixture;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the cleaner always comes to rest, and does not stay there while it has work. */
+class SegmentCleanerTest extends SharedLogTestBase {
+  private final Deque<Runnable> background = new ArrayDeque<>();
+  private SharedLog log;
+  private RaftStorage storage;
+  private long last;
+  private boolean entryReadsFail;
+
+  @BeforeEach
+  void openLog() throws IOException {
+    Disk disk =
+        new ForwardingDisk(new CrashDisk()) {
+          @Override
+          protected DiskFile wrap(DiskFile file) {
+            return new ForwardingDiskFile(file) {
+              @Override
+              public int read(ByteBuffer target, long position) throws IOException {
+                if (entryReadsFail && target.remaining() == Frame.HEADER_BYTES + 1) {
+                  throw new IOException("Input/output error");
+                }
+                return super.read(target, position);
+              }
+            };
+          }
+        };
+    log =
+        SharedLog.open(
+            DIRECTORY,
+            StorageFixture.CLUSTER,
+            StorageFixture.NODE,
+            StorageFixture.SMALL,
+            new SharedLog.Dependencies(disk, Runnable::run, background::add, random));
+    storage = createReplica(log, A);
+  }
+
+  private void runCleaner() {
+    for (int tasks = 0; !background.isEmpty(); tasks++) {
+      assertThat(tasks).as("tasks of the cleaner").isLessThan(2_000);
+      background.remove().run();
+    }
+  }
+
+  private void appendEntry(int bytes) {
+    append(storage, ++last, 1, 1, bytes);
+  }
+
+  @Test
+  void stopsIfCopiesCannotReachTheLimitAndResumesAfterCompaction() throws IOException {
+    // With its padding and proof, only one of the large entries fits in a segment.
+    for (int i = 0; i < 30; i++) {
+      appendEntry(29_000);
+      appendEntry(1);
+    }
+    runCleaner();
+    assertThat(log.bytes()).isGreaterThan(2 * (log.liveBytes() + SEGMENT));
+    long newest = log.segments.manifest().newestSegment();
+
+    for (int i = 0; i < 10; i++) {
+      appendEntry(1);
+      runCleaner();
+    }
+    assertThat(log.segments.manifest().newestSegment()).isLessThanOrEqualTo(newest + 1);
+    assertThat(entries(storage)).hasSize(70);
+
+    storage.compact(last - 1);
+    runCleaner();
+    assertThat(log.bytes()).isLessThanOrEqualTo(2 * log.liveBytes() + 3 * SEGMENT);
+  }
+
+  /** Returns the scrubber's check of the oldest segment, at which the cleaner has paused. */
+  private StoredFile pauseAtAFailedRead() {
+    for (int i = 0; i < 60; i++) {
+      appendEntry(1);
+    }
+    entryReadsFail = true;
+    runCleaner();
+    assertThat(log.segments.manifest().firstSegment()).isOne();
+    return log.storedFiles().get(1);
+  }
+
+  @Test
+  void resumesWithoutAWriteOnceTheScrubberCanReadTheSegment() throws IOException {
+    StoredFile check = pauseAtAFailedRead();
+    entryReadsFail = false;
+
+    check.verify(0);
+    runCleaner();
+
+    assertThat(log.segments.manifest().firstSegment()).isGreaterThan(1);
+  }
+
+  @Test
+  void asksForARepairIfOnlyItsOwnReadsKeepFailing() throws IOException {
+    StoredFile check = pauseAtAFailedRead();
+    for (int i = 0; i < 2; i++) {
+      check.verify(0);
+      runCleaner();
+    }
+
+    assertThatThrownBy(() -> check.verify(0)).isInstanceOf(CorruptFileException.class);
+    check.repair();
+    runCleaner();
+    assertThat(check.repair()).containsOnlyKeys(A);
+  }
+}
