@@ -110,7 +110,25 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public @Nullable BootArchive bootArchive() {
-    return storage.bootArchive();
+    BootArchive archive = storage.bootArchive();
+    return archive == null
+        ? null
+        : new BootArchive() {
+          @Override
+          public Verdict find(Incarnation self, Incarnation peer, StartPair remembered) {
+            return archive.find(self, peer, remembered);
+          }
+
+          @Override
+          public boolean add(Incarnation self, Incarnation peer, @Nullable StartPair remembered) {
+            return archive.add(self, peer, remembered);
+          }
+
+          @Override
+          public void save() throws StorageException {
+            checks.writeMetadata(archive::save);
+          }
+        };
   }
 
   @Override
