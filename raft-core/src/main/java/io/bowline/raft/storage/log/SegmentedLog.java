@@ -324,6 +324,7 @@ public final class SegmentedLog {
   public void compact(long upTo) {
     if (!poison.isSet()) {
       sealed.compact(upTo, writer.segment(), !writer.isEmpty());
+      termIndex.forgetTo(Math.min(Math.min(upTo, baseIndex()), termIndex.last().index()));
     }
   }
 

@@ -35,7 +35,10 @@ final class TermAndMembershipIndex {
     return terms.before();
   }
 
-  /** Returns the leader-assigned timestamp of the entry just before the log's first entry. */
+  /**
+   * Returns the leader-assigned timestamp of the entry just before the log's first entry, or 0 if
+   * it is unknown.
+   */
   long timeBefore() {
     return timeBefore;
   }
@@ -86,6 +89,15 @@ final class TermAndMembershipIndex {
     timeBefore = time;
     lastTime = time;
     memberships.clear();
+  }
+
+  /** Forgets the entries up to and including {@code index}, which compaction has dropped. */
+  void forgetTo(long index) {
+    if (index > before().index()) {
+      terms.forgetTo(index);
+      timeBefore = 0;
+      memberships.removeIf(entry -> entry.id().index() <= index);
+    }
   }
 
   private void dropFrom(long index) {

@@ -20,6 +20,7 @@ import io.bowline.raft.storage.snapshot.Snapshots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -319,5 +320,29 @@ class CompactionTest {
     Snapshots.publish(Snapshots.on(corrupt), 5, 0, 1);
 
     assertThat(StorageFixture.resume(corrupt).log().before()).isEqualTo(new EntryId(5, 3));
+  }
+
+  @Test
+  void compactionDropsTermsAndMembershipsFromMemory() throws Exception {
+    try (RaftStorage storage = StorageFixture.bootstrap(new CrashDisk(), SMALL)) {
+      saveBallot(storage, 30);
+      for (int term = 1; term <= 30; term++) {
+        append(storage, Entries.membership(10 * term - 9, term, StorageFixture.INITIAL));
+        append(storage, Entries.batch(10 * term - 8, term, 9, 1_400));
+      }
+
+      storage.compact(200);
+
+      long base = storage.beginsBehind();
+      assertThat(base).isBetween(100L, 200L);
+      assertThat(storage)
+          .extracting("log", InstanceOfAssertFactories.type(SegmentedLog.class))
+          .extracting(SegmentedLog::shape)
+          .satisfies(
+              shape -> {
+                assertThat(shape.runs()).allMatch(run -> run.first() > base);
+                assertThat(shape.memberships()).hasSize((int) (300 - base) / 10);
+              });
+    }
   }
 }
