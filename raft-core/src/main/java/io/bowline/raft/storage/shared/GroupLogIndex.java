@@ -60,6 +60,11 @@ final class GroupLogIndex {
     return accountedBytes;
   }
 
+  /** Returns the heap that the locations of the entries take. */
+  synchronized long heapBytes() {
+    return (long) extents.size() * SharedLog.INDEX_BYTES_PER_WRITE;
+  }
+
   /** Estimates the bytes from {@code index} on. */
   synchronized long bytesFrom(long index) {
     return extents.bytesFrom(index);

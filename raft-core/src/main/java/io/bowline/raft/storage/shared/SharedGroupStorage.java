@@ -304,6 +304,7 @@ final class SharedGroupStorage implements RaftStorage {
     write(
         new PendingWrite(
             owner, Math.toIntExact(bytes), block -> append(block, batches), false, done));
+    directory.appendListener.run();
   }
 
   /** Merges consecutive batches into one record. */

@@ -44,6 +44,9 @@ public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
 
+  /** The heap that one group's batched write takes in the index until it is compacted. */
+  public static final int INDEX_BYTES_PER_WRITE = 24;
+
   /**
    * The dependencies of a shared log.
    *
@@ -77,6 +80,8 @@ public final class SharedLog implements AutoCloseable {
    * that no replica misses the mark or overwrites it.
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
+
+  volatile Runnable appendListener = () -> {};
 
   private final ActiveSegment active;
   private final SegmentCleaner cleaner;
@@ -302,6 +307,18 @@ public final class SharedLog implements AutoCloseable {
   /** Sets the listener for segments whose entries could not be read. It must not block. */
   public void onFailedRead(Consumer<StoredFile> listener) {
     segments.failedReadListener = number -> listener.accept(segmentCheck(number));
+  }
+
+  /** Sets the listener for each write of a group's entries. It must not block. */
+  public void onAppend(Runnable listener) {
+    appendListener = listener;
+  }
+
+  /** Returns the heap that each stored group takes in the log's index, in bytes. */
+  public Map<GroupId, Long> indexBytes() {
+    Map<GroupId, Long> bytes = new TreeMap<>();
+    contents.groups().forEach((group, log) -> bytes.put(group, log.heapBytes()));
+    return bytes;
   }
 
   /** Returns the groups whose storage is open. */
