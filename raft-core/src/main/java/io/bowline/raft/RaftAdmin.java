@@ -92,7 +92,8 @@ public final class RaftAdmin {
    * Sets the timeout for membership changes, snapshots, backups and {@link #groups} calls. The
    * leader checks the timeout of a change once per heartbeat interval.
    *
-   * @param maxDuration positive and at most one year; by default one minute
+   * @param maxDuration positive and at most one year; by default one minute, which for a backup
+   *     counts from its last progress
    * @return a copy of this object with the setting changed
    */
   public RaftAdmin within(Duration maxDuration) {
@@ -405,7 +406,8 @@ public final class RaftAdmin {
    * Takes a snapshot on this node and writes it to a stream while the group keeps serving
    * (docs/operations/recover.md). The backup contains everything that this node has applied. On the
    * leader, that includes every write acknowledged before this call. The whole operation must
-   * finish within the timeout set by {@link #within}.
+   * finish within the timeout set by {@link #within}. Without one, it fails only after a minute in
+   * which it makes no progress.
    *
    * @param sink written and flushed on a host thread; it may block, and it is not closed
    * @return the outcome of the backup
@@ -413,8 +415,11 @@ public final class RaftAdmin {
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
     StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
-    long nanos =
-        Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
+    OptionalLong nanos =
+        timeout == null
+            ? OptionalLong.empty()
+            : OptionalLong.of(
+                Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365)));
     BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), nanos, result::complete);
     return result;
   }

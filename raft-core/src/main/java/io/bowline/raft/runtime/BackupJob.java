@@ -6,6 +6,7 @@ import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.BackupOutcome.NotWritten;
 import io.bowline.raft.model.BackupOutcome.Reason;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -14,6 +15,8 @@ import io.bowline.raft.storage.snapshot.SnapshotPace;
 import io.bowline.raft.storage.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Shared by that thread and the callback executor, under this object's lock.
  */
 public final class BackupJob {
+  private static final int STALL_SECONDS = 60;
+  private static final int CHECK_SECONDS = 5;
+
+  private record Progress(List<SnapshotWork> taking, long writes) {}
+
   private final NodeRuntime node;
   private final GuardedEnvironment environment;
   private final OutputStream sink;
@@ -35,6 +43,7 @@ public final class BackupJob {
   // Guarded by this.
   private Runnable cancelDeadline = () -> {};
   private @Nullable SnapshotReader reader;
+  private long writes;
   private boolean completed;
 
   private BackupJob(NodeRuntime node, OutputStream sink, Consumer<BackupOutcome> receiver) {
@@ -44,25 +53,65 @@ public final class BackupJob {
     this.receiver = receiver;
   }
 
-  /** Starts a backup from any thread. The receiver is called once, on the callback executor. */
+  /**
+   * Starts a backup from any thread. The receiver is called once, on the callback executor.
+   *
+   * @param timeoutNanos limits the whole backup; if empty, it fails after a minute without progress
+   */
   public static void start(
-      NodeRuntime node, OutputStream sink, long timeoutNanos, Consumer<BackupOutcome> receiver) {
+      NodeRuntime node,
+      OutputStream sink,
+      OptionalLong timeoutNanos,
+      Consumer<BackupOutcome> receiver) {
     BackupJob backup = new BackupJob(node, sink, receiver);
-    backup.scheduleTimeout(timeoutNanos);
+    timeoutNanos.ifPresentOrElse(
+        backup::scheduleTimeout, () -> backup.checkProgress(backup.progress(), 0));
     node.snapshot(backup::onSnapshotOutcome);
   }
 
-  private synchronized void scheduleTimeout(long nanos) {
+  private void scheduleTimeout(long nanos) {
     NotWritten timedOut =
         new NotWritten(
             Reason.TIMED_OUT,
             "the backup was not written within "
                 + nanos / 1_000_000
                 + " ms: set a longer timeout with the within() method");
-    cancelDeadline =
-        environment.schedule(
-            environment.nanoTime() + nanos,
-            () -> node.callbacks().execute(() -> complete(timedOut)));
+    schedule(nanos, () -> complete(timedOut));
+  }
+
+  /** Fails the backup if it has stood at {@code last} for too long, or else checks again later. */
+  private void checkProgress(Progress last, int idleSeconds) {
+    Progress now = progress();
+    int idle = now.equals(last) ? idleSeconds : 0;
+    if (idle < STALL_SECONDS) {
+      schedule(CHECK_SECONDS * 1_000_000_000L, () -> checkProgress(now, idle + CHECK_SECONDS));
+    } else {
+      complete(
+          new NotWritten(
+              Reason.TIMED_OUT,
+              "the backup has made no progress for "
+                  + STALL_SECONDS
+                  + " s: check the output stream and the state machine's snapshot"));
+    }
+  }
+
+  private synchronized Progress progress() {
+    // Once this backup reads its snapshot, later snapshots are not its progress.
+    List<SnapshotWork> taking =
+        reader != null
+            ? List.of()
+            : node.snapshots().inProgress().stream()
+                .filter(work -> work.kind() == SnapshotWork.Kind.TAKING)
+                .toList();
+    return new Progress(taking, writes);
+  }
+
+  private synchronized void schedule(long delayNanos, Runnable task) {
+    if (!completed) {
+      cancelDeadline =
+          environment.schedule(
+              environment.nanoTime() + delayNanos, () -> node.callbacks().execute(task));
+    }
   }
 
   private void onSnapshotOutcome(SnapshotOutcome outcome) {
@@ -127,6 +176,7 @@ public final class BackupJob {
       if (completed || node.lifecycle().isStopping()) {
         throw new IOException("the node has stopped or the backup timed out");
       }
+      writes++;
     }
     try {
       sink.write(part);

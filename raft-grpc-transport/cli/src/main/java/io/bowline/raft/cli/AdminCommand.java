@@ -167,8 +167,11 @@ final class AdminCommand extends MembershipChangeCommands {
   int backup(@Parameters(paramLabel = "FILE", description = "The backup file.") Path file)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
-      return remote.printOutcome(
-          new BackupDownload(file).run(new AdminRequestRunner(remote, admin, timeout)));
+      AdminRequestRunner runner = new AdminRequestRunner(remote, admin, timeout);
+      if (!isTimeoutGiven()) {
+        runner.limitOnlyRetries();
+      }
+      return remote.printOutcome(new BackupDownload(file).run(runner));
     }
   }
 
@@ -202,7 +205,9 @@ final class AdminCommand extends MembershipChangeCommands {
   private AdminOutcome uploadBackup(
       GrpcAdmin admin, String address, RestoreOptions newGroup, Path file) {
     try (InputStream backup = ProgressBars.read("restore", file)) {
-      return admin.restore(address, newGroup.request(remote.group), timeout, backup).getOutcome();
+      // By default, allow a further second for each MiB.
+      Duration limit = isTimeoutGiven() ? timeout : timeout.plusSeconds(Files.size(file) >> 20);
+      return admin.restore(address, newGroup.request(remote.group), limit, backup).getOutcome();
     } catch (IOException e) {
       return AdminOutcome.newBuilder()
           .setKind(AdminOutcome.Kind.UNKNOWN)

@@ -30,6 +30,9 @@ final class AdminRequestRunner {
   /** Added to the RPC deadline so that the node can report its own timeout first. */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
+  /** The RPC deadline of a request that the node ends when it stops making progress. */
+  private static final Duration NO_DEADLINE = Duration.ofDays(365);
+
   private static final long RETRY_DELAY_MILLIS = 200;
 
   private final ConnectionOptions remote;
@@ -37,6 +40,7 @@ final class AdminRequestRunner {
   private final Duration timeout;
   private final long startNanos = System.nanoTime();
   private volatile String progressMessage = "";
+  private boolean limitsOnlyRetries;
 
   /** Outcome of an earlier attempt whose change may have been applied, or null if there is none. */
   private @Nullable AdminOutcome unknownOutcome;
@@ -71,6 +75,14 @@ final class AdminRequestRunner {
                 .map(answer -> answer.address() + ": " + answer.failure())
                 .collect(Collectors.joining("; "))
             + "; check --nodes and --tls");
+  }
+
+  /**
+   * Lets a request that the leader has accepted run for as long as the node allows. Keepalive pings
+   * detect a node that has died.
+   */
+  void limitOnlyRetries() {
+    limitsOnlyRetries = true;
   }
 
   /** Sets the progress message that is printed every second while the request runs. */
@@ -136,7 +148,7 @@ final class AdminRequestRunner {
     Survey.Seen target = group.reports().get(0);
     AdminRequest.Builder builder =
         request.apply(target.group()).setGroup(target.group().getGroup());
-    builder.setWithinMillis(Math.max(1_000, remainingTime().toMillis()));
+    builder.setWithinMillis(limitsOnlyRetries ? 0 : Math.max(1_000, remainingTime().toMillis()));
     if (builder.hasChange() && !builder.getChange().hasAt()) {
       expectedMembershipIndex =
           unknownOutcome == null ? target.group().getMembershipIndex() : expectedMembershipIndex;
@@ -173,7 +185,9 @@ final class AdminRequestRunner {
           .ask(
               target.address(),
               request,
-              Duration.ofMillis(request.getWithinMillis()).plus(GRACE),
+              limitsOnlyRetries
+                  ? NO_DEADLINE
+                  : Duration.ofMillis(request.getWithinMillis()).plus(GRACE),
               reply -> {
                 if (reply.hasProgress()) {
                   CatchUpView now = reply.getProgress();

@@ -9,13 +9,16 @@ import io.bowline.raft.grpc.proto.Wish;
 import io.bowline.raft.grpc.proto.WishStep;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 
 /** The commands that change a group's members or settings. */
@@ -51,8 +54,16 @@ abstract class MembershipChangeCommands {
       scope = ScopeType.INHERIT,
       paramLabel = "TIME",
       converter = UnitConverters.Seconds.class,
-      description = "Timeout of the operation, such as 90 (seconds) or 10m. Default: 60s.")
+      description =
+          "Timeout of the operation, such as 90 (seconds) or 10m. Default: 60s, which for a backup counts from its last progress.")
   Duration timeout = Duration.ofSeconds(60);
+
+  /** Returns whether the command line has {@code --within}, before or after the subcommand. */
+  final boolean isTimeoutGiven() {
+    return Stream.iterate(
+            remote.spec.commandLine().getParseResult(), Objects::nonNull, ParseResult::subcommand)
+        .anyMatch(command -> command.hasMatchedOption("--within"));
+  }
 
   /** Sends the request to the group's leader and waits for the outcome. */
   final AdminOutcome sendToLeader(Function<GroupView, AdminRequest.Builder> request)

@@ -1,0 +1,56 @@
+package io.bowline.raft.runtime;
+
+import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.BackupOutcome;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** Tests the timeouts of a backup in virtual time. */
+class BackupJobTest {
+  private final ManualEnvironment environment = new ManualEnvironment();
+
+  /** Takes a backup of at least three writes, each of which lasts the given time. */
+  private BackupOutcome backup(OptionalLong timeoutNanos, long secondsPerWrite)
+      throws StorageException {
+    ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
+    OutputStream slow =
+        new OutputStream() {
+          @Override
+          public void write(int b) {
+            throw new AssertionError("a backup is written in chunks");
+          }
+
+          @Override
+          public void write(byte[] part) {
+            environment.advance(secondsPerWrite * SECOND);
+          }
+        };
+    List<BackupOutcome> outcomes = new ArrayList<>();
+    BackupJob.start(node.runtime, slow, timeoutNanos, outcomes::add);
+    environment.run();
+    assertThat(outcomes).hasSize(1);
+    return outcomes.get(0);
+  }
+
+  @Test
+  void backupThatMakesProgressOutlastsTheDefaultTimeout() throws Exception {
+    assertThat(backup(OptionalLong.empty(), 50)).isInstanceOf(BackupOutcome.Written.class);
+  }
+
+  @Test
+  void backupFailsAfterAMinuteWithoutProgress() throws Exception {
+    assertThat(backup(OptionalLong.empty(), 70)).asString().contains("TIMED_OUT", "no progress");
+  }
+
+  @Test
+  void explicitTimeoutLimitsTheWholeBackup() throws Exception {
+    assertThat(backup(OptionalLong.of(60 * SECOND), 50)).asString().contains("TIMED_OUT");
+  }
+}
