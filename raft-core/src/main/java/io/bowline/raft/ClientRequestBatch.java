@@ -134,7 +134,7 @@ final class ClientRequestBatch<C, R> {
           proposals.add(proposal);
         }
       } else if (request instanceof ClientRequest.Query query) {
-        queries.add(new RemoteQuery(query.id(), query.query(), query.mode(), deadline(request)));
+        queries.add(new RemoteQuery(query.id(), query.query(), query.mode(), startDeadline(query)));
       } else if (request instanceof ClientRequest.OpenSession open) {
         Payload opening = new SessionOpening(open.key(), name).payload();
         proposals.add(proposal(open, EntryType.SESSION_OPEN, null, opening));
@@ -179,6 +179,17 @@ final class ClientRequestBatch<C, R> {
 
   private long deadline(ClientRequest request) {
     return nowNanos + Math.min(request.timeoutNanos(), config.proposalTimeout().toNanos());
+  }
+
+  /**
+   * Returns when to refuse a query that has not started. A client never resends a query to escape a
+   * live node, so a member with a stuck state machine must release the reads that others can serve.
+   */
+  private long startDeadline(ClientRequest.Query query) {
+    long deadline = deadline(query);
+    return query.mode().needsLeader() || query.mode() instanceof ReadMode.AtLeast
+        ? deadline
+        : nowNanos + Math.min(deadline - nowNanos, config.electionTimeout().toNanos());
   }
 
   private @Nullable Refusal validate(Payload command) {
@@ -250,6 +261,10 @@ final class ClientRequestBatch<C, R> {
           return new Answer(() -> refused(bufferFull), 0);
         }
         Payload encoded = Payload.of(adapter.answerEncoded(query));
+        Refusal tooLarge = replies.checkReplySize(encoded.length());
+        if (tooLarge != null) {
+          return new Answer(() -> refused(tooLarge), 0);
+        }
         return new Answer(
             () -> replies.add(new ClientReply.Done(id, lastApplied, encoded)), encoded.length());
       } catch (Exception | Error e) {
@@ -260,7 +275,12 @@ final class ClientRequestBatch<C, R> {
 
     @Override
     protected void refused(Refusal refusal) {
-      refuse(id, refusal);
+      // A client retries TimedOut on the same node, and Unconfirmed on another.
+      refuse(
+          id,
+          !mode.needsLeader() && refusal instanceof Refusal.TimedOut late
+              ? new Refusal.Unconfirmed(late.detail())
+              : refusal);
     }
   }
 }

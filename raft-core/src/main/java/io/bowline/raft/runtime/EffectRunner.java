@@ -4,6 +4,7 @@ import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.HaltHandler;
@@ -147,6 +148,9 @@ final class EffectRunner {
       outbox.roleChanged(change);
       commitLatency.reset();
       proposals.onRoleChanged();
+      if (change.role() != NodeRole.LEADER) {
+        reads.onLeadershipLost();
+      }
       stateChanges.handle(change);
     } else if (effect instanceof Effect.Watched watched) {
       reads.onWatchReached(watched.ticket());

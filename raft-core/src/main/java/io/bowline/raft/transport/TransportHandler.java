@@ -92,5 +92,15 @@ public interface TransportHandler {
     default @Nullable Refusal noRoom() {
       return null;
     }
+
+    /**
+     * Checks the size of a query's reply before it is sent.
+     *
+     * @param bytes the size of the encoded reply
+     * @return the refusal to send instead if the client cannot receive the reply, otherwise null
+     */
+    default @Nullable Refusal checkReplySize(int bytes) {
+      return null;
+    }
   }
 }

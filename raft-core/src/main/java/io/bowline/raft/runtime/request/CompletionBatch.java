@@ -88,24 +88,20 @@ public final class CompletionBatch {
   }
 
   /**
-   * Runs the query and queues its answer for delivery, unless the query has timed out.
+   * Runs the query and queues its answer for delivery, unless the query has timed out. A remote
+   * query cannot be refused once it has started, because its client would then run it again. The
+   * client enforces its own deadline.
    *
    * @return the size of the answer in bytes
    */
   int answer(Query query, long lastApplied) {
-    if (query.isCompleted()) {
+    boolean isRemote = query.replyBuffer != null;
+    if (isRemote ? !query.tryComplete() : query.isCompleted()) {
       settle(query);
       return 0;
     }
     Query.Answer answer = query.run(lastApplied);
-    ReplyBuffer replies = query.replyBuffer;
-    if (replies != null && query.tryCompleteAndSettle()) {
-      answer.delivery().run();
-      release(query);
-      markForFlush(replies);
-      return answer.bytes();
-    }
-    if (query.tryComplete()) {
+    if (isRemote || query.tryComplete()) {
       add(query, answer.delivery());
     }
     settle(query);

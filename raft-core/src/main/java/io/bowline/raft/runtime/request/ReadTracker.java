@@ -362,6 +362,20 @@ public final class ReadTracker {
     queries.forEach(query -> outcomes.refuseAndSettle(query, refusal));
   }
 
+  /**
+   * Refuses the remote reads that this former leader confirmed but has not started. Its state
+   * machine may be stuck, and their clients would otherwise wait here instead of at the new leader.
+   */
+  public void onLeadershipLost() {
+    for (List<Query> queries : confirmed) {
+      for (Query query : queries) {
+        if (query.replyBuffer != null && query.mode.needsLeader()) {
+          outcomes.refused(query, new Refusal.NotLeader());
+        }
+      }
+    }
+  }
+
   /** Refuses every outstanding read. */
   public void stop(Refusal refusal) {
     unconfirmed.values().forEach(queries -> refuse(queries, refusal));

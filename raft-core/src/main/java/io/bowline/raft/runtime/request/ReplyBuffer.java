@@ -40,6 +40,11 @@ public final class ReplyBuffer {
     return sink.noRoom();
   }
 
+  /** Returns a refusal if the client cannot receive a reply of this size, otherwise null. */
+  public @Nullable Refusal checkReplySize(int bytes) {
+    return sink.checkReplySize(bytes);
+  }
+
   /** A key that is identical for all buffers of the same connection. */
   Object connection() {
     return sink.greetings();

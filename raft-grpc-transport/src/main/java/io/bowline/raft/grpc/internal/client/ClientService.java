@@ -181,6 +181,21 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   }
 
   @Override
+  public @Nullable Refusal checkReplySize(int bytes) {
+    return bytes > maxReplyBytes
+        ? new Refusal.Invalid(describeOversized(bytes, maxReplyBytes))
+        : null;
+  }
+
+  private static String describeOversized(int bytes, int limit) {
+    return "the reply of "
+        + bytes
+        + " bytes is over the client's limit of "
+        + limit
+        + ": return less, or raise GrpcClientTransport.Builder.maxReplyBytes";
+  }
+
+  @Override
   public Greetings greetings() {
     return greetings;
   }
@@ -221,13 +236,11 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     return reply instanceof ClientReply.Done done && done.reply().length() > limit
         ? new ClientReply.Unknown(
             reply.id(),
+            // RaftClient recognizes this prefix, and does not retry.
             "completed at index "
                 + done.index()
-                + ", but the reply of "
-                + done.reply().length()
-                + " bytes is over the client's limit of "
-                + limit
-                + ": raise maxReplyBytes")
+                + ", but "
+                + describeOversized(done.reply().length(), limit))
         : reply;
   }
 
