@@ -5,10 +5,12 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Delivers the progress and result of an operation on a whole host to the callback executor. */
 record HostCallbacks(RaftHost host, String operation) {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
+  private static final long START_TIMEOUT_NANOS = 250_000_000L;
 
   /** Returns the application's future. {@code onEnd} runs when it completes or is cancelled. */
   <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
@@ -27,11 +29,40 @@ record HostCallbacks(RaftHost host, String operation) {
                 .warn(failure, "the progress listener of " + operation + " threw");
           }
         };
-    Executor callbacks = host.environment().executor(NodeEnvironment.Stage.CALLBACK);
-    // A closed host has no threads, and the application's executor may reject the task.
-    if (host.services.replacements.isStopped()
-        || UserCodeGuard.attempt(() -> callbacks.execute(guarded)) != null) {
+    // A closed host has no threads.
+    if (host.services.replacements.isStopped()) {
       guarded.run();
+    } else {
+      executor(host.environment()).execute(guarded);
     }
+  }
+
+  /**
+   * Returns the callback executor with a fallback: if it rejects a task, or has not started the
+   * task after {@link #START_TIMEOUT_NANOS}, another thread runs the task.
+   */
+  static Executor executor(NodeEnvironment environment) {
+    return task -> {
+      AtomicBoolean started = new AtomicBoolean();
+      Runnable once =
+          () -> {
+            if (started.compareAndSet(false, true)) {
+              task.run();
+            }
+          };
+      Runnable cancel =
+          environment.schedule(
+              environment.nanoTime() + START_TIMEOUT_NANOS,
+              () -> environment.spareCallbackExecutor().execute(once));
+      Runnable onTime =
+          () -> {
+            cancel.run();
+            once.run();
+          };
+      Executor callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
+      if (UserCodeGuard.attempt(() -> callbacks.execute(onTime)) != null) {
+        onTime.run();
+      }
+    };
   }
 }
