@@ -5,18 +5,21 @@ import io.bowline.raft.model.Refusal;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the calls that wait for a client's in-flight limits, and admits them in arrival order.
  *
- * <p>An application thread blocks while its call waits, so it adds at most one call. A callback
- * must not block, so calls from callbacks are bounded by a second limit of the same size.
+ * <p>An application thread blocks while its call waits, so it adds at most one call. A callback of
+ * any client must not block, so calls from callbacks are bounded by a second limit of the same
+ * size.
  *
- * <p>The queue needs no timer. All calls have the same timeout and none overtakes a waiting call,
- * so the calls that hold the capacity end before a waiting call's deadline. Closing the client
- * empties the queue in the same way.
+ * <p>Queued callbacks' calls need no timer. All calls have the same timeout and none overtakes a
+ * waiting call, so the calls that hold the capacity end before a waiting call's deadline. Closing
+ * the client empties the queue in the same way.
  *
  * <p>Thread-safe. Application code never runs under this object's lock.
  */
@@ -54,8 +57,10 @@ final class CapacityWaitQueue {
     call.deliver(new Outcome.NotCommitted<>(full, null));
   }
 
-  /** Blocks until the call is admitted. An interrupt refuses the call and stays set. */
-  void await(PendingCall call) {
+  /**
+   * Blocks until the call is admitted. The timeout or an interrupt, which stays set, refuses it.
+   */
+  void await(PendingCall call, long timeoutNanos) {
     CompletableFuture<Boolean> admitted;
     synchronized (this) {
       if (waiters.isEmpty() && tryAdmit(call)) {
@@ -65,17 +70,21 @@ final class CapacityWaitQueue {
       waiters.add(new Waiter(call, admitted));
     }
     try {
-      admitted.get();
+      admitted.get(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      refuseIfWaiting(
+          call, "the call waited for capacity (maxInFlight, maxInFlightBytes) until its deadline");
     } catch (InterruptedException e) {
-      if (withdraw(call)) {
-        call.deliver(
-            new Outcome.NotCommitted<>(
-                new Refusal.TimedOut("the caller was interrupted while it waited for capacity"),
-                null));
-      }
+      refuseIfWaiting(call, "the caller was interrupted while it waited for capacity");
       Thread.currentThread().interrupt();
     } catch (ExecutionException never) {
       throw new AssertionError("an admission must not complete exceptionally", never);
+    }
+  }
+
+  private void refuseIfWaiting(PendingCall call, String reason) {
+    if (withdraw(call)) {
+      call.deliver(new Outcome.NotCommitted<>(new Refusal.TimedOut(reason), null));
     }
   }
 

@@ -6,9 +6,9 @@ import java.util.random.RandomGenerator;
 /** Provides a client's clock, timers, random numbers and executor. */
 public interface ClientEnvironment extends AutoCloseable {
   /**
-   * Creates an environment that uses the system clock, one timer thread and two to eight worker
-   * threads. The pool grows to at most 256 workers while callbacks block. Many clients may share
-   * the environment; close it after closing them.
+   * Creates an environment that uses the system clock, one timer thread, and separate pools for
+   * internal work and for callbacks. Each pool has two to eight threads, and grows while all of
+   * them are blocked. Many clients may share the environment; close it after closing them.
    *
    * @param name the prefix of the thread names
    * @return an environment with its own daemon threads, which start on demand
@@ -43,6 +43,18 @@ public interface ClientEnvironment extends AutoCloseable {
    * @return an executor that may run tasks concurrently
    */
   Executor executor();
+
+  /**
+   * Returns the executor for callbacks and reply codecs. It serves clients that have no {@link
+   * RaftClientBuilder#callbackExecutor}, and delivers the outcomes that such an executor has
+   * delayed past their deadline. It should share no thread with {@link #executor()}, because a
+   * blocked callback would then delay the timers.
+   *
+   * @return an executor that may run tasks concurrently; by default {@link #executor()}
+   */
+  default Executor callbackExecutor() {
+    return executor();
+  }
 
   /**
    * Returns the random generator for retry jitter and session keys. Anyone who guesses a session's

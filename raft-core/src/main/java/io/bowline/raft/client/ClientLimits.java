@@ -9,6 +9,7 @@ record ClientLimits(
     GroupId group,
     List<String> addresses,
     @Nullable String readFrom,
+    boolean configuredAddressesOnly,
     boolean standby,
     long timeoutNanos,
     long attemptTimeoutNanos,

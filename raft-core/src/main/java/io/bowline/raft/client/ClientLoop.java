@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread runs the loop at a time; other threads enqueue their events and return. A single
  * request is therefore sent on the caller's thread, and events that arrive during an iteration are
- * batched into the next one.
+ * batched into the next one. Callbacks start only after the thread has left the loop, so they
+ * cannot hold it up.
  */
 final class ClientLoop {
   /**
@@ -59,7 +60,7 @@ final class ClientLoop {
       ClientLimits limits,
       ClientTransport transport,
       ClientEnvironment environment,
-      Executor callbacks,
+      @Nullable Executor callbacks,
       InFlightLimiter budget,
       ClientCounters counters,
       Runnable onTermination) {
@@ -67,7 +68,9 @@ final class ClientLoop {
     this.onTermination = onTermination;
     this.waiting =
         limits.waitForCapacity() ? new CapacityWaitQueue(limits, budget, mailbox::add) : null;
-    this.completions = new CompletionDispatcher(callbacks, this::signal);
+    Executor spare = environment.callbackExecutor();
+    this.completions =
+        new CompletionDispatcher(callbacks == null ? spare : callbacks, spare, () -> signal(false));
     this.dispatchers =
         new RequestDispatcherSelector(limits, transport, this, environment, budget, counters);
   }
@@ -100,49 +103,56 @@ final class ClientLoop {
   void submit(PendingCall call) {
     if (waiting == null) {
       mailbox.add(call);
-    } else if (completions.isDelivering()) {
+    } else if (CompletionDispatcher.isInCallback()) {
       waiting.enqueue(call);
     } else {
-      waiting.await(call);
+      waiting.await(call, call.deadlineNanos - environment.nanoTime());
     }
-    signalUnlessDeferred();
+    signalUnlessDeferred(false);
   }
 
   void post(Event event) {
     mailbox.add(event);
-    signalUnlessDeferred();
+    signalUnlessDeferred(false);
   }
 
-  private void signalUnlessDeferred() {
+  /** Like {@link #post}, but a direct callback executor may use this transport thread. */
+  void postReplies(Event event) {
+    mailbox.add(event);
+    signalUnlessDeferred(true);
+  }
+
+  private void signalUnlessDeferred(boolean mayBlock) {
     // If this thread is running the application's callbacks, only enqueue the event. The thread
     // runs the event loop after its last callback, so that all their requests are sent as one
     // batch.
     if (!completions.defersSubmissions()) {
-      signal();
+      signal(mayBlock);
     }
   }
 
-  private void signal() {
+  private void signal(boolean mayBlock) {
     if (signals.getAndIncrement() == 0) {
-      run();
+      run(mayBlock);
     }
   }
 
-  private void run() {
+  private void run(boolean mayBlock) {
     int iteration = 0;
     int seen = signals.get();
     while (seen != 0) {
       if (iteration++ == MAX_INLINE_ITERATIONS && moveToExecutor()) {
-        return;
+        break;
       }
       runIteration();
       seen = signals.addAndGet(-seen);
     }
+    completions.startDelivery(mayBlock);
   }
 
   private boolean moveToExecutor() {
     try {
-      environment.executor().execute(this::run);
+      environment.executor().execute(() -> run(false));
       return true;
       // the executor is shut down or cannot start a thread
     } catch (RuntimeException | Error refused) {
@@ -158,33 +168,35 @@ final class ClientLoop {
         event.applyTo(dispatchers);
       }
       dispatchers.dispatch();
-    } catch (RuntimeException | Error failure) {
+    } catch (Throwable failure) {
       abort(failure);
     }
     try {
       finishIteration(now);
     } catch (RuntimeException | Error failure) {
       abort(failure);
-      deliverCompleted();
+      deliverCompleted(now);
     }
   }
 
-  private void deliverCompleted() {
+  private void deliverCompleted(long now) {
     List<PendingCall> completed = dispatchers.takeCompleted();
     // Admit first, so that the callbacks find space in the wait queue.
     if (waiting != null && waiting.admitWaiting()) {
-      signal();
+      signal(false);
     }
-    completions.deliver(completed);
+    completions.add(completed, now);
   }
 
   private void finishIteration(long now) {
-    deliverCompleted();
-    if (dispatchers.isTerminated() && !terminated) {
+    deliverCompleted(now);
+    long untilCheck = completions.checkProgress(now);
+    // Keep the environment's threads while outcomes still wait for them.
+    if (dispatchers.isTerminated() && !terminated && untilCheck == Long.MAX_VALUE) {
       terminated = true;
       onTermination.run();
     }
-    scheduleTimer(now, Math.min(dispatchers.untilNextNanos(), completions.checkProgress(now)));
+    scheduleTimer(now, Math.min(dispatchers.untilNextNanos(), untilCheck));
   }
 
   /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */

@@ -45,6 +45,13 @@ public interface ClientTransport extends AutoCloseable {
     boolean send(List<ClientRequest> batch);
 
     /**
+     * Makes later connections to this address use a new network connection, because a load balancer
+     * may pass that to another node. This connection stays open. The default does nothing, which is
+     * right for a transport that does not share network connections.
+     */
+    default void retire() {}
+
+    /**
      * Closes the connection after the queued requests are sent. {@link Listener#closed} follows.
      */
     void close();

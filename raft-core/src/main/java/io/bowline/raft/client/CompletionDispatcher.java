@@ -3,6 +3,7 @@ package io.bowline.raft.client;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,46 +12,64 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Completes callers' futures on the callback executor, sequentially and in reply order. Requests
  * that the callbacks submit are sent as one batch after the last callback.
  *
- * <p>A callback that throws does not affect the others. A callback that runs longer than {@link
- * #BLOCKED_CALLBACK_NANOS} keeps its thread, and another thread delivers the remaining outcomes.
+ * <p>Completing a future runs application code: the executor, the reply codec and the callbacks.
+ * The client loop never runs that code, and watches its progress:
+ *
+ * <ol>
+ *   <li>A callback that runs longer than {@link #BLOCKED_CALLBACK_NANOS} keeps its thread, and
+ *       another task delivers the remaining outcomes in order.
+ *   <li>If an outcome is still undelivered after its deadline, spare threads deliver the queue
+ *       concurrently. Their number doubles at each check.
+ *   <li>If a reply codec is still running after the deadline, the call ends without its reply.
+ * </ol>
  */
 final class CompletionDispatcher {
   /** How long a callback may delay later outcomes before another thread takes over. */
   static final long BLOCKED_CALLBACK_NANOS = 100_000_000;
 
-  /**
-   * The largest number of threads stuck in application callbacks that are replaced by other
-   * threads. Beyond it, further outcomes are not delivered until a callback returns.
-   */
-  private static final int MAX_BLOCKED_THREADS = 8;
+  /** The most blocked threads that are replaced while no outcome is late. */
+  private static final int MAX_REPLACED_THREADS = 8;
+
+  /** The most threads that one client's callbacks can occupy. Beyond it, outcomes wait. */
+  private static final int MAX_THREADS = 2_048;
 
   private static final GuardedLogger LOG = GuardedLogger.of(CompletionDispatcher.class);
 
+  /** The dispatcher whose callbacks the current thread is running, if any. */
+  private static final ThreadLocal<@Nullable CompletionDispatcher> CURRENT = new ThreadLocal<>();
+
   private final Executor executor;
+  private final Executor spareThreads;
   private final Runnable afterBatch;
   private final ConcurrentLinkedQueue<PendingCall> queue = new ConcurrentLinkedQueue<>();
 
   /**
    * Counts the unhandled notifications that outcomes were added to the queue. Raising it from 0
-   * starts a task that delivers them. That task subtracts the notifications that it has handled,
+   * creates a task that delivers them. That task subtracts the notifications that it has handled,
    * and ends when the count is 0 again.
    */
   private final AtomicInteger signals = new AtomicInteger();
 
-  private final Set<Thread> blockedThreads = ConcurrentHashMap.newKeySet();
+  /** The owner, from its creation in the client loop until a thread outside the loop starts it. */
+  private final AtomicReference<@Nullable DeliveryTask> unstarted = new AtomicReference<>();
+
+  /** The unfinished tasks other than the owner: replaced owners, and tasks on spare threads. */
+  private final Set<DeliveryTask> extraTasks = ConcurrentHashMap.newKeySet();
+
   private volatile @Nullable Thread deliverer;
 
   /**
-   * The only task that may take outcomes from the queue and deliver them. If it gets stuck in an
-   * application callback, a new task replaces it under this object's lock.
+   * The task that delivers outcomes in order. If it gets stuck in an application callback, a new
+   * task replaces it under this object's lock.
    */
-  private volatile DeliveryTask owner = new DeliveryTask();
+  private volatile DeliveryTask owner = new DeliveryTask(false);
 
   /** Number of completed futures. It stops increasing when a callback blocks. */
   private final AtomicLong completed = new AtomicLong();
@@ -62,18 +81,25 @@ final class CompletionDispatcher {
   private long seenCompleted;
 
   private long seenAtNanos;
+  private long checkedDeadlinesAtNanos;
   private boolean watching;
-  private boolean refusalLogged;
+  private boolean latenessLogged;
+  private volatile boolean refusalLogged;
 
-  CompletionDispatcher(Executor executor, Runnable afterBatch) {
+  CompletionDispatcher(Executor executor, Executor spareThreads, Runnable afterBatch) {
     this.executor = executor;
+    this.spareThreads = spareThreads;
     this.afterBatch = afterBatch;
+  }
+
+  /** Whether the current thread is running a callback of any client. */
+  static boolean isInCallback() {
+    return CURRENT.get() != null;
   }
 
   /** Whether the current thread is running one of this client's callbacks. */
   boolean isDelivering() {
-    return defersSubmissions()
-        || (!blockedThreads.isEmpty() && blockedThreads.contains(Thread.currentThread()));
+    return defersSubmissions() || CURRENT.get() == this;
   }
 
   /**
@@ -84,28 +110,47 @@ final class CompletionDispatcher {
     return Thread.currentThread() == deliverer;
   }
 
-  void deliver(List<PendingCall> ended) {
+  /** Queues outcomes. Called by the client loop, whose thread then calls {@link #startDelivery}. */
+  void add(List<PendingCall> ended, long nowNanos) {
     boolean queued = false;
     for (PendingCall call : ended) {
       if (call.blocking) {
         complete(call);
       } else {
+        call.endedNanos = nowNanos;
         queue.add(call);
         queued = true;
       }
     }
     if (queued && signals.getAndIncrement() == 0) {
-      DeliveryTask task = new DeliveryTask();
+      DeliveryTask task = new DeliveryTask(false);
       owner = task;
-      start(task);
+      unstarted.set(task);
     }
   }
 
-  private void start(DeliveryTask task) {
+  /**
+   * Passes the queued outcomes to the callback executor, which may block or run them at once.
+   *
+   * @param mayBlock false if application code must not run on this thread
+   */
+  void startDelivery(boolean mayBlock) {
+    DeliveryTask task = unstarted.get() == null ? null : unstarted.getAndSet(null);
+    if (task == null) {
+      return;
+    }
+    if (mayBlock || executor == spareThreads) {
+      execute(executor, task);
+    } else {
+      execute(spareThreads, () -> execute(executor, task));
+    }
+  }
+
+  private void execute(Executor target, Runnable task) {
     try {
-      executor.execute(task);
+      target.execute(task);
       // the executor rejected the task or cannot start a thread
-    } catch (RuntimeException | Error refused) {
+    } catch (Throwable refused) {
       if (!refusalLogged) {
         refusalLogged = true;
         LOG.warn(
@@ -117,18 +162,21 @@ final class CompletionDispatcher {
   }
 
   /**
-   * Moves delivery to another thread if a callback is blocked. Called only by the client loop.
+   * Moves delivery to other threads if it is blocked or late. Called only by the client loop.
    *
    * @return nanoseconds until the next check, or {@code Long.MAX_VALUE} if no delivery is pending
    */
   long checkProgress(long nowNanos) {
     // Read the queue first. A task sets deliverer before it takes an outcome, so the opposite order
     // could miss a callback that starts between the two reads.
-    if (queue.isEmpty() && deliverer == null) {
+    if (queue.isEmpty() && deliverer == null && extraTasks.isEmpty()) {
       watching = false;
       return Long.MAX_VALUE;
     }
     long count = completed.get();
+    if (!watching) {
+      checkedDeadlinesAtNanos = nowNanos;
+    }
     if (!watching || count != seenCompleted) {
       watching = true;
       seenCompleted = count;
@@ -137,39 +185,75 @@ final class CompletionDispatcher {
       seenAtNanos = nowNanos;
       takeOver();
     }
-    return seenAtNanos + BLOCKED_CALLBACK_NANOS - nowNanos;
+    if (nowNanos - checkedDeadlinesAtNanos >= BLOCKED_CALLBACK_NANOS) {
+      checkedDeadlinesAtNanos = nowNanos;
+      deliverLateOutcomes(nowNanos);
+    }
+    return BLOCKED_CALLBACK_NANOS
+        - Math.max(nowNanos - seenAtNanos, nowNanos - checkedDeadlinesAtNanos);
   }
 
   private void takeOver() {
-    DeliveryTask task = new DeliveryTask();
     Thread slow;
     synchronized (this) {
       slow = deliverer;
-      if (slow == null || queue.isEmpty() || blockedThreads.size() >= MAX_BLOCKED_THREADS) {
+      if (slow == null || queue.isEmpty() || extraTasks.size() >= MAX_REPLACED_THREADS) {
         // Start no replacement thread if no callback is running, no other outcome is waiting, or
         // the limit of blocked threads has been reached.
         return;
       }
-      blockedThreads.add(slow);
+      extraTasks.add(owner);
       deliverer = null;
-      owner = task;
+      owner = new DeliveryTask(false);
+      unstarted.set(owner);
     }
     LOG.warn(
         null,
         "callback on thread "
             + slow.getName()
             + " has not returned; continuing on another thread. Do not block in callbacks");
-    start(task);
   }
 
-  private void complete(PendingCall call) {
+  private void deliverLateOutcomes(long nowNanos) {
+    owner.abandonLateReply(nowNanos);
+    extraTasks.forEach(task -> task.abandonLateReply(nowNanos));
+    if (queue.stream().noneMatch(call -> isLate(call, nowNanos))) {
+      return;
+    }
+    if (!latenessLogged) {
+      latenessLogged = true;
+      LOG.warn(
+          null,
+          "outcomes are past their deadline: running callbacks concurrently on spare threads. Check"
+              + " for a blocked callback, reply codec or callback executor");
+    }
+    int busy = extraTasks.size();
+    for (int i = Math.min(Math.max(1, busy), MAX_THREADS - busy); i > 0; i--) {
+      DeliveryTask task = new DeliveryTask(true);
+      extraTasks.add(task);
+      try {
+        spareThreads.execute(task);
+      } catch (RuntimeException | Error refused) { // the next check retries
+        extraTasks.remove(task);
+        return;
+      }
+    }
+  }
+
+  /** A call that has only just timed out is not late, because delivering it takes a moment. */
+  private static boolean isLate(PendingCall call, long nowNanos) {
+    return nowNanos - call.deadlineNanos >= 0
+        && nowNanos - call.endedNanos >= BLOCKED_CALLBACK_NANOS;
+  }
+
+  private static void complete(PendingCall call) {
     Outcome<Payload> outcome = call.outcome;
     if (outcome == null) {
       return;
     }
     try {
       call.deliver(outcome);
-    } catch (RuntimeException | Error thrown) { // the remaining outcomes must still be delivered
+    } catch (Throwable thrown) { // the remaining outcomes must still be delivered
       LOG.warn(thrown, "failed to deliver an outcome to its caller");
     }
   }
@@ -178,6 +262,19 @@ final class CompletionDispatcher {
   private final class DeliveryTask implements Runnable {
     private final AtomicBoolean begun = new AtomicBoolean();
 
+    /** Whether this task runs on a spare thread, beside the owner. */
+    private final boolean isSpare;
+
+    /** The call whose outcome this task is delivering. */
+    private final AtomicReference<@Nullable PendingCall> delivering = new AtomicReference<>();
+
+    /** The value of {@link #delivering} at the previous check. Owned by the client loop. */
+    private @Nullable PendingCall seenDelivering;
+
+    DeliveryTask(boolean isSpare) {
+      this.isSpare = isSpare;
+    }
+
     @Override
     public void run() {
       if (!begun.compareAndSet(false, true)) {
@@ -185,19 +282,53 @@ final class CompletionDispatcher {
         // submitting thread runs it too.
         return;
       }
+      if (isSpare) {
+        drainQueue();
+        extraTasks.remove(this);
+        return;
+      }
       int seen = signals.get();
       while (seen != 0) {
         deliverer = Thread.currentThread();
+        drainQueue();
+        boolean stillOwner = finishBatch();
+        afterBatch.run();
+        // No lock is needed, because this task can be replaced only while it runs callbacks.
+        seen = stillOwner ? signals.addAndGet(-seen) : 0;
+      }
+    }
+
+    private void drainQueue() {
+      CompletionDispatcher outer = CURRENT.get();
+      CURRENT.set(CompletionDispatcher.this);
+      try {
         for (PendingCall call = next(); call != null; call = next()) {
+          delivering.lazySet(call);
           complete(call);
           // The increment need not be atomic, because the check for blocked callbacks only tests
           // whether the count changed.
           completed.setOpaque(completed.getOpaque() + 1);
         }
-        boolean stillOwner = finishBatch();
-        afterBatch.run();
-        seen = stillOwner ? consumeSignals(seen) : 0;
+      } finally {
+        delivering.lazySet(null);
+        CURRENT.set(outer);
       }
+    }
+
+    /** If the reply codec has overrun the deadline, queues the call again without its reply. */
+    void abandonLateReply(long nowNanos) {
+      PendingCall call = delivering.get();
+      if (call != null
+          && call.outcome instanceof Outcome.Committed<Payload> done
+          && !call.isDelivered()
+          && call == seenDelivering
+          && isLate(call, nowNanos)) {
+        String reason =
+            "the reply at log index " + done.index() + " arrived, but was not decoded in time";
+        call.outcome = call.withoutReply(new Refusal.TimedOut(reason), reason);
+        queue.add(call);
+      }
+      seenDelivering = call;
     }
 
     /**
@@ -210,22 +341,13 @@ final class CompletionDispatcher {
           deliverer = null;
           return true;
         }
-        blockedThreads.remove(Thread.currentThread());
+        extraTasks.remove(this);
         return false;
       }
     }
 
     private @Nullable PendingCall next() {
-      return owner == this ? queue.poll() : null;
-    }
-
-    /**
-     * Subtracts the {@code seen} notifications of new outcomes, which this task has handled, and
-     * returns how many more have arrived. Needs no lock, because this task can be replaced only
-     * while it is running callbacks, and it is running none now.
-     */
-    private int consumeSignals(int seen) {
-      return signals.addAndGet(-seen);
+      return isSpare || owner == this ? queue.poll() : null;
     }
   }
 }

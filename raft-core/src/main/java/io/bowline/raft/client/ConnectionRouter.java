@@ -84,6 +84,7 @@ final class ConnectionRouter {
     this.leaders =
         new LeaderCache(
             given,
+            limits.configuredAddressesOnly(),
             preferred == null ? random.nextInt(given.size()) : 0,
             MEMBER_SEARCH_TIMEOUTS * limits.attemptTimeoutNanos());
     this.retries = new RetryPolicy(random, limits.backOffNanos(), limits.maxBackOffNanos());
@@ -103,6 +104,11 @@ final class ConnectionRouter {
     if (now - pauseUntilNanos > limits.maxBackOffNanos()) {
       retries.reset();
     }
+  }
+
+  /** Returns the earlier connections that are still open for late replies. */
+  List<NodeConnection> lingering() {
+    return lingering;
   }
 
   @Nullable NodeConnection current() {
@@ -165,7 +171,7 @@ final class ConnectionRouter {
     counters.connects.incrementAndGet();
     try {
       link.connect(transport);
-    } catch (RuntimeException refused) { // an invalid address, possibly from a leader hint
+    } catch (Exception refused) { // an invalid address, possibly from a leader hint
       link.closed("cannot connect: " + refused);
     }
   }
@@ -266,6 +272,7 @@ final class ConnectionRouter {
     }
     leave(from);
     if (!leaders.follow(hint, now)) {
+      recordMiss(from);
       leaders.rotate(now);
       pauseSearch();
       return;
@@ -273,6 +280,12 @@ final class ConnectionRouter {
     counters.redirects.incrementAndGet();
     if (++redirectsInARow > REDIRECTS_BEFORE_BACKOFF * leaders.addresses().size()) {
       pause(); // the nodes are redirecting in a cycle
+    }
+  }
+
+  private void recordMiss(NodeConnection link) {
+    if (leaders.recordMiss(link.address)) {
+      link.retire();
     }
   }
 
@@ -315,8 +328,13 @@ final class ConnectionRouter {
    */
   void abandon(NodeConnection link) {
     link.lingerExtensions = link.handshakeComplete ? MAX_LINGER_EXTENSIONS : 0;
+    boolean isAlive = link.isAlive(now, limits.attemptTimeoutNanos());
+    if (!isAlive && leaders.mayBeGateway(link.address)) {
+      link.retire();
+    }
     leave(link);
-    suspectAndRotate(link, limits.attemptTimeoutNanos());
+    // A slow query alone is no reason to keep other calls away from the leader.
+    suspectAndRotate(link, isAlive && link.hasOnlyQueries() ? 0 : limits.attemptTimeoutNanos());
   }
 
   /**
@@ -325,6 +343,7 @@ final class ConnectionRouter {
    */
   void avoid(NodeConnection link) {
     if (link == current) {
+      recordMiss(link);
       leave(link);
       suspectAndRotate(link, limits.attemptTimeoutNanos());
     }
@@ -353,7 +372,11 @@ final class ConnectionRouter {
   }
 
   private void release(NodeConnection link) {
-    if (standby != null && link.repliedNotLeader && link.inFlight.isEmpty()) {
+    // Reusing a connection through a load balancer would lead to the same follower forever.
+    if (standby != null
+        && link.repliedNotLeader
+        && link.inFlight.isEmpty()
+        && leaders.members().contains(link.address)) {
       standby.keep(link);
     } else {
       link.close();
@@ -371,7 +394,9 @@ final class ConnectionRouter {
     Iterator<NodeConnection> links = lingering.iterator();
     while (links.hasNext()) {
       NodeConnection link = links.next();
-      if (link.lingerUntilNanos - now <= 0 && link.lingerExtensions > 0 && link.hasPendingCall()) {
+      if (link.lingerUntilNanos - now <= 0
+          && (link.mayAwaitQuery() || link.lingerExtensions > 0)
+          && link.hasPendingCall()) {
         link.lingerExtensions--;
         link.lingerUntilNanos = now + limits.attemptTimeoutNanos();
       }
@@ -435,13 +460,18 @@ final class ConnectionRouter {
     if (pauseUntilNanos - now > 0) {
       wait = Math.min(wait, pauseUntilNanos - now);
     }
+    long timeout = limits.attemptTimeoutNanos();
+    for (NodeConnection link : lingering) {
+      if (link.mayAwaitQuery()) {
+        wait = Math.min(wait, link.untilProbeNanos(now, timeout));
+        wait = Math.min(wait, link.aliveAtNanos + timeout - now);
+      }
+    }
     NodeConnection link = current;
     if (link != null && link.isWaiting()) {
-      wait = Math.min(wait, link.silentSinceNanos + limits.attemptTimeoutNanos() - now);
-      PendingCall oldest = link.inFlight.get(link.inFlight.lowest());
-      if (oldest != null) {
-        wait = Math.min(wait, oldest.retryAtNanos(limits.attemptTimeoutNanos()) - now);
-      }
+      wait = Math.min(wait, link.silentSinceNanos + timeout - now);
+      wait = Math.min(wait, link.untilProbeNanos(now, timeout));
+      wait = Math.min(wait, link.untilResendNanos(now, timeout));
     }
     return wait;
   }

@@ -61,6 +61,20 @@ final class NodeConnection implements ClientTransport.Listener {
   /** When the current wait for a reply began, or when connecting started. */
   long silentSinceNanos;
 
+  /** Like {@link #silentSinceNanos}, but an answer to a probe also resets it. */
+  long aliveAtNanos;
+
+  /** The ID of the newest query; 0 if there was none, or if all were retried elsewhere. */
+  long newestQuery;
+
+  /** The ID of the latest probe, a repeated handshake that tests whether the node is alive. */
+  long probeId;
+
+  long probeSentNanos;
+
+  /** The earliest time at which an overdue command may be resent on this connection. */
+  long nextResendNanos;
+
   /**
    * Whether the client stopped waiting for a request on this connection and no reply has arrived
    * since. If so, the next request does not restart the timer that detects an unresponsive node, so
@@ -85,6 +99,9 @@ final class NodeConnection implements ClientTransport.Listener {
     this.isForReads = isForReads;
     this.loop = loop;
     this.silentSinceNanos = nowNanos;
+    this.aliveAtNanos = nowNanos;
+    this.probeSentNanos = nowNanos;
+    this.nextResendNanos = nowNanos;
   }
 
   /** Returns the bootstrap ID of the node's group. The node must have answered a handshake. */
@@ -99,6 +116,13 @@ final class NodeConnection implements ClientTransport.Listener {
   boolean send(List<ClientRequest> batch) {
     ClientTransport.Connection current = connection;
     return current != null && current.send(batch);
+  }
+
+  void retire() {
+    ClientTransport.Connection current = connection;
+    if (current != null) {
+      current.retire();
+    }
   }
 
   void close() {
@@ -128,12 +152,44 @@ final class NodeConnection implements ClientTransport.Listener {
   void startReplyTimer(long nowNanos) {
     if (inFlight.isEmpty() && !hasOverdueReply) {
       silentSinceNanos = nowNanos;
+      aliveAtNanos = nowNanos;
     }
   }
 
-  void onReplyReceived(long nowNanos) {
-    silentSinceNanos = nowNanos;
-    hasOverdueReply = false;
+  /** Records a sign of life. Only the reply to a call shows that the node also makes progress. */
+  void onReplyReceived(ClientReply reply, long nowNanos) {
+    if (reply.id() == probeId || reply instanceof ClientReply.Members) {
+      aliveAtNanos = reply instanceof ClientReply.Founded ? nowNanos : aliveAtNanos;
+    } else {
+      aliveAtNanos = nowNanos;
+      silentSinceNanos = nowNanos;
+      hasOverdueReply = false;
+    }
+  }
+
+  /** Whether the node has answered a call or a probe within the timeout. */
+  boolean isAlive(long nowNanos, long timeoutNanos) {
+    return nowNanos - aliveAtNanos < timeoutNanos;
+  }
+
+  /** Whether a query may still wait for its reply. False means that none does. */
+  boolean mayAwaitQuery() {
+    return newestQuery >= inFlight.lowest();
+  }
+
+  /** Returns nanoseconds until a probe is due, which leaves half the timeout for its answer. */
+  long untilProbeNanos(long nowNanos, long timeoutNanos) {
+    return mayAwaitQuery()
+        ? Math.max(aliveAtNanos - nowNanos, probeSentNanos - nowNanos) + timeoutNanos / 2
+        : Long.MAX_VALUE;
+  }
+
+  /** Returns nanoseconds until the oldest request should be resent, if it is a write. */
+  long untilResendNanos(long nowNanos, long timeoutNanos) {
+    PendingCall oldest = inFlight.get(inFlight.lowest());
+    return oldest == null || oldest.kind == PendingCall.Kind.QUERY
+        ? Long.MAX_VALUE
+        : Math.max(oldest.retryAtNanos(timeoutNanos) - nowNanos, nextResendNanos - nowNanos);
   }
 
   /** Whether the connection is still opening or has unanswered requests. */
@@ -148,7 +204,7 @@ final class NodeConnection implements ClientTransport.Listener {
 
   @Override
   public void replies(List<ClientReply> replies) {
-    loop.post(all -> all.of(this).onReplies(this, replies));
+    loop.postReplies(all -> all.of(this).onReplies(this, replies));
   }
 
   @Override
@@ -175,5 +231,16 @@ final class NodeConnection implements ClientTransport.Listener {
       }
     }
     return false;
+  }
+
+  /** Whether every unanswered request on this connection is a query. */
+  boolean hasOnlyQueries() {
+    for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
+      PendingCall call = inFlight.get(id);
+      if (call != null && call.kind != PendingCall.Kind.QUERY) {
+        return false;
+      }
+    }
+    return true;
   }
 }

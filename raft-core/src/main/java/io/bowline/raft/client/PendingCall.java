@@ -31,7 +31,7 @@ abstract class PendingCall implements ClientLoop.Event {
 
   /**
    * Whether the caller's thread is blocked waiting for this call. Such a call has no callbacks, so
-   * the client's event loop completes it directly instead of on the callback executor.
+   * the client's event loop wakes that thread, which decodes the reply itself.
    */
   final boolean blocking;
 
@@ -74,6 +74,9 @@ abstract class PendingCall implements ClientLoop.Event {
   @Nullable TraceContext trace;
 
   @Nullable Outcome<Payload> outcome;
+
+  /** When the outcome was queued for delivery. */
+  long endedNanos;
 
   /** Neighbours in {@link CallDeadlineQueue}. */
   @Nullable PendingCall previous;
@@ -121,6 +124,11 @@ abstract class PendingCall implements ClientLoop.Event {
     return outcome != null;
   }
 
+  /** Whether the caller's future is complete. Thread-safe. */
+  boolean isDelivered() {
+    return false;
+  }
+
   /** Whether the call has no outcome yet and the given request is its latest attempt. */
   boolean isAwaiting(NodeConnection connection, long id) {
     return !isCompleted() && link == connection && requestId == id;
@@ -131,8 +139,19 @@ abstract class PendingCall implements ClientLoop.Event {
   }
 
   /**
-   * Passes the outcome to the caller. Called once, and never while the client is in the middle of
-   * updating its request state, because it may run application callbacks.
+   * Returns the outcome of a call that may have been executed but has no usable reply. A command is
+   * {@code Unknown}, because a refusal would invite a retry. A query has no effect, so it is
+   * refused.
+   */
+  <R> Outcome<R> withoutReply(Refusal forQuery, String forCommand) {
+    return kind == Kind.COMMAND
+        ? new Outcome.Unknown<>(forCommand)
+        : new Outcome.NotCommitted<>(forQuery, null);
+  }
+
+  /**
+   * Passes the outcome to the caller, unless it already has one. Runs application code, except for
+   * a {@link #blocking} call.
    */
   abstract void deliver(Outcome<Payload> result);
 }

@@ -18,10 +18,14 @@ import org.jspecify.annotations.Nullable;
  * request. Owned by the client loop.
  */
 final class PinnedGroupIdentity {
+  /** A client's only address may be a load balancer, behind which some hosts lack the group. */
+  private static final int REFUSALS_FROM_SOLE_ADDRESS = 8;
+
   private final Set<String> rejectedBy = new HashSet<>();
   private final AtomicReference<@Nullable FoundingId> bootstrapId;
   private @Nullable Refusal refusal;
   private boolean handshakeAccepted;
+  private int rejections;
 
   PinnedGroupIdentity() {
     this(new AtomicReference<>());
@@ -68,6 +72,7 @@ final class PinnedGroupIdentity {
   void recordRejection(String address, Refusal because) {
     rejectedBy.add(address);
     refusal = because;
+    rejections++;
   }
 
   void recordAcceptance(String address) {
@@ -81,6 +86,7 @@ final class PinnedGroupIdentity {
    */
   void clearRejections() {
     refusal = null;
+    rejections = 0;
     rejectedBy.clear();
   }
 
@@ -94,5 +100,10 @@ final class PinnedGroupIdentity {
 
   boolean isRejectedByAll(Collection<String> all) {
     return refusal != null && rejectedBy.containsAll(all);
+  }
+
+  /** Whether another attempt could reach a different node, although every address has refused. */
+  boolean mayReachAnotherNode(Collection<String> all) {
+    return all.size() == 1 && rejections < REFUSALS_FROM_SOLE_ADDRESS;
   }
 }

@@ -78,9 +78,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
     this.limits = limits;
     this.environment = environment;
     this.budget = new InFlightLimiter(limits.maxInFlight(), limits.maxInFlightBytes());
-    Executor executor = callbacks == null ? environment.executor() : callbacks;
     this.loop =
-        new ClientLoop(limits, transport, environment, executor, budget, counters, onTermination);
+        new ClientLoop(limits, transport, environment, callbacks, budget, counters, onTermination);
   }
 
   /**
@@ -96,8 +95,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * Submits a command, to be applied at most once.
    *
    * <p>If the command cannot be encoded, the outcome is {@link Outcome.NotCommitted}. If the reply
-   * cannot be decoded, the outcome is {@link Outcome.Unknown} with the codec's error, although the
-   * command was applied.
+   * is too large or cannot be encoded or decoded, the outcome is {@link Outcome.Unknown} with the
+   * cause, although the command was applied.
    *
    * <p>If {@code maxInFlight} or {@code maxInFlightBytes} is exceeded, the returned future is
    * already complete. A callback must delay before resubmitting, or it recurses until the stack
@@ -105,7 +104,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
    *
    * <p>Callbacks may use and close this client but must not block. Waiting for this client's
    * outcomes in a callback throws {@code IllegalStateException}. If a callback blocks on anything
-   * else, another thread delivers the remaining outcomes after 100 ms.
+   * else, another thread delivers the remaining outcomes after 100 ms. Outcomes that are still
+   * undelivered at their deadline are delivered concurrently, on spare threads.
    *
    * @param command encoded once before this method returns; may be modified afterwards
    * @return a future that completes on the callback executor within the client's timeout, never
@@ -342,6 +342,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
   private static <A> Outcome<A> await(CompletableFuture<Outcome<A>> future)
       throws InterruptedException {
     try {
+      if (future instanceof GuardedFuture<Outcome<A>> guarded && guarded.blockingCall != null) {
+        guarded.blockingCall.awaitAndComplete();
+      }
       return future.get();
     } catch (ExecutionException never) {
       throw new AssertionError("an outcome future must not complete exceptionally", never);
@@ -354,6 +357,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   private static final class GuardedFuture<T> extends CompletableFuture<T> {
     private final ClientLoop loop;
+
+    /** The call that the waiting thread must complete, if this future belongs to such a call. */
+    @Nullable UserCall<?> blockingCall;
 
     GuardedFuture(ClientLoop loop) {
       this.loop = loop;
@@ -392,7 +398,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
   /** An application's command or query, with the future for its outcome. */
   private static final class UserCall<R> extends PendingCall {
-    final CompletableFuture<Outcome<R>> future;
+    final GuardedFuture<Outcome<R>> future;
+
+    /** Hands the encoded outcome to the waiting thread. Null unless the call is blocking. */
+    private final @Nullable CompletableFuture<Outcome<Payload>> encoded;
+
     private final Codec<R> codec;
 
     UserCall(
@@ -406,11 +416,33 @@ public final class RaftClient<C, R> implements AutoCloseable {
       super(kind, mode, payload, deadline, waitedFor);
       this.codec = codec;
       this.future = new GuardedFuture<>(loop);
+      this.encoded = waitedFor ? new CompletableFuture<>() : null;
+      future.blockingCall = waitedFor ? this : null;
     }
 
     @Override
     void deliver(Outcome<Payload> ending) {
-      future.complete(decoded(ending));
+      if (encoded == null) {
+        future.complete(decoded(ending));
+      } else {
+        encoded.complete(ending);
+      }
+    }
+
+    /** Runs the reply codec and the tracer on the waiting thread, where they delay nobody else. */
+    void awaitAndComplete() throws InterruptedException, ExecutionException {
+      try {
+        future.complete(decoded(Objects.requireNonNull(encoded).get()));
+      } catch (InterruptedException e) {
+        // Ends the tracer's span.
+        future.complete(new Outcome.Unknown<>("the caller was interrupted"));
+        throw e;
+      }
+    }
+
+    @Override
+    boolean isDelivered() {
+      return future.isDone();
     }
 
     private Outcome<R> decoded(Outcome<Payload> ending) {
@@ -418,7 +450,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
         try {
           return new Outcome.Committed<>(
               done.founding(), done.index(), codec.decode(done.reply().view()));
-        } catch (RuntimeException | Error thrown) {
+        } catch (Throwable thrown) { // Kotlin and Scala codecs throw checked exceptions too
           return undecodable(done.index(), thrown);
         }
       }
@@ -428,11 +460,6 @@ public final class RaftClient<C, R> implements AutoCloseable {
       return new Outcome.Unknown<>(((Outcome.Unknown<Payload>) ending).reason());
     }
 
-    /**
-     * Returns the outcome for a reply that cannot be decoded. For a command it is {@code Unknown},
-     * because the command was applied and {@code NotCommitted} would invite a retry. A query has no
-     * effect, so it can be reported as refused.
-     */
     private Outcome<R> undecodable(long index, Throwable thrown) {
       String reason =
           describeCodec(codec)
@@ -440,9 +467,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
               + index
               + ": "
               + describeSafely(thrown);
-      return kind == Kind.COMMAND
-          ? new Outcome.Unknown<>(reason)
-          : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);
+      return withoutReply(new Refusal.Invalid(reason), reason);
     }
   }
 }

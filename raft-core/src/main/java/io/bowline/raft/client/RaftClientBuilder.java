@@ -37,6 +37,7 @@ public final class RaftClientBuilder<C, R> {
   private @Nullable Codec<?> replies;
   private List<String> addresses = List.of();
   private @Nullable String readFrom;
+  private boolean configuredAddressesOnly;
   private boolean standby = true;
   private @Nullable ClientTransport transport;
   private @Nullable ClientEnvironment environment;
@@ -93,14 +94,28 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the addresses of one or more nodes. The client discovers the other members from them.
-   * Required.
+   * Sets the addresses of one or more nodes, or of a TCP load balancer that spreads connections
+   * over them. The client discovers the other members from them. Required.
    *
    * @param values addresses as {@code host:port}
    * @return this builder
    */
   public RaftClientBuilder<C, R> addresses(List<String> values) {
     addresses = values;
+    return this;
+  }
+
+  /**
+   * Sets whether the client connects only to its {@link #addresses} and {@link #readFrom} node. Use
+   * it behind a load balancer or published ports, where the members' own addresses are unreachable.
+   * The client also works there by default, but each try of such an address can cost an {@link
+   * #attemptTimeout}.
+   *
+   * @param value true to ignore the addresses that nodes report; false by default
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> configuredAddressesOnly(boolean value) {
+    configuredAddressesOnly = value;
     return this;
   }
 
@@ -157,9 +172,10 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the executor that completes futures, one at a time. Defaults to the environment's
-   * executor. With {@code Runnable::run}, callbacks often run on a transport thread: latency is
-   * lower, but a slow callback stalls all of the transport's connections.
+   * Sets the executor that completes futures, one at a time. Defaults to the environment's callback
+   * executor, which also takes over the outcomes that this one delays past their deadline. With
+   * {@code Runnable::run}, callbacks often run on a transport thread: latency is lower, but a slow
+   * callback stalls all of the transport's connections.
    *
    * @param value must eventually run every task that it accepts
    * @return this builder
@@ -195,7 +211,8 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Sets how long a node may be unresponsive before the client tries another. It is also the base
-   * delay for resending a single unanswered request, and should be at least the election timeout.
+   * delay for resending a single unanswered command, and should be at least the election timeout. A
+   * query may take longer: it is not resent while its node answers probes.
    *
    * @param value 1 ms to 24 h; 1 s by default
    * @return this builder
@@ -251,11 +268,10 @@ public final class RaftClientBuilder<C, R> {
    *
    * <p>{@code submit} and {@code query} then block until the call is admitted, which slows a
    * producer to the speed of the group. Do not call them from an event loop, or from the callbacks
-   * of a node or of another client. An interrupt ends a waiting call as {@code
-   * NotCommitted(TimedOut)} and stays set.
+   * of a node. An interrupt ends a waiting call as {@code NotCommitted(TimedOut)} and stays set.
    *
-   * <p>This client's own callbacks never block. Their calls are queued, up to another {@code
-   * maxInFlight} calls and {@code maxInFlightBytes}, and are refused beyond that.
+   * <p>The callbacks of this and other clients never block. Their calls are queued, up to another
+   * {@code maxInFlight} calls and {@code maxInFlightBytes}, and are refused beyond that.
    *
    * @param value true to wait; false by default
    * @return this builder
@@ -348,6 +364,7 @@ public final class RaftClientBuilder<C, R> {
         requireNonNull(group),
         List.copyOf(new LinkedHashSet<>(addresses)),
         readFrom,
+        configuredAddressesOnly,
         standby,
         timeout.toNanos(),
         attemptTimeout.toNanos(),

@@ -20,8 +20,19 @@ import org.jspecify.annotations.Nullable;
  * <p>The transport delivers each attempt at most once. An attempt is uncertain from when it is sent
  * until it is definitely refused; a missing reply is never treated as a refusal. A failed command
  * completes as {@code Unknown} if any attempt is uncertain, otherwise as {@code NotCommitted}.
+ *
+ * <p>A query has no session, so nodes cannot recognize its copies. It is therefore resent only
+ * after a refusal, or after its node has stopped answering probes. It keeps waiting on its
+ * connection even if other calls move to another node.
  */
 final class RequestDispatcher {
+  /**
+   * The reason in an {@code Unknown} reply starts with one of these if the request was executed but
+   * its reply is too large or cannot be encoded. They are part of the wire protocol.
+   */
+  private static final List<String> UNDELIVERABLE_REPLY_PREFIXES =
+      List.of("completed at index ", "the command was applied at index ");
+
   private final ClientLimits limits;
   private final ConnectionRouter router;
 
@@ -96,12 +107,19 @@ final class RequestDispatcher {
     NodeConnection silent = router.unresponsiveConnection();
     if (silent != null) {
       lastFailure = silent.address + " did not respond";
-      queue.retryAll(silent);
+      queue.retryWrites(silent);
       router.abandon(silent);
+    }
+    for (NodeConnection left : router.lingering()) {
+      if (left.mayAwaitQuery() && !left.isAlive(now, limits.attemptTimeoutNanos())) {
+        queue.retryAll(left);
+      }
+      probeIfDue(left);
     }
     NodeConnection current = router.current();
     if (current != null) {
       queue.retryOverdue(current);
+      probeIfDue(current);
     }
     if (session == null && opening == null && queue.needsSession()) {
       opening = new HandshakeOrSessionCall(PendingCall.Kind.OPEN_SESSION);
@@ -121,6 +139,12 @@ final class RequestDispatcher {
       queue.sendOver(link, session);
     } else if (link != null && link.handshake == null) {
       sendHandshake(link);
+    }
+  }
+
+  private void probeIfDue(NodeConnection link) {
+    if (link.untilProbeNanos(now, limits.attemptTimeoutNanos()) <= 0) {
+      queue.sendProbe(link);
     }
   }
 
@@ -154,8 +178,8 @@ final class RequestDispatcher {
   void onClosed(NodeConnection link, String reason) {
     if (router.onClosed(link)) {
       lastFailure = "the connection to " + link.address + " was lost: " + reason;
-      queue.retryAll(link);
     }
+    queue.retryAll(link);
   }
 
   /**
@@ -172,12 +196,12 @@ final class RequestDispatcher {
   // Reply handling.
 
   void onReplies(NodeConnection link, List<ClientReply> replies) {
-    link.onReplyReceived(now);
     boolean done = false;
     boolean leads = false;
     boolean backOff = false;
     ClientReply.@Nullable Refused redirect = null;
     for (ClientReply reply : replies) {
+      link.onReplyReceived(reply, now);
       PendingCall call = link.inFlight.remove(reply.id());
       if (call == null) {
         onUnmatchedReply(reply);
@@ -215,6 +239,10 @@ final class RequestDispatcher {
         } else {
           backOff |= onRefused(call, link, refused);
         }
+      } else if (reply instanceof ClientReply.Unknown unknown && isFinal(call, unknown)) {
+        done = true;
+        leads |= call.needsLeader();
+        onUndeliverableReply(call, unknown.reason());
       } else if (reply instanceof ClientReply.Unknown unknown) {
         lastFailure = unknown.reason();
         backOff = true;
@@ -226,7 +254,21 @@ final class RequestDispatcher {
       pinned.clearRejections();
     }
     redirectOrBackOff(link, redirect, backOff);
-    failIfRejectedByAll();
+    if (!pinned.mayReachAnotherNode(router.addresses())) {
+      failIfRejectedByAll();
+    }
+  }
+
+  private static boolean isFinal(PendingCall call, ClientReply.Unknown unknown) {
+    return !call.isInternal()
+        && UNDELIVERABLE_REPLY_PREFIXES.stream().anyMatch(unknown.reason()::startsWith);
+  }
+
+  /** Ends a call that was executed, because every retry would lose its reply in the same way. */
+  private void onUndeliverableReply(PendingCall call, String reason) {
+    if (!call.isCompleted()) {
+      pending.complete(call, call.withoutReply(new Refusal.Invalid(reason), reason));
+    }
   }
 
   /**
@@ -274,7 +316,7 @@ final class RequestDispatcher {
       pinned.recordAcceptance(link.address);
       NodeConnection left = router.onHandshake(link);
       if (left != null) {
-        queue.retryAll(left);
+        queue.retryWrites(left);
       }
     } else if (refusal instanceof Refusal.OtherFounding || unknownGroup) {
       lastFailure = link.address + " answered " + refusal;
@@ -323,7 +365,7 @@ final class RequestDispatcher {
       leader = redirect.leader();
       String hint = hasUsableHint(link, redirect) ? redirect.leaderAddress() : null;
       if (!link.address.equals(hint)) {
-        queue.retryAll(link);
+        queue.retryWrites(link);
       }
       link.repliedNotLeader =
           link.handshakeComplete && redirect.refusal() instanceof Refusal.NotLeader;

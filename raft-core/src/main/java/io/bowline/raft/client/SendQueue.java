@@ -23,6 +23,9 @@ final class SendQueue {
 
   private static final long MIN_WAIT_NANOS = 1_000_000;
 
+  /** A query that this many requests have overtaken is resent, to bound {@link CallRingBuffer}. */
+  private static final int MAX_OVERTAKING_REQUESTS = 1 << 22;
+
   private final ClientLimits limits;
   private final ClientCounters counters;
   private final PendingCallTracker pending;
@@ -139,6 +142,23 @@ final class SendQueue {
     }
   }
 
+  /**
+   * Asks the node for a sign of life. Nodes of every release answer a repeated handshake on a
+   * network thread, even while the state machine is busy.
+   */
+  void sendProbe(NodeConnection link) {
+    // Take an ID, but do not count the probe as an unanswered request.
+    link.probeId = link.inFlight.add(new HandshakeOrSessionCall(PendingCall.Kind.HANDSHAKE));
+    link.inFlight.remove(link.probeId);
+    link.probeSentNanos = now;
+    ClientRequest probe =
+        new ClientRequest.Greet(
+            link.probeId, limits.group(), limits.timeoutNanos(), link.reportedId);
+    if (link.writable && !link.send(List.of(probe))) {
+      link.writable = false;
+    }
+  }
+
   /** Takes the next batch off the queues; false if there is none. */
   private boolean fillBatch(NodeConnection link, @Nullable ClientSession session) {
     int maxRequests = MAX_BATCH_REQUESTS;
@@ -214,6 +234,9 @@ final class SendQueue {
       if (call.needsLeader()) {
         link.leaderRequest = call.requestId;
       }
+      if (call.kind == PendingCall.Kind.QUERY) {
+        link.newestQuery = call.requestId;
+      }
       batch.add(request(call));
       // Count the attempt as possibly applied before sending it, because the transport may
       // transmit the request and then throw.
@@ -269,29 +292,49 @@ final class SendQueue {
     return Math.min(Math.max(leftNanos / 2, MIN_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
   }
 
-  /** Requeues all unanswered requests of a connection that the client is leaving. */
+  /** Requeues all unanswered requests of a connection whose node is gone. */
   void retryAll(NodeConnection link) {
+    link.newestQuery = 0;
+    retryUnanswered(link, true);
+  }
+
+  /**
+   * Requeues the unanswered requests of a connection that the client is leaving, except its
+   * queries. A session makes a repeated command harmless, but a repeated query would run twice.
+   */
+  void retryWrites(NodeConnection link) {
+    retryUnanswered(link, false);
+  }
+
+  private void retryUnanswered(NodeConnection link, boolean withQueries) {
     CallRingBuffer inFlight = link.inFlight;
     for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
       PendingCall call = inFlight.get(id);
-      if (call != null) {
+      if (call != null && (withQueries || call.kind != PendingCall.Kind.QUERY)) {
         markForRetry(call, link, id);
       }
     }
     enqueueRetries();
   }
 
-  /** Requeues overdue requests on a connection that is otherwise responsive. */
+  /**
+   * Requeues an overdue write on a connection that is otherwise responsive. One per attempt timeout
+   * is enough to discover a new leader, and more would add to the backlog that delays them.
+   */
   void retryOverdue(NodeConnection link) {
     CallRingBuffer inFlight = link.inFlight;
     for (PendingCall oldest = inFlight.get(inFlight.lowest());
         oldest != null
             && (oldest.isCompleted()
-                || oldest.retryAtNanos(limits.attemptTimeoutNanos()) - now <= 0);
+                || link.untilResendNanos(now, limits.attemptTimeoutNanos()) <= 0
+                || inFlight.next() - inFlight.lowest() > MAX_OVERTAKING_REQUESTS);
         oldest = inFlight.get(inFlight.lowest())) {
       long id = inFlight.lowest();
       inFlight.remove(id);
       link.hasOverdueReply = true;
+      if (!oldest.isCompleted()) {
+        link.nextResendNanos = now + limits.attemptTimeoutNanos();
+      }
       markForRetry(oldest, link, id);
     }
     enqueueRetries();

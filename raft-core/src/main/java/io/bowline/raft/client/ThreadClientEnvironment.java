@@ -11,21 +11,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
-/**
- * Implements {@link ClientEnvironment#ofThreads}. The pool grows only when tasks are queued and
- * none completes, which indicates blocked callbacks. A burst of tasks does not grow it.
- */
+/** Implements {@link ClientEnvironment#ofThreads}. */
 final class ThreadClientEnvironment implements ClientEnvironment {
   private static final int WORKERS =
       Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
-  private static final int MAX_WORKERS = 256;
   private static final long IDLE_SECONDS = 10;
   private static final long STUCK_MILLIS = 20;
 
   private final ScheduledThreadPoolExecutor timers;
-  private final ThreadPoolExecutor workers;
-  private final Executor executor = this::execute;
-  private final AtomicBoolean resizeScheduled = new AtomicBoolean();
+  private final GrowingPool internal;
+  private final GrowingPool callbacks;
   private final RandomGenerator random = new SecureRandom();
 
   ThreadClientEnvironment(String name) {
@@ -34,49 +29,8 @@ final class ThreadClientEnvironment implements ClientEnvironment {
             1, new DaemonThreadFactory(name + "-timer"), new ThreadPoolExecutor.DiscardPolicy());
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    workers =
-        new ThreadPoolExecutor(
-            WORKERS,
-            WORKERS,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedTransferQueue<>(),
-            new DaemonThreadFactory(name));
-    workers.allowCoreThreadTimeOut(true);
-  }
-
-  private void execute(Runnable task) {
-    workers.execute(task);
-    scheduleResizeIfQueued();
-  }
-
-  private void scheduleResizeIfQueued() {
-    if (!resizeScheduled.get()
-        && !workers.getQueue().isEmpty()
-        && resizeScheduled.compareAndSet(false, true)) {
-      long done = workers.getCompletedTaskCount();
-      ScheduledFuture<?> unused =
-          timers.schedule(() -> resizePool(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  /**
-   * Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
-   * timer thread.
-   */
-  private void resizePool(long doneBefore) {
-    int size = workers.getCorePoolSize();
-    if (workers.getQueue().isEmpty()) {
-      int needed = Math.min(size, workers.getActiveCount() + WORKERS);
-      workers.setCorePoolSize(needed);
-      workers.setMaximumPoolSize(needed);
-    } else if (workers.getCompletedTaskCount() == doneBefore && workers.getActiveCount() >= size) {
-      int more = Math.min(MAX_WORKERS, 2 * size);
-      workers.setMaximumPoolSize(more);
-      workers.setCorePoolSize(more);
-    }
-    resizeScheduled.set(false);
-    scheduleResizeIfQueued();
+    internal = new GrowingPool(name);
+    callbacks = new GrowingPool(name + "-callback");
   }
 
   @Override
@@ -87,13 +41,19 @@ final class ThreadClientEnvironment implements ClientEnvironment {
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
     ScheduledFuture<?> timer =
-        timers.schedule(() -> execute(task), deadlineNanos - nanoTime(), TimeUnit.NANOSECONDS);
+        timers.schedule(
+            () -> internal.execute(task), deadlineNanos - nanoTime(), TimeUnit.NANOSECONDS);
     return () -> timer.cancel(false);
   }
 
   @Override
   public Executor executor() {
-    return executor;
+    return internal;
+  }
+
+  @Override
+  public Executor callbackExecutor() {
+    return callbacks;
   }
 
   @Override
@@ -104,6 +64,65 @@ final class ThreadClientEnvironment implements ClientEnvironment {
   @Override
   public void close() {
     timers.shutdown();
-    workers.shutdown();
+    internal.workers.shutdown();
+    callbacks.workers.shutdown();
+  }
+
+  /**
+   * A pool that grows only when tasks are queued and none completes, which indicates blocked
+   * threads. A burst of tasks does not grow it. Each client limits the threads that it can block. A
+   * limit here would let some clients stop all others.
+   */
+  private final class GrowingPool implements Executor {
+    private final ThreadPoolExecutor workers;
+    private final AtomicBoolean resizeScheduled = new AtomicBoolean();
+
+    GrowingPool(String name) {
+      workers =
+          new ThreadPoolExecutor(
+              WORKERS,
+              WORKERS,
+              IDLE_SECONDS,
+              TimeUnit.SECONDS,
+              new LinkedTransferQueue<>(),
+              new DaemonThreadFactory(name));
+      workers.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      workers.execute(task);
+      scheduleResizeIfQueued();
+    }
+
+    private void scheduleResizeIfQueued() {
+      if (!resizeScheduled.get()
+          && !workers.getQueue().isEmpty()
+          && resizeScheduled.compareAndSet(false, true)) {
+        long done = workers.getCompletedTaskCount();
+        ScheduledFuture<?> unused =
+            timers.schedule(() -> resizePool(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    }
+
+    /**
+     * Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
+     * timer thread.
+     */
+    private void resizePool(long doneBefore) {
+      int size = workers.getCorePoolSize();
+      if (workers.getQueue().isEmpty()) {
+        int needed = Math.min(size, workers.getActiveCount() + WORKERS);
+        workers.setCorePoolSize(needed);
+        workers.setMaximumPoolSize(needed);
+      } else if (workers.getCompletedTaskCount() == doneBefore
+          && workers.getActiveCount() >= size) {
+        int more = 2 * size;
+        workers.setMaximumPoolSize(more);
+        workers.setCorePoolSize(more);
+      }
+      resizeScheduled.set(false);
+      scheduleResizeIfQueued();
+    }
   }
 }

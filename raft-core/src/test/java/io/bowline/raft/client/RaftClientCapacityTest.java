@@ -7,10 +7,12 @@ import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests {@link RaftClientBuilder#waitForCapacity}. */
 class RaftClientCapacityTest extends RaftClientTestBase {
@@ -60,7 +62,7 @@ class RaftClientCapacityTest extends RaftClientTestBase {
         new FutureTask<>(() -> waiting.query("c"));
     Thread caller = new Thread(third);
     caller.start();
-    await().until(() -> caller.getState() == Thread.State.WAITING);
+    await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
 
     connection.done(connection.lastRequest(), 9, "");
 
@@ -82,6 +84,33 @@ class RaftClientCapacityTest extends RaftClientTestBase {
     assertThat(refusal(third).toString()).contains("interrupted");
     connection.done(connection.lastRequest(), 9, "");
     assertThat(waiting.stats().inFlight()).isEqualTo(1);
+  }
+
+  @Test
+  @Timeout(30)
+  void callbackOfAnotherClientQueuesInsteadOfBlocking() {
+    ScriptedConnection other = connected();
+    outcomes.add(waiting.query("a"));
+    outcomes.add(waiting.query("b"));
+    CompletableFuture<Outcome<String>> chained =
+        client.query("first").thenCompose(done -> waiting.query("c"));
+
+    other.done(other.lastRequest(), 9, "");
+    time.settle();
+    assertThat(chained).isNotDone();
+    time.advance(TIMEOUT);
+
+    assertThat(refusal(chained)).isInstanceOf(Refusal.TimedOut.class);
+  }
+
+  @Test
+  @Timeout(30)
+  void blockedCallerGivesUpAtItsDeadlineEvenIfNoTimerRuns() {
+    RaftClient<String, String> hasty =
+        builder().timeout(Duration.ofMillis(20)).maxInFlight(1).waitForCapacity(true).open();
+    outcomes.add(hasty.query("a"));
+
+    assertThat(refusal(hasty.query("b")).toString()).contains("TimedOut", "maxInFlight");
   }
 
   private ScriptedConnection queryFiveTimesFromACallback() {

@@ -158,13 +158,14 @@ class RaftClientReadModesTest extends RaftClientTestBase {
     ScriptedConnection probe = readNear(ANY);
     assertThat(probe.address).isEqualTo("near");
     assertThat(leader.received()).as("reads do not wait for the probe connection").hasSize(3);
-    serve(probe.open());
+    assertThat(probe.open().received()).as("a pending read stays where it is").isEmpty();
+    serve(leader);
     readNear(ANY);
     time.advance(ATTEMPT.dividedBy(2));
     serve(probe);
     time.advance(ATTEMPT);
 
-    assertThat(probe.received()).hasSize(2);
+    assertThat(probe.received()).hasSize(1);
     assertThat(outcomes).allMatch(read -> read.getNow(null) instanceof Outcome.Committed);
     assertThat(leader.closedByClient).isTrue();
   }

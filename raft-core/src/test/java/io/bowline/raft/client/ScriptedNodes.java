@@ -13,8 +13,10 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A fake transport on which the test controls every connection event and reply. */
@@ -61,8 +63,14 @@ final class ScriptedNodes implements ClientTransport {
     final List<ClientRequest.Greet> handshakes = new ArrayList<>();
 
     boolean closedByClient;
+    boolean retired;
+
+    /** Whether the node answers repeated handshakes, as a live node does while a query runs. */
+    boolean answersProbes;
+
     boolean full;
     boolean broken;
+    private final Set<Long> unansweredQueries = new HashSet<>();
     private final Listener listener;
     private boolean open;
 
@@ -83,11 +91,26 @@ final class ScriptedNodes implements ClientTransport {
       FoundingId known = bootstrapId;
       if (known != null && batch.get(0) instanceof ClientRequest.Greet greet) {
         handshakes.add(greet);
-        reply(new ClientReply.Founded(greet.id(), known));
+        if (answersProbes || !isProbe(greet)) {
+          reply(new ClientReply.Founded(greet.id(), known));
+        }
       } else {
         batches.add(batch);
+        batch.stream()
+            .filter(ClientRequest.Query.class::isInstance)
+            .forEach(query -> unansweredQueries.add(query.id()));
       }
       return true;
+    }
+
+    /** A probe follows a query that the test has not answered. */
+    private boolean isProbe(ClientRequest.Greet greet) {
+      return greet.id() > 1 && !unansweredQueries.isEmpty();
+    }
+
+    @Override
+    public void retire() {
+      retired = true;
     }
 
     @Override
@@ -135,6 +158,7 @@ final class ScriptedNodes implements ClientTransport {
     }
 
     void reply(ClientReply... replies) {
+      List.of(replies).forEach(reply -> unansweredQueries.remove(reply.id()));
       listener.replies(List.of(replies));
     }
 

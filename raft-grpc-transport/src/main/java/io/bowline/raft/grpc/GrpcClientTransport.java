@@ -2,6 +2,7 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.internal.client.ClientChannelPool;
+import io.bowline.raft.grpc.internal.client.DeferredConnection;
 import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
@@ -11,10 +12,15 @@ import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.threads.DaemonThreadFactory;
 import io.grpc.Metadata;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +42,17 @@ public final class GrpcClientTransport implements ClientTransport {
   private final GrpcClientConnection.Context context;
   private final SystemScheduler timer = new SystemScheduler("bowline-grpc-client-timer");
   private final Set<GrpcClientConnection> connections = ConcurrentHashMap.newKeySet();
+
+  /** Calls the token supplier. The thread starts on demand. */
+  private final ThreadPoolExecutor tokenThread =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          new DaemonThreadFactory("bowline-grpc-client-token"));
+
   private volatile boolean closed;
 
   private GrpcClientTransport(Builder builder) {
@@ -96,6 +113,13 @@ public final class GrpcClientTransport implements ClientTransport {
     if (closed) {
       throw new IllegalStateException("the client transport is closed");
     }
+    return token == null
+        ? dial(address, listener, connection -> {})
+        : DeferredConnection.start(
+            tokenThread, listener, beforeEvents -> dial(address, listener, beforeEvents));
+  }
+
+  private Connection dial(String address, Listener listener, Consumer<Connection> beforeEvents) {
     Metadata headers = new Metadata();
     if (token != null) {
       String authorization = AccessControl.BEARER + token.get();
@@ -120,6 +144,7 @@ public final class GrpcClientTransport implements ClientTransport {
     GrpcClientConnection connection =
         new GrpcClientConnection(context, address, listener, sharedChannel);
     connections.add(connection);
+    beforeEvents.accept(connection);
     connection.dial(headers);
     if (closed) {
       connection.close();
@@ -164,6 +189,7 @@ public final class GrpcClientTransport implements ClientTransport {
   public void close() {
     closed = true;
     connections.forEach(GrpcClientConnection::close);
+    tokenThread.shutdown();
     timer.close();
     accessControl.close();
   }
@@ -199,8 +225,9 @@ public final class GrpcClientTransport implements ClientTransport {
      * Authenticates with a bearer token, for nodes that have an {@link Authenticator}. Requires
      * TLS.
      *
-     * @param current called whenever a client connects to a node, and must not block. A token that
-     *     is not printable ASCII fails the connection attempt and is neither sent nor logged
+     * @param current called on a thread of the transport whenever a client connects to a node.
+     *     While it blocks, no new connection opens. A token that is not printable ASCII fails the
+     *     connection attempt and is neither sent nor logged
      */
     public Builder token(Supplier<String> current) {
       token = current;
@@ -208,8 +235,9 @@ public final class GrpcClientTransport implements ClientTransport {
     }
 
     /**
-     * Sets the maximum reply size, from 1 byte to 1 GiB. The default is 16 MiB. A request with a
-     * larger reply completes as {@code Unknown}.
+     * Sets the maximum reply size, from 1 byte to 1 GiB. The default is 16 MiB. With a larger
+     * reply, a query ends at once as {@code NotCommitted(Invalid)}. A command has been applied, and
+     * ends at once as {@code Unknown}.
      */
     public Builder maxReplyBytes(int bytes) {
       maxReplyBytes = bytes;

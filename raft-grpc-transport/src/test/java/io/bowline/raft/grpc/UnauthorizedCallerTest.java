@@ -438,4 +438,27 @@ class UnauthorizedCallerTest {
           .contains("NotServed", "check the client's certificate and token");
     }
   }
+
+  @Test
+  void callTimesOutWhileTheTokenSupplierBlocks() throws Exception {
+    TestHost node = node("n1", builder -> builder.authenticator(Optional::of));
+    Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
+    CompletableFuture<String> token = new CompletableFuture<>();
+    try (RaftClient<String, Long> client =
+        RaftClient.builder()
+            .group(TestHost.GROUP)
+            .commands(Codec.utf8())
+            .replies(Codec.int64())
+            .addresses(List.of(node.transport.address()))
+            .transport(clients(GrpcClientTransport.builder().tls(none).token(token::join)))
+            .timeout(Duration.ofMillis(50))
+            .open()) {
+      assertThat(CompletableFuture.supplyAsync(() -> client.submit("a").join()))
+          .succeedsWithin(Duration.ofSeconds(20))
+          .asString()
+          .contains("TimedOut");
+    } finally {
+      token.complete("shop");
+    }
+  }
 }

@@ -326,6 +326,11 @@ public final class GrpcClientConnection
   }
 
   @Override
+  public void retire() {
+    context.channels().retire(sharedChannel);
+  }
+
+  @Override
   public void close() {
     retireIfSilent();
     lane.cancel("closed by the client", null);

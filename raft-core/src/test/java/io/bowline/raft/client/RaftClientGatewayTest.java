@@ -1,0 +1,100 @@
+package io.bowline.raft.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+/** Tests clients outside the members' network, which drops their packets without an error. */
+class RaftClientGatewayTest extends RaftClientTestBase {
+  private static final List<String> MEMBERS = List.of("n1", "n2", "n3", "n4", "n5");
+  private static final String LEADER = "n5";
+
+  /** The number of network connections that the load balancer has seen, minus one. */
+  private int redials;
+
+  /** A round-robin load balancer, reached over a connection that other clients keep open. */
+  private String balance(String address) {
+    return MEMBERS.get(redials % MEMBERS.size());
+  }
+
+  /** Runs one query. {@code route} maps an address other than a member's to a node. */
+  private Outcome<String> query(
+      RaftClientBuilder<String, String> builder, UnaryOperator<String> route) {
+    int served = nodes.connections.size();
+    RaftClient<String, String> outside = builder.standby(true).open();
+    CompletableFuture<Outcome<String>> outcome = outside.query("x");
+    for (; !outcome.isDone(); time.advance(Duration.ofMillis(5))) {
+      while (served < nodes.connections.size()) {
+        ScriptedConnection connection = nodes.connections.get(served++);
+        if (!MEMBERS.contains(connection.address)) {
+          answer(connection.open(), route.apply(connection.address));
+          redials += connection.retired ? 1 : 0;
+        }
+      }
+    }
+    outside.close();
+    return outcome.join();
+  }
+
+  private void answer(ScriptedConnection connection, String node) {
+    ClientRequest request = connection.lastRequest();
+    connection.reply(new ClientReply.Members(new FoundingId(1, 2), 1, MEMBERS));
+    if (node.equals(LEADER)) {
+      connection.done(request, 9, "");
+    } else {
+      connection.notLeader(request, LEADER);
+    }
+  }
+
+  @Test
+  void findsTheLeaderThroughALoadBalancer() {
+    assertThat(query(builder().addresses(List.of("balancer")), this::balance).hasReply()).isTrue();
+    assertThat(time.elapsed()).isLessThan(ATTEMPT.multipliedBy(2));
+  }
+
+  @Test
+  void findsTheLeaderAtAnyPublishedPortWithoutReplacingSharedConnections() {
+    List<String> ports = MEMBERS.stream().map(member -> "port-" + member).toList();
+    for (int i = 0; i < 20; i++) {
+      assertThat(query(builder().addresses(ports), port -> port.substring(5)).hasReply()).isTrue();
+    }
+    assertThat(redials).isZero();
+  }
+
+  @Test
+  void configuredAddressesOnlyDialsNoMember() {
+    RaftClientBuilder<String, String> builder =
+        builder().addresses(List.of("balancer")).configuredAddressesOnly(true);
+
+    assertThat(query(builder, this::balance).hasReply()).isTrue();
+    assertThat(nodes.connections).allMatch(connection -> connection.address.equals("balancer"));
+  }
+
+  @Test
+  void oneHostWithoutTheGroupDoesNotSpeakForAllBehindItsAddress() {
+    nodes.bootstrapId = null;
+    CompletableFuture<Outcome<String>> outcome =
+        builder().addresses(List.of("balancer")).open().query("x");
+
+    while (!outcome.isDone()) {
+      ScriptedConnection connection = nodes.last().open();
+      connection.refuse(connection.lastRequest(), new Refusal.NotServed("no such group"));
+      time.advance(Duration.ofMillis(100));
+    }
+
+    assertThat(nodes.connections)
+        .filteredOn(connection -> connection.retired)
+        .hasSizeGreaterThan(4);
+    assertThat(refusal(outcome)).isInstanceOf(Refusal.NotServed.class);
+  }
+}
