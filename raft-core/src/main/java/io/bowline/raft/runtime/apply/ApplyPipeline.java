@@ -8,6 +8,8 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.exec.Actor;
+import io.bowline.raft.runtime.exec.BlockedCallDetector;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -44,7 +46,7 @@ public final class ApplyPipeline extends Actor {
   private final PendingProposals pending;
   private final long maxApplyBytes;
   private final NodeMetrics metrics;
-  private final NodeEnvironment environment;
+  private final GuardedEnvironment environment;
   private final ApplyDelayEstimator delayEstimator;
   private final ApplyMonitor monitor;
   private final Executor callbacks;
@@ -71,7 +73,7 @@ public final class ApplyPipeline extends Actor {
   private final CompletionBatch outcomes;
 
   public ApplyPipeline(
-      NodeEnvironment environment,
+      GuardedEnvironment environment,
       ReplicatedState state,
       RaftStorage storage,
       long maxApplyBytes,
@@ -208,13 +210,19 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
+    boolean restores = state.mustRestore();
+    BlockedCallDetector.Call call =
+        restores
+            ? environment.guard().watchSnapshotCall("the state machine's restore")
+            : environment.guard().watch("the state machine");
     try {
-      if (state.mustRestore()) {
+      if (restores) {
         restore();
       } else {
         applyAndServeReads();
       }
     } finally {
+      call.end();
       outcomes.deliver(callbacks);
     }
   }
@@ -395,6 +403,12 @@ public final class ApplyPipeline extends Actor {
         }
       }
     }
+  }
+
+  /** A node that was stuck in a query or a snapshot is healthy again, with no entry applied. */
+  @Override
+  protected void afterIteration() {
+    onApplied.run();
   }
 
   @Override

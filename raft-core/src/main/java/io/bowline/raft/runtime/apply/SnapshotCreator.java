@@ -13,6 +13,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotWork.Kind;
+import io.bowline.raft.runtime.exec.BlockedCallDetector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -295,6 +296,7 @@ final class SnapshotCreator {
     TimedEvent event = metrics.begin(TimedEvent.Kind.SNAPSHOT);
     SnapshotProgress.Operation work = progress.begin(Kind.TAKING, null, meta.last().index(), 0);
     CompletableFuture<@Nullable Void> closed = viewClosed;
+    BlockedCallDetector.Call call = guard.watchSnapshotCall("the state machine's writeTo");
     SnapshotOutcome outcome;
     try {
       long bytes = writeFile(meta, sessions, state, work);
@@ -307,6 +309,7 @@ final class SnapshotCreator {
       outcome = onFailure(e, work.size());
     } finally {
       closeQuietly(state);
+      call.end();
       UserCodeGuard.clearInterrupt("the state machine's snapshot");
       work.end();
       writing = false;

@@ -110,7 +110,11 @@ public abstract class Actor implements Runnable {
         whenRetired.run();
       }
     }
+    afterIteration();
   }
+
+  /** Runs after an iteration has been counted, possibly while the next one runs. */
+  protected void afterIteration() {}
 
   private void fail(Throwable cause) {
     try {
