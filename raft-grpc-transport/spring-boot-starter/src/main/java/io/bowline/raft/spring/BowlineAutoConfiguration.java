@@ -24,6 +24,7 @@ import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
@@ -52,7 +53,7 @@ public final class BowlineAutoConfiguration {
   /** A member must vote and replicate even if no bean or request ever asks for it. */
   @Bean
   static LazyInitializationExcludeFilter bowlineEagerNode() {
-    return (name, definition, type) -> name.equals("raftNode");
+    return (name, definition, type) -> name.equals("raftNode") || name.equals("bowlineKeepAlive");
   }
 
   @Bean
@@ -69,6 +70,17 @@ public final class BowlineAutoConfiguration {
   @Bean
   GroupHealth bowlineGroupHealth() {
     return new GroupHealth();
+  }
+
+  @Bean
+  ListenerBeans bowlineListeners(ObjectProvider<RaftListener> listeners) {
+    return new ListenerBeans(listeners);
+  }
+
+  @Bean
+  @ConditionalOnProperty(name = "spring.main.keep-alive", matchIfMissing = true)
+  KeepAlive bowlineKeepAlive() {
+    return new KeepAlive();
   }
 
   @Bean
@@ -116,7 +128,7 @@ public final class BowlineAutoConfiguration {
       RaftHost host,
       Replicated<C, R> service,
       GroupHealth health,
-      ObjectProvider<RaftListener> listeners,
+      ListenerBeans listeners,
       ObjectProvider<GroupCustomizer> customizers)
       throws RaftException, IOException {
     GroupId id = GroupId.of(properties.group());
@@ -130,7 +142,7 @@ public final class BowlineAutoConfiguration {
             .replies(service.replies())
             .directory(properties.path());
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
-    group.listener(health.listenerForwardingTo(listeners.orderedStream().toList()));
+    group.listener(health.listenerForwardingTo(listeners));
     return switch (properties.start()) {
       case BOOTSTRAP -> group.bootstrap(properties.membership());
       case RESUME -> group.resume(properties.membership());

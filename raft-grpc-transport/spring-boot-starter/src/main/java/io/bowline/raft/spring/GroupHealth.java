@@ -4,7 +4,6 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -36,64 +35,64 @@ final class GroupHealth {
   }
 
   /** Returns a listener that updates this cache and then forwards each event to {@code others}. */
-  RaftListener listenerForwardingTo(List<RaftListener> others) {
+  RaftListener listenerForwardingTo(ListenerBeans others) {
     return new ForwardingListener(others);
   }
 
   private final class ForwardingListener implements RaftListener {
-    private final List<RaftListener> others;
+    private final ListenerBeans others;
 
-    ForwardingListener(List<RaftListener> others) {
+    ForwardingListener(ListenerBeans others) {
       this.others = others;
     }
 
     @Override
     public void healthChanged(boolean now) {
       serving = now;
-      others.forEach(other -> other.healthChanged(now));
+      others.publish(other -> other.healthChanged(now));
     }
 
     @Override
     public void leaderChanged(Optional<NodeId> next, long term) {
       leader = new Leader(next.map(NodeId::value).orElse("none"), term);
-      others.forEach(other -> other.leaderChanged(next, term));
+      others.publish(other -> other.leaderChanged(next, term));
     }
 
     @Override
     public void halted(String reason) {
       stopReason = "halted: " + reason;
-      others.forEach(other -> other.halted(reason));
+      others.publish(other -> other.halted(reason));
     }
 
     @Override
     public void removed(long index) {
       stopReason = "removed at index " + index;
-      others.forEach(other -> other.removed(index));
+      others.publish(other -> other.removed(index));
     }
 
     @Override
     public void leadershipGained(long term) {
-      others.forEach(other -> other.leadershipGained(term));
+      others.publish(other -> other.leadershipGained(term));
     }
 
     @Override
     public void leadershipLost(long term) {
-      others.forEach(other -> other.leadershipLost(term));
+      others.publish(other -> other.leadershipLost(term));
     }
 
     @Override
     public void membershipChanged(Membership membership) {
-      others.forEach(other -> other.membershipChanged(membership));
+      others.publish(other -> other.membershipChanged(membership));
     }
 
     @Override
     public void snapshotTaken(long index, long bytes) {
-      others.forEach(other -> other.snapshotTaken(index, bytes));
+      others.publish(other -> other.snapshotTaken(index, bytes));
     }
 
     @Override
     public void stateRestored(long index) {
-      others.forEach(other -> other.stateRestored(index));
+      others.publish(other -> other.stateRestored(index));
     }
   }
 }

@@ -366,4 +366,44 @@ class BowlineAutoConfigurationTest {
         .contains("Deadline of each call");
     assertThat(page).contains(names);
   }
+
+  /** Does the leader's work through the client, and is created after the node has been elected. */
+  static final class LeaderWork implements RaftListener {
+    final AtomicLong reply = new AtomicLong();
+    private final RaftClient<Long, Long> client;
+
+    LeaderWork(RaftClient<Long, Long> client) {
+      this.client = client;
+      client.submit(1L).join().orElseThrow();
+    }
+
+    @Override
+    public void leadershipGained(long term) {
+      reply.set(client.submit(2L).join().orElseThrow());
+    }
+  }
+
+  @Test
+  void listenerCanInjectTheClientAndReceivesEarlierEvents() throws IOException {
+    try (ConfigurableApplicationContext context =
+        application("bowline.start=bootstrap").sources(LeaderWork.class).run()) {
+      LeaderWork work = context.getBean(LeaderWork.class);
+      await().atMost(TIMEOUT).until(() -> work.reply.get() == 30);
+    }
+  }
+
+  @Test
+  void memberWithoutWebServerKeepsTheJvmAliveUntilItCloses() throws IOException {
+    await().atMost(TIMEOUT).until(() -> !isKeptAlive());
+    try (ConfigurableApplicationContext context =
+        node("bowline.start=bootstrap", "spring.main.lazy-initialization=true")) {
+      assertThat(context.isActive() && isKeptAlive()).isTrue();
+    }
+    await().atMost(TIMEOUT).until(() -> !isKeptAlive());
+  }
+
+  private static boolean isKeptAlive() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> !thread.isDaemon() && thread.getName().equals("bowline-keep-alive"));
+  }
 }
