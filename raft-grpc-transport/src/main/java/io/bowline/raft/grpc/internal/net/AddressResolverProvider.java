@@ -122,15 +122,21 @@ public final class AddressResolverProvider extends NameResolverProvider {
             Status.UNAVAILABLE.withDescription(LoopbackPolicy.refusal("address", address)));
         return;
       }
-      CompletableFuture<InetAddress[]> notified =
+      CompletableFuture<?> unused =
           lookUp((loopbackOnly ? LoopbackPolicy.toLiteral(address) : address).host())
               .whenComplete(
                   (found, failure) -> {
-                    if (!isShutdown) {
-                      notifyListener(listener, found, failure);
+                    try {
+                      if (!isShutdown) {
+                        notifyListener(listener, found, failure);
+                      }
+                    } catch (RuntimeException | Error e) { // the future would swallow it
+                      listener.onError(
+                          Status.UNAVAILABLE
+                              .withDescription("cannot use the addresses of " + address + ": " + e)
+                              .withCause(e));
                     }
                   });
-      assert notified != null; // The future needs no handling: the listener receives failures too.
     }
 
     private void notifyListener(
