@@ -174,6 +174,7 @@ class AdminTest {
         .isEqualTo(AdminOutcome.Kind.DONE);
 
     assertThat(host.getCertificateDays()).isBetween(29.0, 30.0);
+    assertThat(host.getCertificateLifetimeDays()).isBetween(30.9, 31.1);
     assertThat(
             List.of(seen.getRole(), seen.getTrouble(), seen.getSessions(), seen.getMembersCount()))
         .containsExactly("LEADER", "", 1, 3);

@@ -6,14 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
+import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.model.GroupId;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.CertificateUtils;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +115,56 @@ class TlsBuilderTest {
     assertThatThrownBy(builder::build)
         .hasMessageContainingAll(
             "are set together", "no CA is set", "at most one *", "invalid identity");
+  }
+
+  @Test
+  void dnsLabelIdentifiesANodeInAnyCaseButAUriDoesNot() throws Exception {
+    Tls node = byDns("N1.RAFT.EXAMPLE.ORG", "n1.raft.example.org");
+    assertThat(TlsProbe.connect(byDns("App.apps.example.org"), node)).isEqualTo(TlsProbe.CONNECTED);
+    assertThatThrownBy(() -> TlsProbe.startNode(permissive(ca, "spiffe://example.org/node/N1")))
+        .hasMessageContaining("identifies node 'N1'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "APP.apps.example.org, app, true",
+    "APP.apps.example.org, APP, true",
+    "APP.apps.example.org, other, false",
+    "bowline://test/client/APP, app, false"
+  })
+  void authorizerMayKnowADnsLabelInLowerCase(String name, String allowed, boolean isAllowed)
+      throws Exception {
+    X509Certificate[] chain;
+    try (InputStream in = Files.newInputStream(issue(ca, name).certificate())) {
+      chain = CertificateUtils.getX509Certificates(in);
+    }
+    Object session =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {SSLSession.class},
+            (self, method, arguments) -> chain);
+    AccessControl access =
+        new AccessControl(
+            byDns("n1.raft.example.org").context(),
+            null,
+            (caller, group) -> caller.name().equals(allowed));
+    Caller caller =
+        access.authenticate(
+            AccessControl.Endpoint.CLIENT,
+            Attributes.newBuilder()
+                .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, (SSLSession) session)
+                .build(),
+            new Metadata());
+    assertThat(access.denialReason(caller, GroupId.of("g")) == null).isEqualTo(isAllowed);
+  }
+
+  private Tls byDns(String... names) throws Exception {
+    PemFiles files = issue(ca, names);
+    return withKey(files)
+        .trustManager(acceptAll())
+        .mapName("*.raft.example.org", "bowline://test/node/*")
+        .mapName("*.apps.example.org", "bowline://test/client/*")
+        .build();
   }
 
   private void renew(AdvancedTlsX509KeyManager manager, int days) throws Exception {

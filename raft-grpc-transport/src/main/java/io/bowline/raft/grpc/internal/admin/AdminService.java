@@ -206,7 +206,7 @@ public final class AdminService {
      */
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
-          && !(caller.name().equals(served.node().value())
+          && !(context.accessControl.isNamed(caller, served.node().value())
               && (request.hasStatus() || request.hasTransfer() || request.hasDrain()))) {
         return caller
             + " may only request status and leadership transfer from its own node, or drain it: use a "
@@ -315,7 +315,8 @@ public final class AdminService {
               .setStreams(context.admission.clients.streams());
       return context.accessControl.isPlaintext()
           ? view
-          : view.setCertificateDays(context.accessControl.daysLeft());
+          : view.setCertificateDays(context.accessControl.daysLeft())
+              .setCertificateLifetimeDays(context.accessControl.lifetimeDays());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.peer;
 
+import io.bowline.raft.grpc.Caller;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
@@ -186,13 +187,13 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
    */
   private @Nullable String identityProblem(NodeId claimed) {
     try {
-      String proven = context.accessControl.authenticateNode(attributes());
-      return proven == null || proven.equals(claimed.value())
+      Caller proven = context.accessControl.authenticateNode(attributes());
+      return proven == null || context.accessControl.isNamed(proven, claimed.value())
           ? null
           : "the peer claims to be "
               + claimed
               + " but has the certificate of node '"
-              + proven
+              + proven.name()
               + "'";
     } catch (AccessControl.RejectedException refused) {
       return refused.getMessage();

@@ -1,5 +1,7 @@
 package io.bowline.raft.grpc.internal.tls;
 
+import com.google.common.base.Ascii;
+import com.google.common.collect.MapMaker;
 import io.bowline.raft.grpc.Authenticator;
 import io.bowline.raft.grpc.Authorizer;
 import io.bowline.raft.grpc.Caller;
@@ -15,9 +17,11 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +68,15 @@ public final class AccessControl {
   private final Authorizer authorizer;
   private final boolean loopbackOnly;
   private final ChannelCredentials channelCredentials;
+
+  /**
+   * The authenticated callers whose names come from DNS labels. {@link Caller} is exported and has
+   * no room for this fact, so they are held weakly and by identity: an equal name from a token or a
+   * URI stays case-sensitive.
+   */
+  private final Set<Caller> callersIgnoringCase =
+      Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
+
   private Runnable unwatch = () -> {};
 
   public AccessControl(
@@ -121,8 +134,9 @@ public final class AccessControl {
     }
     Certificates.Name wanted =
         new Certificates.Name(
-            local.cluster().value(), new Caller(Caller.Role.NODE, local.node().value()));
-    if (!wanted.equals(tls.name())) {
+            local.cluster().value(), new Caller(Caller.Role.NODE, local.node().value()), false);
+    Certificates.Name own = tls.name();
+    if (own == null || !own.proves(wanted)) {
       throw new IOException(
           "this host is configured as "
               + wanted
@@ -150,6 +164,11 @@ public final class AccessControl {
     return tls == null ? Double.POSITIVE_INFINITY : tls.daysLeft();
   }
 
+  /** Returns the days for which the certificate that {@link #daysLeft} describes was issued. */
+  public double lifetimeDays() {
+    return tls == null ? Double.POSITIVE_INFINITY : tls.lifetimeDays();
+  }
+
   /** Returns the problems of this side's TLS files; empty without TLS. */
   public List<String> tlsProblems() {
     return tls == null ? List.of() : tls.problems();
@@ -172,7 +191,7 @@ public final class AccessControl {
     if (tls == null) {
       return ANONYMOUS;
     } else if (endpoint == Endpoint.PEER) {
-      return new Caller(Caller.Role.NODE, Objects.requireNonNull(authenticateNode(connection)));
+      return Objects.requireNonNull(authenticateNode(connection));
     }
     Caller caller =
         endpoint == Endpoint.ADMIN
@@ -204,10 +223,10 @@ public final class AccessControl {
   }
 
   /**
-   * Returns the node ID in the remote certificate, or null without TLS. Throws if the caller is not
-   * a node.
+   * Returns the node in the remote certificate, or null without TLS. Throws if the caller is not a
+   * node.
    */
-  public @Nullable String authenticateNode(Attributes connection) throws RejectedException {
+  public @Nullable Caller authenticateNode(Attributes connection) throws RejectedException {
     if (tls == null) {
       return null;
     }
@@ -218,7 +237,14 @@ public final class AccessControl {
               ? "a peer needs a certificate"
               : "a peer needs a node certificate, but this is the certificate of " + caller);
     }
-    return caller.name();
+    return caller;
+  }
+
+  /** Returns whether a caller that this object authenticated has the name. */
+  public boolean isNamed(Caller caller, String name) {
+    return callersIgnoringCase.contains(caller)
+        ? Ascii.equalsIgnoreCase(caller.name(), name)
+        : caller.name().equals(name);
   }
 
   /**
@@ -263,15 +289,27 @@ public final class AccessControl {
       throw new RejectedException(tls.names().refusal(certificate, validityProblem));
     }
     Certificates.Name name = tls.names().name(certificate);
+    if (name != null && name.ignoresCase()) {
+      callersIgnoringCase.add(name.caller());
+    }
     return name == null ? null : name.caller();
+  }
+
+  /** The authorizer may know a DNS label in lower case, or as the certificate spells it. */
+  private boolean isAllowed(Caller caller, GroupId group) {
+    if (authorizer.allows(caller, group)) {
+      return true;
+    }
+    Caller lowerCase = new Caller(caller.role(), Ascii.toLowerCase(caller.name()));
+    return !lowerCase.equals(caller)
+        && callersIgnoringCase.contains(caller)
+        && authorizer.allows(lowerCase, group);
   }
 
   /** Returns why the caller may not use the group, or null if it may. */
   public @Nullable String denialReason(Caller caller, GroupId group) {
     try {
-      return authorizer.allows(caller, group)
-          ? null
-          : caller + " may not use group '" + group + "'";
+      return isAllowed(caller, group) ? null : caller + " may not use group '" + group + "'";
     } catch (RuntimeException | Error e) {
       return caller
           + " may not use group '"

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.tls;
 
+import com.google.common.base.Ascii;
 import io.bowline.raft.grpc.Caller;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -11,8 +12,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Inspects certificates. {@link IdentityMapper} determines whom they identify. */
 public final class Certificates {
-  /** The identity in a certificate. */
-  record Name(String cluster, Caller caller) {
+  /**
+   * The identity in a certificate.
+   *
+   * @param ignoresCase whether the name comes from a DNS label, whose case has no meaning (RFC 5280
+   *     §7.2)
+   */
+  record Name(String cluster, Caller caller, boolean ignoresCase) {
+    /** Returns whether a certificate with this name proves the other identity. */
+    boolean proves(Name other) {
+      return cluster.equals(other.cluster)
+          && caller.role() == other.caller.role()
+          && (ignoresCase
+              ? Ascii.equalsIgnoreCase(caller.name(), other.caller.name())
+              : caller.name().equals(other.caller.name()));
+    }
+
     @Override
     public String toString() {
       return caller + " of cluster '" + cluster + "'";

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -33,6 +34,15 @@ public final class IdentityMapper {
   private static final int DNS_NAME = 2;
   private static final int URI_NAME = 6;
 
+  /** The text of an identity, and whether a DNS label supplied part of it. */
+  private record Candidate(String text, boolean ignoresCase) {
+    boolean isSameAs(Candidate other) {
+      return (ignoresCase || other.ignoresCase)
+          ? Ascii.equalsIgnoreCase(text, other.text)
+          : text.equals(other.text);
+    }
+  }
+
   private record Rule(int nameType, Pattern pattern, String identity) {
     static Rule of(String name, String identity) {
       boolean isUri = name.contains(":");
@@ -49,11 +59,15 @@ public final class IdentityMapper {
           identity);
     }
 
-    Stream<String> apply(X509Certificate certificate) {
+    Stream<Candidate> apply(X509Certificate certificate) {
       return alternativeNames(certificate, nameType)
           .map(pattern::matcher)
           .filter(Matcher::matches)
-          .map(match -> match.groupCount() == 0 ? identity : identity.replace("*", match.group(1)));
+          .map(
+              match ->
+                  match.groupCount() == 0 || !identity.contains("*")
+                      ? new Candidate(identity, false)
+                      : new Candidate(identity.replace("*", match.group(1)), nameType == DNS_NAME));
     }
   }
 
@@ -82,15 +96,18 @@ public final class IdentityMapper {
 
   /** Returns the certificate's identity, or null if it has none or more than one. */
   Certificates.@Nullable Name name(X509Certificate certificate) {
-    List<Matcher> found =
-        identities(certificate).stream().map(IDENTITY::matcher).filter(Matcher::matches).toList();
+    List<Candidate> found =
+        identities(certificate).stream()
+            .filter(one -> IDENTITY.matcher(one.text).matches())
+            .toList();
     if (found.size() != 1) {
       return null;
     }
-    Matcher name = found.get(0);
+    MatchResult name = IDENTITY.matcher(found.get(0).text).results().findFirst().orElseThrow();
     return new Certificates.Name(
         name.group(1),
-        new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)));
+        new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)),
+        found.get(0).ignoresCase);
   }
 
   /** Whether the certificate has any identity, even a malformed or ambiguous one. */
@@ -110,14 +127,22 @@ public final class IdentityMapper {
         + (names.isEmpty() ? "no URI or DNS name" : NetworkInputChecks.sanitize(names.toString()));
   }
 
-  private List<String> identities(X509Certificate certificate) {
-    List<String> explicit =
+  private List<Candidate> identities(X509Certificate certificate) {
+    List<Candidate> explicit =
         alternativeNames(certificate, URI_NAME)
             .filter(uri -> uri.startsWith("bowline://"))
+            .map(uri -> new Candidate(uri, false))
             .toList();
-    return explicit.isEmpty()
-        ? rules.stream().flatMap(rule -> rule.apply(certificate)).distinct().toList()
-        : explicit;
+    if (!explicit.isEmpty()) {
+      return explicit;
+    }
+    List<Candidate> mapped = new ArrayList<>();
+    for (Candidate next : rules.stream().flatMap(rule -> rule.apply(certificate)).toList()) {
+      if (mapped.stream().noneMatch(next::isSameAs)) {
+        mapped.add(next);
+      }
+    }
+    return mapped;
   }
 
   private static Stream<String> alternativeNames(X509Certificate certificate, int type) {

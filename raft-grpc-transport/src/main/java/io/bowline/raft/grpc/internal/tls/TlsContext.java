@@ -88,6 +88,17 @@ public final class TlsContext {
             / DAY_SECONDS;
   }
 
+  /** Returns the days for which the certificate that expires first was issued. */
+  double lifetimeDays() {
+    X509Certificate first = current.firstToExpire();
+    return first == null ? Double.POSITIVE_INFINITY : lifetime(first).toSeconds() / DAY_SECONDS;
+  }
+
+  private static Duration lifetime(X509Certificate certificate) {
+    return Duration.between(
+        certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());
+  }
+
   /** Returns the problems of the credentials in use and of the latest reload, for operators. */
   public List<String> problems() {
     return Stream.concat(Stream.ofNullable(current.problem()), Stream.ofNullable(reloadProblem))
@@ -158,7 +169,11 @@ public final class TlsContext {
   }
 
   private @Nullable String reasonToReject(TlsCredentials next) {
-    if (!Objects.equals(next.name(), name())) {
+    Certificates.Name before = name();
+    Certificates.Name after = next.name();
+    if ((before == null || after == null)
+        ? !Objects.equals(before, after)
+        : !after.proves(before) && !before.proves(after)) {
       return "the new certificate identifies " + next.name() + ". Use one for " + name();
     }
     X509Certificate leaf = next.own();
@@ -201,8 +216,8 @@ public final class TlsContext {
     Instant now = Instant.now();
     if (first != null && now.isAfter(warnedAt.plus(EXPIRY_WARNING_INTERVAL))) {
       Instant end = first.getNotAfter().toInstant();
-      Duration lifetime = Duration.between(first.getNotBefore().toInstant(), end);
-      if (now.isAfter(end.minus(lifetime.dividedBy(10)))) {
+
+      if (now.isAfter(end.minus(lifetime(first).dividedBy(10)))) {
         warnedAt = now;
         log.warn(null, "renew the certificate of " + names.describe(first), "holder", name());
       }
