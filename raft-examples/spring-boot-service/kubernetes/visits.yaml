@@ -5,6 +5,10 @@ metadata: { name: visits }
 data:
   # First start only. Once the group is ready, set resume-or-join, so that a pod that lost its volume cannot bootstrap again.
   start: bootstrap-or-resume
+  # A pod's address changes when it restarts, so the JVM must not cache lookups for long.
+  dns.properties: |
+    networkaddress.cache.ttl=1
+    networkaddress.cache.negative.ttl=1
 ---
 # DNS names of the members. They must resolve before the pods are ready, because readiness needs a quorum.
 apiVersion: v1
@@ -53,7 +57,7 @@ spec:
           image: bowline-visits:local
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
-          command: [ java, -XX:MaxRAMPercentage=60, -Dsun.net.inetaddr.ttl=1, -Dsun.net.inetaddr.negative.ttl=1, -jar, /srv/visits.jar ]
+          command: [ java, -XX:MaxRAMPercentage=60, -Djava.security.properties=/mnt/config/dns.properties, -jar, /srv/visits.jar ]
           env:
             - name: ORDINAL
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
@@ -83,6 +87,7 @@ spec:
                 command: [ sh, -c, "java -Xmx64m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar admin hand-over --nodes localhost:4000 --tls /mnt/tls/$BOWLINE_NODE; sleep 2" ]
           volumeMounts:
             - { name: data, mountPath: /mnt/data }
+            - { name: config, mountPath: /mnt/config, readOnly: true }
             - { name: tls, mountPath: /mnt/tls, readOnly: true } # No subPath, which would block updates of renewed certificates.
       volumes:
         - name: tls
@@ -98,6 +103,7 @@ spec:
               - secret:
                   name: visits-n3
                   items: [ { key: tls.crt, path: n3/tls.crt }, { key: tls.key, path: n3/tls.key }, { key: ca.crt, path: n3/ca.crt } ]
+        - { name: config, projected: { sources: [ { configMap: { name: visits } } ] } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ ReadWriteOnce ], resources: { requests: { storage: 10Gi } } }

@@ -184,4 +184,18 @@ class KubernetesManifestsTest {
         ? job.getSpec().getTemplate().getSpec()
         : ((StatefulSet) last).getSpec().getTemplate().getSpec();
   }
+
+  @Test
+  void membersShortenTheDnsCacheThroughASecurityPropertiesFile() throws IOException {
+    List<Object> all = read(text(VISITS));
+    var container =
+        ((StatefulSet) all.get(4)).getSpec().getTemplate().getSpec().getContainers().get(0);
+
+    assertThat(container.getCommand())
+        .contains("-Djava.security.properties=/mnt/config/dns.properties");
+    assertThat(container.getVolumeMounts())
+        .anyMatch(mount -> mount.getMountPath().equals("/mnt/config"));
+    assertThat(Files.readString(Path.of("../../docs/operations/deployment.md")))
+        .contains(((ConfigMap) all.get(0)).getData().get("dns.properties"));
+  }
 }
