@@ -16,6 +16,7 @@
       <destName>bowline.jar</destName>
     </file>
     <file><source>../../LICENSE</source></file>
+    <file><source>../../docs/THIRD-PARTY-LICENSES.txt</source></file>
   </files>
   <fileSets>
     <!-- Error messages refer to these runbooks. -->

@@ -4,6 +4,8 @@ import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /** Entry point of the {@code bowline} command. */
 @Command(
@@ -20,6 +22,8 @@ import picocli.CommandLine.Mixin;
 final class BowlineMain {
   @Mixin OperatorCommands commands = new OperatorCommands();
 
+  @Spec CommandSpec spec = CommandSpec.create();
+
   private BowlineMain() {}
 
   public static void main(String[] args) {
@@ -28,6 +32,14 @@ final class BowlineMain {
     System.getProperties()
         .putIfAbsent("logback.configurationFile", "io/bowline/raft/cli/logback.xml");
     System.exit(commandLine().execute(args));
+  }
+
+  @Command(
+      name = "version",
+      mixinStandardHelpOptions = true,
+      description = "Prints the version of this program.")
+  void version() {
+    spec.commandLine().printVersionHelp(spec.commandLine().getOut());
   }
 
   static CommandLine commandLine() {

@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,6 +105,22 @@ class InstallTest {
     commands.runOrFail(consumer, List.of(link.toString(), "--version"));
 
     assertThat(commands.log()).content().contains("bowline " + VERSION);
+    commands.runOrFail(consumer, List.of(link.toString(), "version"));
+    assertThat(tools.resolve("bowline-" + VERSION + "/THIRD-PARTY-LICENSES.txt")).isNotEmptyFile();
+  }
+
+  @Test
+  void shadedJarListsTheLicenseOfEveryLibraryInIt() throws IOException {
+    Path jar =
+        work.resolve("clone/raft-grpc-transport/cli/target/bowline-cli-" + VERSION + "-all.jar");
+    try (ZipFile zip = new ZipFile(jar.toFile());
+        InputStream in = zip.getInputStream(zip.getEntry("META-INF/THIRD-PARTY-LICENSES.txt"))) {
+      String licenses = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(zip.stream().map(ZipEntry::getName))
+          .filteredOn(name -> name.endsWith(".class") && !name.matches("(io/bowline|META-INF)/.*"))
+          .map(name -> name.replaceFirst("/[^/]*$", "").replaceFirst("^([^/]+/[^/]+)/.*", "$1"))
+          .allMatch(prefix -> licenses.contains("\n" + prefix.replace('/', '.')));
+    }
   }
 
   /** Links the entries of a directory into another, so that downloads are not repeated. */
