@@ -39,6 +39,21 @@ class SnapshotFilesTest {
     Snapshots.assertIntact(Snapshots.on(disk), new EntryId(7, 3), bytes, bytes);
   }
 
+  /** The name and the empty content are a stored format. */
+  @Test
+  void restoreMarkerIsAnEmptyFileThatSurvivesAPowerCut() throws Exception {
+    SnapshotFiles files = Snapshots.on(disk);
+
+    files.setRestoring(true);
+    CrashDisk restarted = disk.afterPowerCut(false);
+    Snapshots.on(restarted).settle();
+    assertThat(restarted.content(Snapshots.DIRECTORY.resolve("restoring"))).isEmpty();
+    assertThat(Snapshots.on(restarted).isRestoring()).isTrue();
+
+    files.setRestoring(false);
+    assertThat(Snapshots.on(disk.afterPowerCut(false)).isRestoring()).isFalse();
+  }
+
   @Test
   void snapshotRoundTripsOnRealDisk(@TempDir Path directory) throws Exception {
     SnapshotFiles files = new SnapshotFiles(new FileDisk(), directory.resolve("snapshots"), 0);
