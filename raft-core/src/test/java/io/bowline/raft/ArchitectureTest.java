@@ -64,6 +64,7 @@ class ArchitectureTest {
           RAFT + ".disk",
           RAFT + ".logging",
           RAFT + ".model",
+          RAFT + ".multigroup", // for the journals of rebuilds and destroyed groups
           RAFT + ".storage",
           RAFT + ".storage.log",
           RAFT + ".storage.shared",

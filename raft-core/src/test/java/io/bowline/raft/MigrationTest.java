@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.CrashPairSweep;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
@@ -201,6 +202,31 @@ class MigrationTest {
         }
       }
     }
+  }
+
+  @Test
+  void migrationSurvivesAKillAndAPowerCutDuringItsRepetition() throws IOException {
+    Migration migration = plan("n1 n2");
+    CrashPairSweep.Step migrate =
+        disk -> {
+          try {
+            write(migration, disk, target);
+          } catch (DirectoryRefusedException finishedEarlier) {
+            assertThat(finishedEarlier).hasMessageContaining("into an empty directory");
+          }
+        };
+    CrashPairSweep.run(
+        new CrashDisk(),
+        migrate,
+        migrate,
+        disk -> {
+          migrate.run(disk);
+          StorageProvider provider =
+              new SegmentedStorage(disk, target, StorageOptions.defaults(), Runnable::run);
+          try (RaftStorage storage = provider.resume(CLUSTER, GROUP, N1, new SplittableRandom(2))) {
+            assertThat(storage.log().last()).isEqualTo(migration.lastEntry());
+          }
+        });
   }
 
   @Test

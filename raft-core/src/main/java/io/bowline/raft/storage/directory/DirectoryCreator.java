@@ -32,6 +32,8 @@ final class DirectoryCreator {
     T write() throws IOException;
   }
 
+  private static final String FENCE_SUFFIX = " was begun and has not ended: run it again";
+
   private final Disk disk;
   private final Path directory;
   private final String command;
@@ -50,7 +52,13 @@ final class DirectoryCreator {
     this.subdirectories =
         List.of(
             directory.resolve(SegmentedStorage.LOG), directory.resolve(SnapshotFiles.DIRECTORY));
-    this.fence = "a " + command + " was begun and has not ended: run it again";
+    this.fence = "a " + command + FENCE_SUFFIX;
+  }
+
+  /** Returns whether an interrupted restore or migration wrote this identity. */
+  static boolean isIncomplete(Identity identity) {
+    String fence = identity.fence();
+    return fence != null && fence.endsWith(FENCE_SUFFIX);
   }
 
   /** Runs the writer under the directory lock, and removes its files if it fails. */
@@ -98,6 +106,7 @@ final class DirectoryCreator {
    * the same command (restore or migration).
    */
   private void requireEmpty() throws IOException {
+    UnfinishedRebuild.requireComplete(disk, directory);
     Identity found = readIdentity();
     if (found != null && fence.equals(found.fence())) {
       return;
@@ -125,6 +134,8 @@ final class DirectoryCreator {
     if (found != null && !found.fenced()) {
       begin(found);
     }
+    // A killed run may have renamed the marked identity into place without an fsync.
+    disk.syncDirectory(directory);
     for (Path subdirectory : subdirectories) {
       for (String name : disk.list(subdirectory)) {
         disk.delete(subdirectory.resolve(name));

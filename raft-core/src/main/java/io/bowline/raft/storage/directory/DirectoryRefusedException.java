@@ -38,7 +38,18 @@ public final class DirectoryRefusedException extends IOException {
      * A directory that the operator listed as another surviving replica is not from this group. Its
      * bootstrap ID, which is fixed when a group is created, is different or missing.
      */
-    NO_SURVIVOR
+    NO_SURVIVOR,
+    /** A majority of the group's voters is not lost, so the group needs no forced recovery. */
+    HAS_MAJORITY,
+    /**
+     * The files suggest that the group continued without this replica, for example because the
+     * replica was removed or fenced. A recovery could start a second group beside it.
+     */
+    MAY_BE_RUNNING,
+    /** A rebuild from peers is unfinished, and the files that it set aside may hold more data. */
+    REBUILDING,
+    /** An interrupted restore or migration left the directory incomplete. */
+    INCOMPLETE
   }
 
   private final Reason reason;

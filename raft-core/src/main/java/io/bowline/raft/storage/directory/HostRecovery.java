@@ -8,10 +8,13 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.directory.SurvivorCheck.Selection;
 import io.bowline.raft.storage.shared.DirectoryLock;
 import io.bowline.raft.storage.shared.SharedLogEditor;
 import io.bowline.raft.storage.shared.SharedLogEditor.NewLog;
@@ -21,9 +24,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -62,14 +63,14 @@ public final class HostRecovery {
       throws IOException {
     validate(groups, options);
     try (Closeable lock = lock(disk, directory)) {
-      SharedLogInspection log = SharedLogInspection.open(disk, directory);
-      Map<Path, SharedLogInspection> others = readOthers(disk, options);
+      StoppedHost host = StoppedHost.of(disk, directory, SharedLogInspection.open(disk, directory));
+      List<StoppedHost> others = readOthers(disk, options);
       return forEach(
-          log,
+          host.log(),
           groups,
           progress,
           group -> {
-            RecoveryPlan plan = planFor(disk, log, group, options, others);
+            RecoveryPlan plan = planFor(host, group, groups, options, others);
             return plan.isNeeded() ? plan.text() : notNeeded(group);
           });
     }
@@ -77,7 +78,10 @@ public final class HostRecovery {
 
   /**
    * Makes this node the only member of each selected group, and keeps each group's whole log. A
-   * group whose only voter is already this replica is left alone.
+   * group whose only voter is already this replica is left alone. A group is refused if it has a
+   * majority without {@link RecoveryWish#lost}, or if its files suggest that it may be running
+   * elsewhere. Unless exactly one group is selected, equal logs are ranked by node ID, so that only
+   * one of several survivors that are checked against each other accepts a group.
    *
    * @param groups the groups that have permanently lost their majority; empty for all groups
    * @param options {@code others} names host directories; {@code givenUp} and {@code applied} need
@@ -98,14 +102,16 @@ public final class HostRecovery {
       throws IOException {
     validate(groups, options);
     lock(disk, directory).close();
-    Map<Path, SharedLogInspection> others = readOthers(disk, options);
+    List<StoppedHost> others = readOthers(disk, options);
     try (SharedLogEditor editor = SharedLogEditor.open(disk, directory, random)) {
+      StoppedHost host = StoppedHost.of(disk, directory, editor.view());
+      publishInterruptedAudit(host);
       return forEach(
           editor.view(),
           groups,
           progress,
           group -> {
-            RecoveryPlan plan = planFor(disk, editor.view(), group, options, others);
+            RecoveryPlan plan = planFor(host, group, groups, options, others);
             if (!plan.isNeeded()) {
               return notNeeded(group);
             }
@@ -113,6 +119,7 @@ public final class HostRecovery {
             String audit = plan.audit(next);
             Path temp = directory.resolve(Recovery.AUDIT_TEMP);
             WholeFile.write(disk, temp, audit.getBytes(UTF_8));
+            disk.syncDirectory(directory);
             RecoverableState state = plan.recoverable();
             EntryBatch entry = Recovery.soleMemberEntry(state, next, group.log().lastTime());
             replace(editor, group, state, next, Recovery.ballot(next), entry);
@@ -124,7 +131,8 @@ public final class HostRecovery {
 
   /**
    * Gives each selected replica a new incarnation and keeps its log, so that a leader can add it
-   * again. The parameters and exceptions are those of {@link #recover}.
+   * again. Unless the groups are named, a working replica that its group's quorum needs is refused.
+   * The parameters and exceptions are those of {@link #recover}.
    */
   public static List<GroupResult> renew(
       Disk disk,
@@ -144,6 +152,9 @@ public final class HostRecovery {
             RecoverableState state = RecoverableState.of(disk, editor.view(), group);
             Identity next =
                 Renewal.identity(name(group), old, state, editor.newIncarnation(), random);
+            if (groups.isEmpty()) {
+              requireNotNeededForQuorum(group, state);
+            }
             replace(
                 editor,
                 group,
@@ -161,6 +172,38 @@ public final class HostRecovery {
     }
   }
 
+  /** Such a replica could never be added again, because its group could elect no leader. */
+  private static void requireNotNeededForQuorum(StoredGroup group, RecoverableState state)
+      throws DirectoryRefusedException {
+    Identity old = group.identity();
+    List<Member> voters =
+        state.latestMembership(old).members().stream()
+            .filter(member -> member.role().votesIncoming())
+            .toList();
+    Peer self = new Peer(old.node(), old.incarnation());
+    if (!old.fenced() && voters.size() == 2 && voters.stream().anyMatch(one -> one.is(self))) {
+      throw new DirectoryRefusedException(
+          Reason.ONLY_VOTER,
+          name(group)
+              + " has two voters, so it would have no majority without this replica. To renew it"
+              + " anyway, name it with --group");
+    }
+  }
+
+  /** Publishes the audit record of a group that an interrupted call has already recovered. */
+  private static void publishInterruptedAudit(StoppedHost host) throws IOException {
+    Path temp = host.path().resolve(Recovery.AUDIT_TEMP);
+    if (host.disk().exists(temp)) {
+      String audit = new String(WholeFile.read(host.disk(), temp, Integer.MAX_VALUE), UTF_8);
+      for (GroupId group : host.log().groups()) {
+        Identity identity = host.log().group(group).identity();
+        if (audit.contains(RecoveryPlan.auditLine(identity))) {
+          WholeFile.publish(host.disk(), temp, Recovery.auditFile(host.path(), identity));
+        }
+      }
+    }
+  }
+
   private static void validate(List<GroupId> groups, RecoveryWish options) {
     if (options.dropsTail()) {
       throw new IllegalArgumentException(
@@ -173,6 +216,7 @@ public final class HostRecovery {
   }
 
   private static Closeable lock(Disk disk, Path directory) throws IOException {
+    UnfinishedRebuild.requireComplete(disk, directory);
     if (!SharedLogInspection.isHostDirectory(disk, directory)) {
       throw new DirectoryRefusedException(
           Reason.NO_DIRECTORY, directory + " is not a host directory: check the path");
@@ -185,12 +229,11 @@ public final class HostRecovery {
   }
 
   @SuppressWarnings("try") // the lock is held but never referenced
-  private static Map<Path, SharedLogInspection> readOthers(Disk disk, RecoveryWish options)
-      throws IOException {
-    Map<Path, SharedLogInspection> others = new LinkedHashMap<>();
+  private static List<StoppedHost> readOthers(Disk disk, RecoveryWish options) throws IOException {
+    List<StoppedHost> others = new ArrayList<>();
     for (Path path : options.others()) {
       try (Closeable lock = lock(disk, path)) {
-        others.put(path, SharedLogInspection.open(disk, path));
+        others.add(StoppedHost.of(disk, path, SharedLogInspection.open(disk, path)));
       }
     }
     return others;
@@ -210,6 +253,9 @@ public final class HostRecovery {
     }
     List<GroupResult> results = new ArrayList<>();
     for (GroupId group : groups.isEmpty() ? log.groups() : groups) {
+      if (SharedLogEditor.isUnfinished(log.group(group).identity())) {
+        continue; // only a plan sees such a copy, because the editor deletes it
+      }
       GroupResult result;
       try {
         result = new GroupResult(group, null, operation.apply(log.group(group)));
@@ -223,23 +269,22 @@ public final class HostRecovery {
   }
 
   private static RecoveryPlan planFor(
-      Disk disk,
-      SharedLogInspection log,
+      StoppedHost host,
       StoredGroup group,
+      List<GroupId> named,
       RecoveryWish options,
-      Map<Path, SharedLogInspection> others)
+      List<StoppedHost> others)
       throws IOException {
     GroupId id = group.identity().group();
-    List<RecoveryPlan.Survivor> survivors = new ArrayList<>();
-    for (Map.Entry<Path, SharedLogInspection> other : others.entrySet()) {
-      if (other.getValue().contains(id)) {
-        StoredGroup theirs = other.getValue().group(id);
-        EntryId last = RecoverableState.of(disk, other.getValue(), theirs).last();
-        survivors.add(new RecoveryPlan.Survivor(other.getKey(), theirs.identity(), last));
+    List<Survivor> survivors = new ArrayList<>();
+    for (StoppedHost other : others) {
+      if (other.log().contains(id)) {
+        survivors.add(other.survivor(id));
       }
     }
-    return new RecoveryPlan(
-        name(group), group.identity(), RecoverableState.of(disk, log, group), options, survivors);
+    Selection selection =
+        named.isEmpty() ? Selection.ALL : named.size() == 1 ? Selection.ONE : Selection.SEVERAL;
+    return new RecoveryPlan(name(group), host.survivor(id), options, survivors, selection);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.Ballot;
@@ -15,6 +16,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ final class OfflineDirectory implements Closeable {
 
   /** Takes the lock for {@code holder}, and reads the identity. */
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
+    UnfinishedRebuild.requireComplete(disk, path);
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
       throw new DirectoryRefusedException(
           Reason.NO_DIRECTORY, path + " holds no storage: specify a node's data directory");
@@ -61,6 +64,10 @@ final class OfflineDirectory implements Closeable {
         throw lockFailure(path, e);
       }
       OfflineDirectory directory = new OfflineDirectory(disk, path, lock);
+      if (DirectoryCreator.isIncomplete(directory.identity)) {
+        throw new DirectoryRefusedException(
+            Reason.INCOMPLETE, path + " is incomplete: " + directory.identity.fence());
+      }
       opened = true;
       return directory;
     } finally {
@@ -107,11 +114,31 @@ final class OfflineDirectory implements Closeable {
    * so that no node can start, until {@link #end}.
    */
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
+    syncData();
     replaceIdentity(
         disk, path, next.fencedBecause("`bowline " + command + "` did not finish: run it again"));
     TermVoteFile.create(disk, path, next, ballot, LogRecoveryHints.forIntactLog(0, commit));
     WholeFile.write(
         disk, path.resolve(PeersFile.NAME), PeersFile.encode(next.incarnation(), Map.of()));
+    disk.syncDirectory(path);
+  }
+
+  /**
+   * Makes the log and the snapshots durable. A killed node may have left writes and renames only in
+   * the page cache, and the new identity and commit index count on them (durability.md rule D-h).
+   */
+  private void syncData() throws IOException {
+    for (String name : List.of(SegmentedStorage.LOG, SnapshotFiles.DIRECTORY)) {
+      Path data = path.resolve(name);
+      for (String file : disk.list(data)) {
+        try (DiskFile open = disk.open(data.resolve(file))) {
+          open.force();
+        }
+      }
+      if (disk.exists(data)) {
+        disk.syncDirectory(data);
+      }
+    }
     disk.syncDirectory(path);
   }
 

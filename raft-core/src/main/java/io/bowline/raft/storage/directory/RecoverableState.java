@@ -8,8 +8,10 @@ import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.TermRun;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.log.RecoverableLog;
+import io.bowline.raft.storage.shared.SalvagedReplica;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -67,6 +69,20 @@ record RecoverableState(
     RecoverableLog log =
         new RecoverableLog(shape, gap == null ? last : 0, last, 0, highestTerm, gap, null, 0);
     return new RecoverableState(group.ballot(), 0, snapshot, corruptSnapshots, log);
+  }
+
+  /** Reads one replica of a corrupt host directory. Its log begins after the snapshot. */
+  static RecoverableState of(Disk disk, SalvagedReplica replica) throws IOException {
+    SnapshotFiles snapshots = new SnapshotFiles(disk, replica.snapshotDirectory(), 0);
+    List<EntryId> corrupt = findCorrupt(snapshots);
+    SnapshotMeta snapshot = snapshots.newest();
+    LogShape shape = replica.logAfter(snapshot);
+    EntryId last = shape.last();
+    EntryId named = corrupt.isEmpty() ? last : corrupt.get(0);
+    long lastSeen = Math.max(replica.lastSeen(), Math.max(last.index(), named.index()));
+    long term = Math.max(replica.highestTerm(), Math.max(last.term(), named.term()));
+    RecoverableLog log = new RecoverableLog(shape, last.index(), lastSeen, 0, term, null, null, 0);
+    return new RecoverableState(null, 0, snapshot, List.of(), log);
   }
 
   /** Marks and returns the corrupt snapshots that are newer than the newest intact one. */
@@ -150,6 +166,12 @@ record RecoverableState(
   long highestTerm() {
     return Math.max(
         log.highestTerm(), corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.get(0).term());
+  }
+
+  /** Returns the membership at {@link #last}, or the initial list of a replica without a log. */
+  Membership latestMembership(Identity owner) {
+    Membership record = owner.founding().record();
+    return membershipAt(last().index(), record == null ? owner.list() : record);
   }
 
   /** Returns the membership in effect at {@code index}. */

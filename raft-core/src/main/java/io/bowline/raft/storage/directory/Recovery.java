@@ -65,7 +65,7 @@ public final class Recovery {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
       return stopped.isJustRecovered()
           ? describePreviousRecovery(stopped.identity)
-          : RecoveryPlan.of(stopped, RecoverableState.of(stopped), options).text();
+          : RecoveryPlan.of(stopped, options).text();
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -91,12 +91,14 @@ public final class Recovery {
       Consumer<String> first)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
-      RecoverableState recoverable = RecoverableState.of(stopped);
+      RecoverableState recoverable;
       Identity next = stopped.identity;
       if (stopped.isJustRecovered()) {
+        recoverable = RecoverableState.of(stopped);
         first.accept(describePreviousRecovery(next));
       } else {
-        RecoveryPlan plan = RecoveryPlan.of(stopped, recoverable, options);
+        RecoveryPlan plan = RecoveryPlan.of(stopped, options);
+        recoverable = plan.recoverable();
         first.accept(plan.text());
         next = plan.identity(Incarnation.draw(random), random);
         byte[] audit = plan.audit(next).getBytes(StandardCharsets.UTF_8);

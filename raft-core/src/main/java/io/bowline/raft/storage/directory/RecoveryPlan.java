@@ -12,10 +12,10 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.directory.RecoveryWish.Range;
+import io.bowline.raft.storage.directory.SurvivorCheck.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -28,13 +28,6 @@ import org.jspecify.annotations.Nullable;
  * Writes nothing.
  */
 final class RecoveryPlan {
-  /** Orders logs by how up-to-date they are (Raft paper, section 5.4.1). */
-  private static final Comparator<EntryId> UP_TO_DATE_ORDER =
-      Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
-
-  /** Another surviving replica, whose log ends at {@code last}. */
-  record Survivor(Path path, Identity identity, EntryId last) {}
-
   /** Names the replica in refusals. */
   private final String name;
 
@@ -42,46 +35,38 @@ final class RecoveryPlan {
   private final Membership record;
   private final RecoverableState recoverable;
   private final RecoveryWish options;
-  private final List<String> survivors = new ArrayList<>();
+  private final Survivor survivor;
+  private final List<Survivor> others;
+  private final List<String> warnings;
 
   /** Plans the recovery of a group's own directory. */
-  static RecoveryPlan of(
-      OfflineDirectory directory, RecoverableState recoverable, RecoveryWish options)
-      throws IOException {
+  static RecoveryPlan of(OfflineDirectory directory, RecoveryWish options) throws IOException {
     List<Survivor> others = new ArrayList<>();
     for (Path path : options.others()) {
       try (OfflineDirectory other = OfflineDirectory.open(directory.disk, path, "recover")) {
-        others.add(new Survivor(path, other.identity, RecoverableState.of(other).last()));
+        others.add(Survivor.of(other));
       }
     }
     return new RecoveryPlan(
-        directory.path.toString(), directory.identity, recoverable, options, others);
+        directory.path.toString(), Survivor.of(directory), options, others, Selection.ONE);
   }
 
   RecoveryPlan(
       String name,
-      Identity old,
-      RecoverableState recoverable,
+      Survivor survivor,
       RecoveryWish options,
-      List<Survivor> others)
+      List<Survivor> others,
+      Selection selection)
       throws DirectoryRefusedException {
     this.name = name;
-    this.old = old;
-    this.recoverable = recoverable;
+    this.survivor = survivor;
+    this.old = survivor.identity();
+    this.recoverable = survivor.state();
     this.options = options;
-    Membership found = old.founding().record();
-    if (found == null || !old.founding().mayHaveLog()) {
-      throw refused(
-          Reason.NOT_FOUNDED,
-          "never completed bootstrap (it is "
-              + old.founding().state()
-              + ") and has no data to recover. Recover another member, or see"
-              + " docs/operations/founding.md");
-    }
-    this.record = found;
-    for (Survivor other : others) {
-      compare(other);
-    }
+    this.others = others;
+    this.warnings =
+        new SurvivorCheck(name, survivor, others, options.lost(), selection).run(isNeeded());
+    this.record = Objects.requireNonNull(old.founding().record());
     requireLossAccepted();
     if (options.applied() > recoverable.last().index()) {
       throw refused(
@@ -110,34 +95,6 @@ final class RecoveryPlan {
         || recoverable.damage() != null
         || !ExpectedLogBounds.isOnlyVoter(old, latest)
         || !self().address().equals(latest.address(old.node()));
-  }
-
-  private void compare(Survivor other) throws DirectoryRefusedException {
-    Path path = other.path();
-    Founding theirs = other.identity().founding();
-    if (!theirs.mayHaveLog() || theirs.excludes(old.founding())) {
-      throw refused(
-          Reason.NO_SURVIVOR,
-          "has bootstrap ID "
-              + old.founding().id()
-              + ", but "
-              + path
-              + (theirs.mayHaveLog() ? " has bootstrap ID " + theirs.id() : " has none")
-              + ". If that directory was already recovered, join its group; otherwise "
-              + "omit it");
-    }
-    EntryId last = other.last();
-    String summary = other.identity().node() + " in " + path + " ends at " + last;
-    if (UP_TO_DATE_ORDER.compare(last, recoverable.last()) > 0) {
-      throw refused(
-          Reason.BETTER_SURVIVOR,
-          "ends at "
-              + recoverable.last()
-              + ", but "
-              + summary
-              + ": recover that one instead, then join its group");
-    }
-    survivors.add(summary);
   }
 
   private void requireLossAccepted() throws DirectoryRefusedException {
@@ -180,7 +137,7 @@ final class RecoveryPlan {
   }
 
   private Membership latestMembership() {
-    return recoverable.membershipAt(recoverable.last().index(), record);
+    return recoverable.latestMembership(old);
   }
 
   /**
@@ -227,7 +184,15 @@ final class RecoveryPlan {
     if (recoverable.ballot() == null) {
       line(text, "ballot", "lost");
     }
+    List<String> survivors = others.stream().map(SurvivorCheck::describe).toList();
     line(text, "survivors", survivors.isEmpty() ? "none given" : String.join("; ", survivors));
+    if (!options.lost().isEmpty()) {
+      line(text, "lost", options.lost().stream().sorted().toList());
+    }
+    warnings.forEach(warning -> line(text, "warning", warning));
+    for (UnfinishedRebuild.OldFiles files : survivor.setAside()) {
+      line(text, "set aside", files.path() + " ends at " + files.last() + " and is not used");
+    }
     line(text, "keeps", "entries up to " + lastKeptIndex());
     if (lastKeptIndex() < recoverable.last().index()) {
       Range tail = new Range(lastKeptIndex() + 1, recoverable.last().index());
@@ -249,13 +214,20 @@ final class RecoveryPlan {
   /** Formats the audit record: the plan, the new identity and the operator's note. */
   String audit(Identity next) {
     StringBuilder text = new StringBuilder(text());
-    line(
-        text, "is", "incarnation " + next.incarnation() + ", bootstrap ID " + next.founding().id());
+    text.append(auditLine(next));
     line(text, "note", options.note());
     return text.toString();
   }
 
-  private static void line(StringBuilder text, String name, @Nullable Object value) {
+  /** Returns the line by which an audit record names the recovered replica. */
+  static String auditLine(Identity next) {
+    StringBuilder text = new StringBuilder();
+    line(
+        text, "is", "incarnation " + next.incarnation() + ", bootstrap ID " + next.founding().id());
+    return text.toString();
+  }
+
+  static void line(StringBuilder text, String name, @Nullable Object value) {
     text.append(
             String.format(
                 Locale.ROOT, "%-12s %s", name, ControlCharacters.escape(String.valueOf(value))))

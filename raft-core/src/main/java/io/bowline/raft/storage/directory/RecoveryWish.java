@@ -1,7 +1,9 @@
 package io.bowline.raft.storage.directory;
 
+import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param address the node's new {@code host:port}, or {@code null} to keep its address
  * @param others stopped directories of other survivors, or copies of them; they are only read
  * @param note text for the audit record, such as who ran the recovery, when and why
+ * @param lost the nodes that will never run again; a group is recovered only if it has no majority
+ *     without them. Empty if the operator has not named them
  */
 public record RecoveryWish(
     boolean dropsTail,
@@ -22,21 +26,43 @@ public record RecoveryWish(
     long applied,
     @Nullable String address,
     List<Path> others,
-    String note) {
+    String note,
+    Set<NodeId> lost) {
 
   /**
-   * Copies the list.
+   * Copies the collections.
    *
    * @throws IllegalArgumentException if the index is negative or the address is malformed
    */
   public RecoveryWish {
     others = List.copyOf(others);
+    lost = Set.copyOf(lost);
     if (applied < 0) {
       throw new IllegalArgumentException("applied=" + applied + " is invalid: give 0 or more");
     }
     if (address != null && !address.matches("\\S{1,255}:\\d{1,5}")) {
       throw new IllegalArgumentException("address='" + address + "' is invalid: give host:port");
     }
+  }
+
+  /**
+   * Creates options that name no lost nodes.
+   *
+   * @param dropsTail whether to discard entries after the last known commit index
+   * @param givenUp the lost range that a refusal reported, or {@code null}
+   * @param applied the last applied index of a state machine with its own store, or 0
+   * @param address the node's new {@code host:port}, or {@code null}
+   * @param others stopped directories of other survivors
+   * @param note text for the audit record
+   */
+  public RecoveryWish(
+      boolean dropsTail,
+      @Nullable Range givenUp,
+      long applied,
+      @Nullable String address,
+      List<Path> others,
+      String note) {
+    this(dropsTail, givenUp, applied, address, others, note, Set.of());
   }
 
   /**

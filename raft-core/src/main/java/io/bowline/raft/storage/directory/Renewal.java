@@ -103,8 +103,8 @@ public final class Renewal {
     // Refuse a group's only voter. If this directory is a copy, it may have elected itself and
     // written entries with the same index and term as the original's but different content, which
     // Raft's log matching cannot detect.
-    if (ExpectedLogBounds.isOnlyVoter(
-        old, recoverable.membershipAt(recoverable.last().index(), record))) {
+    if (ExpectedLogBounds.isOnlyVoter(old, recoverable.latestMembership(old))
+        || GroupSalvage.SOLE_VOTER_FENCE.equals(old.fence())) {
       throw new DirectoryRefusedException(
           Reason.ONLY_VOTER,
           name

@@ -21,6 +21,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.multigroup.DestroyJournal;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.log.LogDirectory;
@@ -108,8 +109,7 @@ public final class Restoration {
   public static Result restoreIntoHost(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
-    try (SharedLogEditor editor =
-        SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random)) {
+    try (SharedLogEditor editor = openHost(disk, directory, options, random)) {
       if (editor.view().contains(options.group())) {
         throw new DirectoryRefusedException(
             DirectoryRefusedException.Reason.NOT_EMPTY,
@@ -117,6 +117,13 @@ public final class Restoration {
                 + " already stores group '"
                 + options.group()
                 + "': destroy that group first, or restore under another group ID");
+      }
+      if (new DestroyJournal(disk, directory).contains(options.group())) {
+        throw new DirectoryRefusedException(
+            DirectoryRefusedException.Reason.NOT_EMPTY,
+            "the application may still store data of the destroyed group '"
+                + options.group()
+                + "': start the host once, so that it deletes that data");
       }
       Incarnation incarnation = editor.newIncarnation();
       Member self = Member.voter(options.node(), options.address()).named(incarnation);
@@ -134,6 +141,12 @@ public final class Restoration {
     } catch (IOException e) {
       throw StorageException.of("cannot restore into " + directory, e);
     }
+  }
+
+  private static SharedLogEditor openHost(
+      Disk disk, Path directory, Wish options, RandomGenerator random) throws IOException {
+    UnfinishedRebuild.requireComplete(disk, directory);
+    return SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random);
   }
 
   private static Result fill(

@@ -14,9 +14,11 @@ import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -48,6 +50,12 @@ public final class SharedLogEditor implements AutoCloseable {
    */
   public record NewLog(EntryId before, long time, long copyUpTo, EntryBatch appended) {}
 
+  /** Supplies the entries to copy. */
+  public interface EntrySource {
+    /** Returns at least one entry, starting at {@code first}. */
+    EntryBatch read(long first) throws StorageException;
+  }
+
   private final SharedLog log;
   private final SharedLogInspection view;
 
@@ -78,7 +86,7 @@ public final class SharedLogEditor implements AutoCloseable {
             SharedLog.open(directory, cluster, node, StorageOptions.defaults(), dependencies));
     try {
       for (GroupId group : editor.view.groups()) {
-        if (UNFINISHED.equals(editor.view.group(group).identity().fence())) {
+        if (isUnfinished(editor.view.group(group).identity())) {
           editor.log.destroy(group);
         }
       }
@@ -87,6 +95,11 @@ public final class SharedLogEditor implements AutoCloseable {
       throw e;
     }
     return editor;
+  }
+
+  /** Returns whether this is the identity of a partial copy that an interrupted editor left. */
+  public static boolean isUnfinished(Identity identity) {
+    return UNFINISHED.equals(identity.fence());
   }
 
   /** Returns a view that reflects this editor's changes. */
@@ -124,13 +137,24 @@ public final class SharedLogEditor implements AutoCloseable {
    * one. The new replica's snapshots must already be durable.
    */
   public void install(Identity identity, Ballot ballot, NewLog entries) throws StorageException {
+    install(identity, ballot, entries, first -> view.read(identity.group(), first, COPY_BYTES));
+  }
+
+  /** Like {@link #install(Identity, Ballot, NewLog)}, but copies entries from elsewhere. */
+  public void install(Identity identity, Ballot ballot, NewLog entries, EntrySource source)
+      throws StorageException {
     GroupId group = identity.group();
     Incarnation owner = identity.incarnation();
     GroupLogIndex copy = beginCopy(identity, ballot, entries);
     for (long next = entries.before().index() + 1; next <= entries.copyUpTo(); ) {
-      EntryBatch read = view.read(group, next, COPY_BYTES);
-      append(copy, read.range(next, Math.min(read.lastIndex(), entries.copyUpTo())));
-      next = read.lastIndex() + 1;
+      List<EntryBatch> parts = new ArrayList<>();
+      for (long bytes = 0; bytes < COPY_BYTES && next <= entries.copyUpTo(); ) {
+        EntryBatch read = source.read(next);
+        parts.add(read.range(next, Math.min(read.lastIndex(), entries.copyUpTo())));
+        bytes += read.byteLength();
+        next = read.lastIndex() + 1;
+      }
+      append(copy, EntryBatch.join(parts));
     }
     if (!entries.appended().isEmpty()) {
       append(copy, entries.appended());
@@ -138,7 +162,7 @@ public final class SharedLogEditor implements AutoCloseable {
 
     GroupLogIndex old = log.contents.group(group);
     if (old != null) {
-      copyRestoreMarker(old.owner, owner);
+      copyRestoreMarker(view.snapshotDirectory(old.owner), owner);
     }
     byte[] encoded = MetadataCodec.encode(identity);
     Consumer<BlockBuilder> swap =
@@ -157,13 +181,13 @@ public final class SharedLogEditor implements AutoCloseable {
   }
 
   /** The new replica keeps the old one's database, and so must distrust it for the same reason. */
-  private void copyRestoreMarker(Incarnation from, Incarnation to) throws StorageException {
+  public void copyRestoreMarker(Path from, Incarnation to) throws StorageException {
     try {
-      if (log.snapshots(from).isRestoring()) {
+      if (new SnapshotFiles(log.segments.disk, from, 0).isRestoring()) {
         log.snapshots(to).setRestoring(true);
       }
     } catch (IOException e) {
-      throw StorageException.of("cannot list the snapshots of replica " + from, e);
+      throw StorageException.of("cannot list the snapshots in " + from, e);
     }
   }
 

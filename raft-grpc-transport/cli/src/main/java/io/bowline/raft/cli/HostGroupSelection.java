@@ -41,15 +41,15 @@ final class HostGroupSelection {
   /**
    * Runs the operation and returns the exit code.
    *
-   * @param changesData if true, the operator must have selected the groups explicitly
+   * @param needsSelection whether the operator must have given {@code --all} or {@code --group}
    * @param nextSteps printed if at least one group was not refused
    */
   int run(
       CommandLine.Model.CommandSpec spec,
-      boolean changesData,
+      boolean needsSelection,
       Operation operation,
       String nextSteps) {
-    if (all ? !groups.isEmpty() : groups.isEmpty() && changesData) {
+    if (all ? !groups.isEmpty() : groups.isEmpty() && needsSelection) {
       throw new CommandLine.ParameterException(
           spec.commandLine(),
           "a host directory stores several groups: give either --all or --group ID,ID");
@@ -58,9 +58,15 @@ final class HostGroupSelection {
       List<GroupId> selected =
           groups.stream().map(id -> GroupId.of(id.strip())).distinct().toList();
       List<GroupResult> results = operation.run(selected, result -> print(spec, result));
-      long refused = results.stream().filter(result -> result.refusal() != null).count();
-      System.out.println(results.size() + " groups, " + refused + " refused and left unchanged.");
-      if (refused < results.size()) {
+      long skipped = results.stream().filter(this::isSkipped).count();
+      long refused = results.stream().filter(result -> result.refusal() != null).count() - skipped;
+      System.out.println(
+          results.size()
+              + " groups, "
+              + (skipped == 0 ? "" : skipped + " skipped because of a majority, ")
+              + refused
+              + " refused and left unchanged.");
+      if (refused + skipped < results.size()) {
         System.out.println(nextSteps);
       }
       return refused == 0 ? DONE : REFUSED;
@@ -75,8 +81,15 @@ final class HostGroupSelection {
     }
   }
 
-  private static void print(CommandLine.Model.CommandSpec spec, GroupResult result) {
-    if (result.refusal() == null) {
+  /** A group that still has a majority is no failure, unless the operator asked for it by name. */
+  private boolean isSkipped(GroupResult result) {
+    return groups.isEmpty() && result.refusal() == DirectoryRefusedException.Reason.HAS_MAJORITY;
+  }
+
+  private void print(CommandLine.Model.CommandSpec spec, GroupResult result) {
+    if (isSkipped(result)) {
+      EscapingPrinter.println(result.text());
+    } else if (result.refusal() == null) {
       System.out.println(result.text());
     } else {
       EscapingPrinter.printError(spec, result.refusal() + ": " + result.text());

@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
       RenewIncarnationCommand.class,
       ConfirmCommand.class,
       RecoverCommand.class,
+      SalvageCommand.class,
       RestoreCommand.class,
       MigrateCommand.class
     })

@@ -2,6 +2,7 @@ package io.bowline.raft.cli;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostRecovery;
 import io.bowline.raft.storage.directory.Recovery;
@@ -12,7 +13,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -56,6 +59,15 @@ final class RecoverCommand implements Callable<Integer> {
   List<Path> others = new ArrayList<>();
 
   @Option(
+      names = "--lost",
+      paramLabel = "ID",
+      split = ",",
+      description =
+          "The nodes that will never run again. Only groups that have no majority without them"
+              + " are recovered.")
+  List<String> lost = new ArrayList<>();
+
+  @Option(
       names = "--drop-tail",
       description =
           "Drop the entries after the last known commit index, which may include "
@@ -94,7 +106,7 @@ final class RecoverCommand implements Callable<Integer> {
     if (hostGroups.appliesTo(directory)) {
       return hostGroups.run(
           spec,
-          !dryRun,
+          !dryRun && lost.isEmpty(),
           (groups, progress) ->
               dryRun
                   ? HostRecovery.plan(new FileDisk(), directory, groups, options, progress)
@@ -130,7 +142,9 @@ final class RecoverCommand implements Callable<Integer> {
     try {
       RecoveryWish.Range range =
           discardRange == null ? null : RecoveryWish.Range.parse(discardRange);
-      return new RecoveryWish(dropsTail, range, applied, address, others, note);
+      Set<NodeId> lostIds =
+          lost.stream().map(id -> NodeId.of(id.strip())).collect(Collectors.toSet());
+      return new RecoveryWish(dropsTail, range, applied, address, others, note, lostIds);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }

@@ -138,6 +138,34 @@ class LogGroupsCommandTest {
   }
 
   @Test
+  void recoverSkipsGroupsThatHaveAMajorityWithoutTheLostHosts() throws Exception {
+    openHost().close();
+
+    assertThat(succeeding("recover", "--lost=n2,n3", "--address=new:1", temp.toString()))
+        .contains("'orders' has a majority without [n2, n3]", "2 skipped")
+        .doesNotContain("RECOVERED");
+  }
+
+  @Test
+  void salvageWritesOnlyAfterItsPlanIsConfirmed(@TempDir Path other) throws Exception {
+    openHost().close();
+    byte[] log = Files.readAllBytes(segment());
+    log[new String(log, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
+    Files.write(segment(), log);
+    Path target = other.resolve("host");
+
+    CommandOutput plan = CommandOutput.of("salvage", temp.toString(), target.toString());
+    assertThat(plan.exit()).isEqualTo(1);
+    assertThat(plan.out()).contains("MAY LOSE", "stock keeps entries up to");
+    assertThat(target).doesNotExist();
+
+    String code = plan.out().substring(plan.out().lastIndexOf(' ')).strip();
+    succeeding("salvage", temp.toString(), target.toString(), "--confirm", code);
+    assertThat(succeeding("log", "groups", target.toString())).contains("orders", "stock");
+    assertThat(segment()).hasBinaryContent(log);
+  }
+
+  @Test
   void verifiesSnapshotsAndBackupsAndRestoresIntoTheHostDirectory(@TempDir Path other)
       throws Exception {
     Path backup = other.resolve("orders.backup");

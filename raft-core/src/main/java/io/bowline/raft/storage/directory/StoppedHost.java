@@ -1,0 +1,33 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.multigroup.DestroyJournal;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.shared.SharedLogInspection;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** A stopped host's shared log, together with the journals that qualify its replicas. */
+record StoppedHost(
+    Disk disk,
+    Path path,
+    SharedLogInspection log,
+    DestroyJournal destroys,
+    UnfinishedRebuild rebuild) {
+
+  static StoppedHost of(Disk disk, Path path, SharedLogInspection log) throws IOException {
+    return new StoppedHost(
+        disk, path, log, new DestroyJournal(disk, path), new UnfinishedRebuild(disk, path, true));
+  }
+
+  /** Reads a group, which must exist, and verifies its newest snapshot. */
+  Survivor survivor(GroupId id) throws IOException {
+    StoredGroup group = log.group(id);
+    Identity identity = group.identity();
+    RecoverableState state = RecoverableState.of(disk, log, group);
+    return new Survivor(
+        path, identity, state, destroys.contains(id), rebuild.oldFiles(identity, state));
+  }
+}

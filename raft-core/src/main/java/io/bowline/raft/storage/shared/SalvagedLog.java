@@ -1,0 +1,181 @@
+package io.bowline.raft.storage.shared;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.CorruptFrameException;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicas of a corrupt host directory, as far as its intact blocks show them. Only offline
+ * commands use it, because a skipped block may have held a vote or acknowledged entries. Writes
+ * nothing. Not thread-safe; calls block on disk I/O.
+ */
+public final class SalvagedLog {
+  private final SegmentFiles segments;
+  private final Map<Incarnation, SalvagedReplica> replicas = new LinkedHashMap<>();
+  private final Set<Incarnation> destroyed = new HashSet<>();
+  private final NavigableSet<Long> gapPositions = new TreeSet<>();
+  private final List<String> gaps = new ArrayList<>();
+
+  private SalvagedLog(SegmentFiles segments) {
+    this.segments = segments;
+  }
+
+  /**
+   * Reads the whole log. The directory must not be in use.
+   *
+   * @param cluster the directory's cluster; like {@code node}, it may be null if the identity file
+   *     is intact
+   * @param progress receives each segment before it is read
+   * @throws IllegalArgumentException if the cluster and node are needed but missing
+   */
+  public static SalvagedLog read(
+      Disk disk,
+      Path directory,
+      @Nullable ClusterId cluster,
+      @Nullable NodeId node,
+      Consumer<Path> progress)
+      throws IOException {
+    SharedLogManifest manifest = manifest(disk, directory, cluster, node);
+    SalvagedLog log = new SalvagedLog(new SegmentFiles(disk, directory, manifest));
+    try {
+      new DamagedLogScan(log.segments, log.new Replayer()).run(progress);
+    } catch (NewerFormatException e) {
+      throw new StorageException(e);
+    }
+    // A replica may have lost all its records and still have a snapshot.
+    for (String name : disk.list(directory.resolve(SnapshotFiles.DIRECTORY))) {
+      if (name.matches("[0-9a-f]{32}")) {
+        log.replica(Incarnation.parse(name));
+      }
+    }
+    return log;
+  }
+
+  private static SharedLogManifest manifest(
+      Disk disk, Path directory, @Nullable ClusterId cluster, @Nullable NodeId node)
+      throws IOException {
+    SharedLogManifest found;
+    try {
+      found = SharedLogManifest.read(disk, directory);
+    } catch (IOException e) {
+      if (StorageException.isRetryable(e)
+          || StorageException.isForbidden(e)
+          || NewerFormatException.caused(e)) {
+        throw e;
+      }
+      long id = directoryId(disk, directory);
+      if (cluster == null || node == null) {
+        throw new IllegalArgumentException(
+            "the identity file of " + directory + " is unreadable: give --cluster and --node", e);
+      }
+      return new SharedLogManifest(cluster, node, id, Identity.Starts.first(0), 1, 0, 0);
+    }
+    String where = directory.toString();
+    if (cluster != null) {
+      Identity.requireSame(where, "cluster", found.cluster().value(), cluster.value());
+    }
+    if (node != null) {
+      Identity.requireSame(where, "node", found.node().value(), node.value());
+    }
+    return found;
+  }
+
+  private static long directoryId(Disk disk, Path directory) throws IOException {
+    Path log = directory.resolve(SegmentFiles.LOG);
+    for (String name : disk.list(log)) {
+      try (DiskFile file = disk.open(log.resolve(name))) {
+        SegmentHeader header = SegmentHeader.read(file);
+        if (header != null) {
+          return header.directory();
+        }
+      }
+    }
+    throw new StorageException("no intact file identifies " + directory + " as a host directory");
+  }
+
+  public ClusterId cluster() {
+    return segments.manifest().cluster();
+  }
+
+  public NodeId node() {
+    return segments.manifest().node();
+  }
+
+  /** Describes the parts of the log that are lost, in order. */
+  public List<String> gaps() {
+    return List.copyOf(gaps);
+  }
+
+  /**
+   * Returns the replicas that are not known to be destroyed, the most recently written one first.
+   * If two belong to one group, the second was destroyed in a lost block.
+   */
+  public List<SalvagedReplica> replicas() {
+    return replicas.values().stream()
+        .filter(replica -> !replica.isUnfinishedCopy())
+        .sorted(Comparator.comparingLong(SalvagedReplica::lastPosition).reversed())
+        .toList();
+  }
+
+  /** Returns null for a destroyed replica, and for a peer or another directory's replica. */
+  private @Nullable SalvagedReplica replica(Incarnation owner) {
+    boolean isOwn = owner.high() >>> Integer.SIZE == segments.manifest().id() >>> Integer.SIZE;
+    return !isOwn || destroyed.contains(owner)
+        ? null
+        : replicas.computeIfAbsent(owner, id -> new SalvagedReplica(id, segments, gapPositions));
+  }
+
+  private final class Replayer implements DamagedLogScan.Visitor {
+    @Override
+    public void block(ByteBuffer records, long logPosition) {
+      while (records.hasRemaining()) {
+        RecordKind kind = RecordKind.of(records.getInt());
+        byte[] content = new byte[records.getInt()];
+        Incarnation owner = new Incarnation(records.getLong(), records.getLong());
+        long position = logPosition + BlockHeader.HEADER_BYTES + records.position();
+        records.get(content);
+        SalvagedReplica replica = kind == RecordKind.PEER ? null : replica(owner);
+        if (kind == RecordKind.DESTROYED) {
+          destroyed.add(owner);
+          replicas.remove(owner);
+        } else if (replica != null) {
+          try {
+            replica.replay(kind, content, position);
+          } catch (CorruptFrameException e) {
+            gap(position, false, "a record of replica " + owner + " (" + e.getMessage() + ")");
+          }
+        }
+      }
+    }
+
+    @Override
+    public void gap(long logPosition, boolean isOneBlock, String description) {
+      if (isOneBlock) {
+        replicas.values().forEach(replica -> replica.onLostBlock(logPosition));
+      }
+      gapPositions.add(logPosition);
+      gaps.add(description);
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package io.bowline.raft.storage.directory;
+
+import static io.bowline.raft.storage.directory.HostFixture.id;
+import static io.bowline.raft.storage.directory.HostFixture.options;
+import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
+import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.multigroup.DestroyJournal;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the salvage of a corrupt host directory. */
+class HostSalvageTest {
+  private static final Path TARGET = Path.of("/data/new");
+  private static final int PAGE = 4096;
+
+  private final HostFixture hosts = new HostFixture();
+  private final CrashDisk disk = hosts.disk;
+
+  private static HostSalvage plan(CrashDisk on) throws IOException {
+    return HostSalvage.plan(on, DIRECTORY, null, null, segment -> {});
+  }
+
+  private String salvage(CrashDisk on) throws IOException {
+    HostSalvage plan = plan(on);
+    plan.writeTo(TARGET, plan.confirmation(), hosts.random, group -> {});
+    return plan.text();
+  }
+
+  private String corruptAndSalvage(String... texts) throws IOException {
+    hosts.stop();
+    Arrays.stream(texts).forEach(text -> hosts.corrupt(1, text));
+    return salvage(disk);
+  }
+
+  private StoredGroup salvaged(String group) throws IOException {
+    return HostFixture.stored(disk, TARGET, group);
+  }
+
+  private SnapshotFiles snapshots(String group) {
+    return Objects.requireNonNull(hosts.replica(group, 1).snapshots());
+  }
+
+  @Test
+  void corruptEntryOfADestroyedGroupCostsNoOtherGroupAnEntry() throws IOException {
+    hosts.create("alone", 1);
+    hosts.create("gone", 1);
+    Membership record = hosts.create("shared", 3);
+    hosts.append("gone", 1, Entries.batch(2, 3, 1, 100));
+    hosts.replica("gone", 1).close();
+    hosts.host(1).destroy(GroupId.of("gone"));
+    saveBallot(hosts.replica("shared", 1), 4);
+    hosts.append("shared", 1, Entries.batch(2, 4, 1, 10));
+
+    assertThat(corruptAndSalvage("2@32@3"))
+        .contains("alone keeps entries up to 1@3 and MAY LOSE later ones; recovered as a new group")
+        .contains("shared keeps entries up to 2@4 and loses none; renewed")
+        .doesNotContain("gone");
+
+    Identity alone = salvaged("alone").identity();
+    assertThat(alone.incarnation()).isNotEqualTo(hosts.incarnation("alone", 1));
+    assertThat(alone.founding().isComplete()).isTrue();
+    assertThat(alone.founding()).isNotEqualTo(hosts.replica("alone", 1).identity().founding());
+    assertThat(salvaged("alone").log().last()).isEqualTo(new EntryId(2, 4));
+    Identity shared = salvaged("shared").identity();
+    assertThat(shared.incarnation().high()).isNotEqualTo(hosts.incarnation("shared", 1).high());
+    assertThat(shared.founding()).isEqualTo(Founding.rejoining(record));
+    assertThatThrownBy(() -> hosts.open(disk, DIRECTORY, 1)).hasMessageContaining("is corrupt");
+    assertThat(hosts.recover(disk, TARGET, options(List.of(), 2, 3)))
+        .allMatch(result -> result.refusal() == null);
+  }
+
+  @Test
+  void entriesAfterALostOneAreGivenUp() throws IOException {
+    hosts.create("a", 1);
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
+    hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
+
+    assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 1@3 and LOSES 2-4;");
+  }
+
+  @Test
+  void snapshotCoversALostEntryAndKeepsItsRestoreMarker() throws IOException {
+    hosts.create("a", 3);
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
+    hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
+    Snapshots.publish(snapshots("a"), 2, 10, 100);
+    snapshots("a").setRestoring(true);
+
+    assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 4@3 and loses none");
+
+    Path copy = TARGET.resolve("snapshots/" + salvaged("a").identity().incarnation());
+    SnapshotFiles files = new SnapshotFiles(disk, copy, 0);
+    Snapshots.assertIntact(files, new EntryId(2, 3), 10, 100);
+    assertThat(files.isRestoring()).isTrue();
+  }
+
+  @Test
+  void entryThatALostBlockOverwroteIsNotJoinedToItsSuccessor() throws IOException {
+    hosts.create("a", 3);
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
+    saveBallot(hosts.replica("a", 1), 4);
+    hosts.append("a", 1, Entries.batch(2, 4, 1, 100));
+    hosts.append("a", 1, Entries.batch(3, 4, 1, 100));
+
+    assertThat(corruptAndSalvage("2@42@4")).contains("keeps entries up to 2@3 and LOSES 3-3;");
+  }
+
+  @Test
+  void soleVoterThatMayHaveAddedVotersIsOnlyRenewed() throws IOException {
+    hosts.create("a", 1);
+    hosts
+        .replica("a", 1)
+        .remember(StorageFixture.OTHER.incarnation(), new StartPair(1, 1), any -> true);
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
+
+    assertThat(corruptAndSalvage("2@32@3")).contains("MAY LOSE later ones; renewed");
+    assertThat(hosts.recover(disk, TARGET, options(List.of())).get(0).refusal())
+        .isEqualTo(Reason.MAY_BE_RUNNING);
+    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+  }
+
+  @Test
+  void fencedSoleVoterCanOnlyBeRecovered() throws IOException {
+    hosts.create("a", 1);
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
+    hosts.replica("a", 1).fence("a copy");
+
+    assertThat(corruptAndSalvage("2@32@3")).contains("stays fenced");
+    assertThat(
+            HostRecovery.renew(disk, TARGET, List.of(), hosts.random, any -> {}).get(0).refusal())
+        .isEqualTo(Reason.ONLY_VOTER);
+    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+  }
+
+  @Test
+  void pendingCleanupOfADestroyedGroupIsKept() throws IOException {
+    hosts.create("a", 1);
+    new DestroyJournal(disk, DIRECTORY)
+        .begin(GroupId.of("gone"), StorageFixture.SELF.incarnation());
+
+    corruptAndSalvage("1@31@3");
+
+    assertThat(new DestroyJournal(disk, TARGET).groups()).containsExactly(GroupId.of("gone"));
+  }
+
+  @Test
+  void refusesAnIntactSourceAnotherPlansCodeAndAUsedTarget() throws IOException {
+    hosts.create("a", 2);
+    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("stop its node first");
+    hosts.stop();
+    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("is intact");
+    hosts.corrupt(1, "1@31@3");
+    HostSalvage plan = plan(disk);
+    int operations = disk.operations();
+
+    assertThatThrownBy(() -> plan.writeTo(TARGET, "yes", hosts.random, any -> {}))
+        .hasMessageContaining("does not confirm this plan");
+    assertThatThrownBy(
+            () ->
+                plan.writeTo(
+                    HostFixture.directory(2), plan.confirmation(), hosts.random, any -> {}))
+        .hasMessageContaining("salvage into an empty directory");
+    assertThat(disk.operations()).isEqualTo(operations);
+  }
+
+  @Test
+  void corruptIdentityFileNeedsTheClusterAndNode() throws IOException {
+    hosts.create("a", 1);
+    hosts.stop();
+    HostFixture.flip(disk, StorageFixture.IDENTITY, 3);
+
+    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("give --cluster and --node");
+    assertThatThrownBy(() -> HostSalvage.plan(disk, DIRECTORY, CLUSTER, id(2), any -> {}))
+        .hasMessageContaining("check --node");
+    assertThat(HostSalvage.plan(disk, DIRECTORY, CLUSTER, id(1), any -> {}).text())
+        .contains("a keeps entries up to 1@3 and MAY LOSE later ones; recovered");
+  }
+
+  /** Each salvaged log must be one that the replica once had, and each loss must be announced. */
+  @ParameterizedTest
+  @ValueSource(ints = {64 << 10, 192 << 10}) // only the smaller segments get cleaned
+  void anyLostPagesLeaveAPrefixOfAFormerLog(int segmentBytes) throws IOException {
+    hosts.storageOptions = hosts.storageOptions.withSegmentBytes(segmentBytes);
+    hosts.create("a", 3);
+    hosts.create("b", 1);
+    RaftStorage a = hosts.replica("a", 1);
+    List<List<String>> formerLogs = new ArrayList<>();
+    for (int term = 4; term <= 7; term++) {
+      saveBallot(a, term);
+      for (int index = term - 2;
+          index < term;
+          index++) { // overwrites the previous term's last entry
+        hosts.append("a", 1, Entries.batch(index, term, 1, 100));
+        formerLogs.add(StorageFixture.contents(a));
+      }
+      hosts.append("b", 1, Entries.batch(term - 2, 3, 1, 100));
+    }
+    hosts.stop();
+    int salvaged = 0;
+    for (String name : disk.list(StorageFixture.LOG)) {
+      Path file = StorageFixture.LOG.resolve(name);
+      int size = disk.content(file).length;
+      for (int at = 0; at < size; at += PAGE) {
+        for (int pages : List.of(1, 3)) {
+          CrashDisk copy = disk.copy();
+          byte[] bytes = copy.content(file).clone();
+          Arrays.fill(bytes, at, Math.min(size, at + pages * PAGE), (byte) 0);
+          copy.overwrite(file, bytes);
+          if (!opens(copy)) {
+            assertSalvagesAPrefix(copy, formerLogs);
+            salvaged++;
+          }
+        }
+      }
+    }
+    assertThat(salvaged).isGreaterThan(segmentBytes > 64 << 10 ? 50 : 10);
+  }
+
+  private static boolean opens(CrashDisk on) {
+    try {
+      return SharedLogInspection.of(on, DIRECTORY).size() == 2;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private void assertSalvagesAPrefix(CrashDisk on, List<List<String>> formerLogs)
+      throws IOException {
+    String plan = salvage(on);
+    GroupId group = GroupId.of("a");
+    try (SharedLog log = hosts.open(on, TARGET, 1)) {
+      if (!log.groups().contains(group)) {
+        assertThat(plan).contains("omits");
+        return;
+      }
+      List<String> kept =
+          StorageFixture.recovered(
+              log.storageProvider(group).resume(CLUSTER, group, id(1), hosts.random));
+      assertThat(formerLogs)
+          .as("%s%s", plan, kept)
+          .anyMatch(old -> old.size() >= kept.size() && old.subList(0, kept.size()).equals(kept));
+      if (!kept.equals(formerLogs.get(formerLogs.size() - 1))) {
+        assertThat(plan).containsPattern(" a keeps .*LOSE");
+      }
+    }
+  }
+}
