@@ -178,6 +178,6 @@ public final class GroupAdmin {
       Map<NodeId, CompletableFuture<Reply>> replies) {
     Map<NodeId, CompletableFuture<String>> problems = new TreeMap<>();
     replies.forEach((host, reply) -> problems.put(host, reply.thenApply(Reply::problem)));
-    return GroupsOutcome.of(problems, environment.executor(NodeEnvironment.Stage.CALLBACK));
+    return GroupsOutcome.of(problems, HostCallbacks.executor(environment));
   }
 }

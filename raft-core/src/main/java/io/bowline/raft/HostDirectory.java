@@ -226,7 +226,7 @@ public final class HostDirectory {
     if (closed) {
       opener.stop();
     }
-    return GroupsOutcome.of(opener.start(), host.environment().executor(Stage.CALLBACK))
+    return GroupsOutcome.of(opener.start(), HostCallbacks.executor(host.environment()))
         .whenComplete((outcome, never) -> openers.remove(opener));
   }
 
