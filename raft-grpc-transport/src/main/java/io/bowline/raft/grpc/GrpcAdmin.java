@@ -103,7 +103,7 @@ public final class GrpcAdmin implements AutoCloseable {
    * Sends a request to one node and waits for the final reply. An event subscription has no final
    * reply: it runs until the timeout expires, the thread is interrupted or this client is closed.
    *
-   * @param address the node's {@code host:port}
+   * @param address the node's {@code host:port}, or an address from a {@link Survey}
    * @return the final reply, which holds a status or an outcome
    * @throws IOException if no final reply arrives; the operation may still have taken effect
    * @throws IllegalArgumentException if the address is malformed
@@ -143,11 +143,12 @@ public final class GrpcAdmin implements AutoCloseable {
   }
 
   private AdminReply call(String address, Duration timeout, Exchange exchange) throws IOException {
-    HostPort.parse("address", address);
+    String target = withoutConnectionNumber(address);
+    HostPort.parse("address", target);
     ManagedChannel channel =
         channels.computeIfAbsent(
             address,
-            any -> GrpcChannels.open(address, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl));
+            any -> GrpcChannels.open(target, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl));
     if (rootContext.isCancelled()) {
       close();
     }
@@ -171,6 +172,26 @@ public final class GrpcAdmin implements AutoCloseable {
           e);
     } finally {
       call.detachAndCancel(before, null);
+    }
+  }
+
+  /**
+   * Returns the name of an additional connection to an address. Calls that use this name in place
+   * of the address share that connection, so a load balancer passes them all to the same node.
+   */
+  static String withConnectionNumber(String address, int number) {
+    return address + "#" + number;
+  }
+
+  private static String withoutConnectionNumber(String address) {
+    return address.replaceFirst("#\\d+$", "");
+  }
+
+  /** Makes the next call to this address connect again. Calls in progress continue. */
+  void disconnect(String address) {
+    ManagedChannel channel = channels.remove(address);
+    if (channel != null) {
+      channel.shutdown();
     }
   }
 

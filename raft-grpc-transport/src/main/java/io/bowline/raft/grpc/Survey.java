@@ -26,6 +26,12 @@ import org.jspecify.annotations.Nullable;
  * they list. Immutable.
  */
 public record Survey(List<Answer> answers) {
+  /** The search behind an address ends after this many connections in a row find no new node. */
+  private static final int MAX_FRUITLESS_CONNECTIONS = 12;
+
+  /** How often an address is tried if no node responds, because a balancer may pick a dead one. */
+  private static final int MAX_FIRST_CONNECTIONS = 3;
+
   /**
    * The result of querying one node.
    *
@@ -48,25 +54,101 @@ public record Survey(List<Answer> answers) {
 
   /**
    * Queries the given nodes in parallel, then any other members that they list. Blocks for at most
-   * twice the timeout.
+   * three times the timeout.
+   *
+   * <p>If no member responds at its own address, a given address may be a load balancer. This
+   * method then connects to it repeatedly to find the other members. Their answers have addresses
+   * such as {@code host:port#2}, which name the connections and are valid for the same {@code
+   * admin}.
    *
    * @param group the group to report on, or an empty string for all groups
    */
   public static Survey of(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     Survey named = only(admin, addresses, group, timeout);
-    Set<String> ids = named.hosts().stream().map(HostView::getNode).collect(Collectors.toSet());
+    for (int i = 1; i < MAX_FIRST_CONNECTIONS && named.hosts().isEmpty(); i++) {
+      Duration left = Duration.ofNanos(deadline - System.nanoTime());
+      if (left.compareTo(timeout.dividedBy(2)) > 0) {
+        Survey again = only(admin, addresses, group, left);
+        named = again.hosts().isEmpty() ? named : again;
+      }
+    }
+    Set<String> ids = named.nodes();
     List<String> others =
-        named.hosts().stream()
-            .flatMap(host -> host.getGroupsList().stream())
-            .flatMap(view -> view.getMembersList().stream())
+        named
+            .members()
             .filter(
                 member -> !ids.contains(member.getId()) && !addresses.contains(member.getAddress()))
             .map(MemberView::getAddress)
             .distinct()
             .toList();
+    Survey survey = named.plus(only(admin, others, group, timeout).answers);
+    return survey.reachesAMemberDirectly()
+        ? survey
+        : survey.searchBehind(admin, named.answers, group, timeout);
+  }
+
+  private Survey plus(List<Answer> more) {
+    return new Survey(Stream.concat(answers.stream(), more.stream()).toList());
+  }
+
+  private Stream<MemberView> members() {
+    return hosts().stream()
+        .flatMap(host -> host.getGroupsList().stream())
+        .flatMap(view -> view.getMembersList().stream());
+  }
+
+  private Set<String> nodes() {
+    return hosts().stream().map(HostView::getNode).collect(Collectors.toSet());
+  }
+
+  private boolean reachesAMemberDirectly() {
+    Set<String> stored = members().map(MemberView::getAddress).collect(Collectors.toSet());
+    return answers.stream().anyMatch(one -> one.host() != null && stored.contains(one.address()));
+  }
+
+  private boolean lacksAMember() {
+    return !nodes().containsAll(members().map(MemberView::getId).toList());
+  }
+
+  /** Looks for the missing members behind the given addresses that have answered. */
+  private Survey searchBehind(GrpcAdmin admin, List<Answer> given, String group, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    Survey survey = this;
+    for (Answer gateway : given) {
+      int fruitless = gateway.host() == null ? MAX_FRUITLESS_CONNECTIONS : 0;
+      int number = 2;
+      while (fruitless < MAX_FRUITLESS_CONNECTIONS
+          && deadline - System.nanoTime() > 0
+          && survey.lacksAMember()) {
+        String connection = GrpcAdmin.withConnectionNumber(gateway.address(), number);
+        // One unresponsive node must not use up the time for the others.
+        long nanos = Math.min(deadline - System.nanoTime(), timeout.toNanos() / 2);
+        Answer answer = queryNode(admin, connection, group, Duration.ofNanos(nanos));
+        HostView host = answer.host();
+        if (host == null || survey.nodes().contains(host.getNode())) {
+          admin.disconnect(connection);
+          fruitless++;
+        } else {
+          survey = survey.withoutFailureOf(host.getNode()).plus(List.of(answer));
+          number++;
+          fruitless = 0;
+        }
+      }
+    }
+    return survey;
+  }
+
+  private Survey withoutFailureOf(String node) {
+    Set<String> stored =
+        members()
+            .filter(member -> member.getId().equals(node))
+            .map(MemberView::getAddress)
+            .collect(Collectors.toSet());
     return new Survey(
-        Stream.concat(named.answers.stream(), only(admin, others, group, timeout).answers.stream())
+        answers.stream()
+            .filter(one -> one.host() != null || !stored.contains(one.address()))
             .toList());
   }
 

@@ -92,6 +92,9 @@ final class ClusterDiagnosis {
     if (GroupCondition.isUntrusted(answer)) {
       remedy =
           "the node is running, so check its certificate chain and CA, and those of this command";
+    } else if (groups.stream().anyMatch(group -> group.isInContactWith(answer.address()))) {
+      remedy =
+          "another member reports contact with it, so check the route from this machine, or add another address for it to --nodes";
     } else if (groups.stream().allMatch(GroupCondition::hasLeader)) {
       remedy = "start it, or replace the member";
     } else {

@@ -106,8 +106,34 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   /** Returns whether too few voters remain to elect a leader or to change the membership. */
   boolean hasLostMajority() {
     return !hasLeader()
+        && followerOfUnreachedLeader().isEmpty()
         && !best().getFounding().isEmpty()
         && (lacksMajority(Member.Role::votesIncoming) || lacksMajority(Member.Role::votesOutgoing));
+  }
+
+  /**
+   * Returns a running member that follows a leader from which this command has no answer. The group
+   * may then be healthy, however few of its members this machine can reach.
+   */
+  Optional<Survey.Seen> followerOfUnreachedLeader() {
+    Set<String> reached =
+        reports.stream().map(seen -> seen.host().getNode()).collect(Collectors.toSet());
+    return reports.stream()
+        .filter(seen -> !hasLeader() && isMember(seen) && !isHalted(seen.group()))
+        .filter(seen -> !seen.group().getLeader().isEmpty())
+        .filter(seen -> !reached.contains(seen.group().getLeader()))
+        .findFirst();
+  }
+
+  /** Returns whether another member is in contact with the member that is stored at the address. */
+  boolean isInContactWith(String address) {
+    String leader = followerOfUnreachedLeader().map(seen -> seen.group().getLeader()).orElse("");
+    return best().getMembersList().stream()
+        .filter(member -> member.getAddress().equals(address))
+        .anyMatch(
+            member ->
+                member.getId().equals(leader)
+                    || (hasLeader() && member.getReplication().getAlive()));
   }
 
   private boolean lacksMajority(Predicate<Member.Role> votes) {
@@ -131,8 +157,19 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
                 answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
   }
 
-  /** Explains why the group has no leader, and gives the next step. */
+  /** Explains why no leader of the group has answered, and gives the next step. */
   String describeNoLeader() {
+    Survey.Seen follower = followerOfUnreachedLeader().orElse(null);
+    if (follower != null) {
+      return follower.host().getNode()
+          + " reports that "
+          + follower.group().getLeader()
+          + " leads group "
+          + best().getGroup()
+          + ", but this command did not reach that node: add an address for it to --nodes, or run"
+          + " the command on a member's machine. If that node is down, see"
+          + " docs/operations/no-leader.md";
+    }
     String missing =
         best().getMembersList().stream()
             .filter(this::isMissing)
@@ -143,7 +180,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
       return problem
           + ", because no majority of its voters responds (missing: "
           + missing
-          + "). Start them with their data. If they are lost permanently, use bowline recover: "
+          + "). Confirm from a member's machine that they are down, and start them with their data. If they are lost permanently, use bowline recover: "
           + "see docs/operations/recover.md";
     }
     return problem

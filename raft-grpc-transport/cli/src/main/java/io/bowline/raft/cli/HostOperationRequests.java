@@ -70,7 +70,11 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     if (target.isEmpty()) {
       return AdminRequestRunner.refused(
           "NOT_REACHED",
-          id + " does not answer at " + address + ": start it there with an empty directory");
+          id
+              + " does not answer at "
+              + address
+              + ": start it there with an empty directory. If it is running, add an address that this"
+              + " machine can reach to --nodes");
     }
     ReplaceHostRequest.Builder body = ReplaceHostRequest.newBuilder().putAllPeers(members);
     return send(target.get(), AdminRequest.newBuilder().setReplaceHost(body), "groups replaced");

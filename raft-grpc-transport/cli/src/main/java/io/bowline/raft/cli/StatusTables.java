@@ -39,7 +39,8 @@ final class StatusTables {
         addStatusRow(nodes, group, seen);
         addNotes(notes, seen);
       }
-      if (group.hasLostMajority()) {
+      if (group.hasLostMajority()
+          || (!remote.only && group.followerOfUnreachedLeader().isPresent())) {
         notes.add(group.describeNoLeader());
       }
     }

@@ -180,4 +180,33 @@ class ClusterDiagnosisTest {
                         .setAddress("alias:1")))
         .isEmpty();
   }
+
+  /** Returns the findings if only the given node of three answers. */
+  private static List<String> findingsFromOutside(HostView.Builder reached) {
+    List<Survey.Answer> answers = new ArrayList<>();
+    for (MemberView.Builder member : reached.getGroupsBuilder(0).getMembersBuilderList()) {
+      member.setAddress(member.getId() + ":1");
+      if (!member.getId().equals(reached.getNode())) {
+        answers.add(new Survey.Answer(member.getAddress(), null, "unknown host", 0));
+      }
+    }
+    answers.add(new Survey.Answer("gateway:1", reached.build(), "", 0));
+    return ClusterDiagnosis.of(new Survey(answers));
+  }
+
+  @Test
+  void unreachableMembersAreNotReportedAsDownWhileOthersHearFromThem() {
+    HostView.Builder follower = host("n2");
+    follower.getGroupsBuilder(0).setLeader("n1");
+    HostView.Builder leader = host("n1");
+    leader.getGroupsBuilder(0).setLeader("n1");
+
+    assertThat(String.join("\n", findingsFromOutside(follower)))
+        .contains("n2 reports that n1 leads group g")
+        .doesNotContain("recover", "has no leader");
+    assertThat(findingsFromOutside(leader))
+        .hasSize(2)
+        .allMatch(finding -> finding.contains("check the route from this machine"));
+    assertThat(findingsFromOutside(host("n2"))).anyMatch(one -> one.contains("bowline recover"));
+  }
 }
