@@ -220,6 +220,11 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
+  public long bytesFrom(long index) {
+    return storage.bytesFrom(index);
+  }
+
+  @Override
   public long logBytes() {
     return storage.logBytes();
   }
