@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.condition.OS;
 
-/** Runs git and Maven for a test, and writes the output of the latest command to a log file. */
+/** Runs git, Maven and JDK tools for a test, and writes the latest output to a log file. */
 record BuildCommands(Path log) {
   /** Returns the executable of the Maven installation that runs the tests. */
   static String maven() {

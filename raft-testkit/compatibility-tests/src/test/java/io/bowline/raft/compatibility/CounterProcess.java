@@ -2,36 +2,31 @@ package io.bowline.raft.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.Snapshottable;
-import io.bowline.raft.StateMachine;
-import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.compatibility.JsonCounters.Increment;
+import io.bowline.raft.compatibility.JsonCounters.Reply;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.StorageOptions;
 import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
@@ -39,63 +34,125 @@ import java.util.function.Function;
  * A node or client process of {@link MixedClusterTest}. It uses only the released API, so the same
  * class file runs on both versions. It answers each line of standard input with one line.
  */
-final class CounterProcess implements StateMachine<String, Long>, Snapshottable {
+final class CounterProcess {
+  /** The nodes that bootstrap the group. Nodes with higher numbers join it. */
+  static final int INITIAL_NODES = 3;
+
   private static final GroupId GROUP = GroupId.of("counters");
 
-  private final Map<String, Long> counts = new ConcurrentHashMap<>();
-  private final AtomicInteger restores = new AtomicInteger();
+  /** Small segments, so that a snapshot soon lets the leader delete entries. */
+  private static final StorageOptions STORAGE =
+      StorageOptions.defaults().withSegmentBytes(64 << 10);
 
-  /** Arguments: {@code node ID ADDRESSES DIRECTORY} or {@code client KEY ADDRESSES}. */
+  /** The features that a cluster uses. */
+  enum Setup {
+    /** Plaintext, group directories and Gson, because 988f9c4d has no {@code JacksonCodec}. */
+    BASIC,
+    /** TLS, host directories on the nodes with odd numbers, and {@code JacksonCodec}. */
+    FULL
+  }
+
+  private final Setup setup;
+  private final List<String> addresses;
+  private final Path directory;
+  private final JsonCounters counters;
+
+  private CounterProcess(Setup setup, List<String> addresses, Path directory) {
+    this.setup = setup;
+    this.addresses = addresses;
+    this.directory = directory;
+    this.counters = new JsonCounters(setup == Setup.FULL);
+  }
+
+  /**
+   * Arguments: {@code SETUP ADDRESSES DIRECTORY}, then {@code node NUMBER} or {@code client KEY}.
+   */
   public static void main(String[] args) throws Exception {
-    List<String> addresses = List.of(args[2].split(",", -1));
-    if (args[0].equals("node")) {
-      new CounterProcess().runNode(Integer.parseInt(args[1]), addresses, Path.of(args[3]));
+    CounterProcess process =
+        new CounterProcess(
+            Setup.valueOf(args[0]), List.of(args[1].split(",", -1)), Path.of(args[2]));
+    if (args[3].equals("node")) {
+      process.runNode(Integer.parseInt(args[4]));
     } else {
-      runClient(args[1], addresses);
+      process.runClient(args[4]);
     }
   }
 
-  private void runNode(int id, List<String> addresses, Path directory) throws Exception {
-    Member[] members = new Member[addresses.size()];
-    Arrays.setAll(members, i -> Member.voter(NodeId.of("n" + i), addresses.get(i)));
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(addresses.get(id)).build();
+  private void runNode(int number) throws Exception {
+    GrpcTransport.Builder transport = GrpcTransport.builder().listen(addresses.get(number));
     try (RaftHost host =
         RaftHost.builder()
-            .cluster(ClusterId.of("mixed"))
-            .node(members[id].id())
-            .transport(transport)
+            .cluster(ClusterId.of(NodeCertificates.CLUSTER))
+            .node(id(number))
+            .transport(
+                (setup == Setup.FULL ? transport.tls(tls(number)) : transport.plaintext()).build())
             .open()) {
-      RaftNode<String, Long> node =
-          host.group(GROUP, this)
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .directory(directory)
-              .bootstrapOrResume(Membership.of(members));
+      RaftNode<Increment, Reply> node = open(host, number);
       serve(
           request ->
               switch (request[0]) {
-                case "count" -> query(request[1]);
-                case "restores" -> restores.get();
+                case "count" -> counters.count(request[1]);
+                case "state" -> counters.describe();
+                case "restores" -> counters.restores();
                 case "isLeader" -> node.isLeader();
-                case "transfer" -> node.admin().transfer(NodeId.of(request[1])).join();
+                case "transfer" -> node.admin().transfer(id(number(request))).join();
                 case "snapshot" -> node.snapshot().join();
+                case "add" ->
+                    node.admin().add(id(number(request)), addresses.get(number(request))).join();
+                case "remove" -> node.admin().remove(id(number(request))).join();
+                case "members" -> node.status().join().membership().describe();
                 default -> throw new IllegalArgumentException("unknown request " + request[0]);
               });
     }
+  }
+
+  private RaftNode<Increment, Reply> open(RaftHost host, int number) throws RaftException {
+    Path data = directory.resolve(id(number).value());
+    GroupBuilder<Increment, Reply> group = describe(host);
+    if (setup == Setup.FULL && number % 2 == 1) {
+      group.storage(host.directory(data, STORAGE, (unused, id) -> describe(host)).place(GROUP));
+    } else {
+      group.directory(data);
+    }
+    Member[] members = new Member[INITIAL_NODES];
+    Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
+    return number < INITIAL_NODES ? group.bootstrapOrResume(Membership.of(members)) : group.join();
+  }
+
+  private GroupBuilder<Increment, Reply> describe(RaftHost host) {
+    return host.group(GROUP, counters)
+        .commands(counters.codec(Increment.class))
+        .replies(counters.codec(Reply.class))
+        .storageOptions(STORAGE);
+  }
+
+  private Tls tls(int number) {
+    return NodeCertificates.tls(directory, id(number).value());
+  }
+
+  private static NodeId id(int number) {
+    return NodeId.of("n" + number);
+  }
+
+  private static int number(String[] request) {
+    return Integer.parseInt(request[1]);
   }
 
   /**
    * Keeps incrementing the counter for {@code key} and checks the replies. No other client writes
    * this key, so a lost or repeated write shows up as an unexpected count.
    */
-  private static void runClient(String key, List<String> addresses) {
-    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
-        RaftClient<String, Long> client =
+  private void runClient(String key) {
+    try (GrpcClientTransport transport =
+            setup == Setup.FULL
+                ? GrpcClientTransport.builder().tls(tls(0)).build()
+                : GrpcClientTransport.plaintext();
+        RaftClient<Increment, Reply> client =
             RaftClient.builder()
                 .group(GROUP)
-                .commands(Codec.utf8())
-                .replies(Codec.int64())
-                .addresses(addresses)
+                .commands(counters.codec(Increment.class))
+                .replies(counters.codec(Reply.class))
+                .addresses(addresses.subList(0, INITIAL_NODES))
                 .timeout(Duration.ofMinutes(1))
                 .transport(transport)
                 .open()) {
@@ -106,8 +163,9 @@ final class CounterProcess implements StateMachine<String, Long>, Snapshottable 
               () -> {
                 while (!stopped.get()) {
                   long next = acknowledged.get() + 1;
-                  expect(next, client.submit(key).join());
-                  expect(next, client.query(key).join());
+                  Increment increment = Increment.numbered(key, next);
+                  expect(next, client.submit(increment).join());
+                  expect(next, client.query(increment).join());
                   acknowledged.set(next);
                 }
               });
@@ -123,8 +181,9 @@ final class CounterProcess implements StateMachine<String, Long>, Snapshottable 
     }
   }
 
-  private static void expect(long count, Outcome<Long> outcome) {
-    if (!(outcome instanceof Outcome.Committed<Long> committed) || committed.reply() != count) {
+  private static void expect(long count, Outcome<Reply> outcome) {
+    if (!(outcome instanceof Outcome.Committed<Reply> committed)
+        || committed.reply().count() != count) {
       throw new AssertionError("expected count " + count + ", but got " + outcome);
     }
   }
@@ -135,33 +194,5 @@ final class CounterProcess implements StateMachine<String, Long>, Snapshottable 
         .lines()
         .map(line -> line.equals("library") ? library : handler.apply(line.split(" ", -1)))
         .forEach(System.out::println);
-  }
-
-  @Override
-  public void apply(CommittedBatch<String, Long> batch) {
-    while (batch.next()) {
-      batch.reply(counts.merge(batch.command(), 1L, Long::sum));
-    }
-  }
-
-  @Override
-  public Long query(String key) {
-    return counts.getOrDefault(key, 0L);
-  }
-
-  @Override
-  public StateSnapshot snapshot() {
-    Properties copy = new Properties();
-    counts.forEach((key, count) -> copy.setProperty(key, count.toString()));
-    return out -> copy.store(out, null);
-  }
-
-  @Override
-  public void restore(InputStream state) throws IOException {
-    Properties stored = new Properties();
-    stored.load(state);
-    counts.clear();
-    stored.forEach((key, count) -> counts.put((String) key, Long.valueOf((String) count)));
-    restores.incrementAndGet();
   }
 }

@@ -1,9 +1,11 @@
 package io.bowline.raft.compatibility;
 
+import static io.bowline.raft.compatibility.CounterProcess.INITIAL_NODES;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.compatibility.CounterProcess.Setup;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Ports;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,13 +25,13 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades a three-node cluster from the last release to this build and rolls it back, one node at
- * a time. A client of each version writes and reads throughout.
+ * Upgrades a three-node cluster from a release to this build and rolls it back, one node at a time.
+ * A client of each version writes and reads throughout.
  */
 @Tag("slow")
 class MixedClusterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
-  private static final int NODES = 3;
+  private static final int SPARE_NODES = 2;
 
   private enum Version {
     RELEASED,
@@ -41,7 +44,9 @@ class MixedClusterTest {
   private final Map<Integer, NodeProcess> nodes = new TreeMap<>();
   private final Map<Version, NodeProcess> clients = new EnumMap<>(Version.class);
   private final List<NodeProcess> started = new ArrayList<>();
+  private ReleasedBuild release;
   private String releasedClassPath;
+  private Setup setup;
   private String addresses;
 
   @AfterEach
@@ -50,20 +55,49 @@ class MixedClusterTest {
   }
 
   @Test
-  void rollingUpgradeAndRollbackApplyEveryWriteOnce() throws Exception {
-    releasedClassPath = ReleasedBuild.classPath();
-    addresses = Ports.free(NODES).stream().map(port -> "127.0.0.1:" + port).collect(joining(","));
-    for (int id = 0; id < NODES; id++) {
+  void upgradeFromTheLastReleaseAndRollbackKeepReplicasEqual() throws Exception {
+    NodeCertificates.issue(directory, INITIAL_NODES + SPARE_NODES);
+    startCluster("459a0d35", Setup.FULL);
+
+    restart(0, Version.CURRENT);
+    // Each version sends a snapshot to the other, and changes the membership of a mixed cluster.
+    addAndRemove(3, Version.RELEASED, 0, 1);
+    addAndRemove(4, Version.CURRENT, 1, 0);
+    restart(1, Version.CURRENT);
+    restart(2, Version.CURRENT);
+    rollTo(Version.RELEASED);
+
+    assertEveryWriteAppliedOnce();
+  }
+
+  @Test
+  void upgradeFromAnOlderReleaseAndRollbackKeepReplicasEqual() throws Exception {
+    startCluster("988f9c4d", Setup.BASIC);
+
+    rollTo(Version.CURRENT);
+    rollTo(Version.RELEASED);
+
+    assertEveryWriteAppliedOnce();
+  }
+
+  private void startCluster(String commit, Setup features) throws Exception {
+    release = new ReleasedBuild(commit);
+    releasedClassPath = release.classPath();
+    setup = features;
+    addresses =
+        Ports.free(INITIAL_NODES + SPARE_NODES).stream()
+            .map(port -> "127.0.0.1:" + port)
+            .collect(joining(","));
+    for (int id = 0; id < INITIAL_NODES; id++) {
       startNode(id, Version.RELEASED);
     }
     for (Version version : Version.values()) {
       clients.put(version, start(version, "client", version.name()));
     }
     awaitProgress();
+  }
 
-    rollTo(Version.CURRENT);
-    rollTo(Version.RELEASED);
-
+  private void assertEveryWriteAppliedOnce() {
     clients.forEach(
         (version, client) -> {
           long acknowledged = number(client, "stop");
@@ -74,30 +108,65 @@ class MixedClusterTest {
                     () -> assertThat(number(node, "count " + version)).isEqualTo(acknowledged));
           }
         });
+    assertThat(nodes.values().stream().map(node -> ask(node, "state")).distinct()).hasSize(1);
   }
 
   private void rollTo(Version version) throws IOException {
-    for (int id = 0; id < NODES; id++) {
-      // Take a snapshot, so that after the restart the other Bowline version must read both a
-      // snapshot and the log entries after it.
-      assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
-      awaitProgress();
-      if (id == 1) {
-        // Kill one node instead of closing it, so that the other version must recover from a
-        // crash.
-        nodes.get(id).kill();
-      } else {
-        nodes.get(id).close();
-      }
-      startNode(id, version);
-      awaitProgress();
-      assertThat(number(nodes.get(id), "restores")).isPositive();
-
-      // Make the restarted node leader, then the next node. Except after the last restart, they
-      // run different Bowline versions, so each version gets to lead the mixed cluster.
-      makeLeader(id);
-      makeLeader((id + 1) % NODES);
+    for (int id = 0; id < INITIAL_NODES; id++) {
+      restart(id, version);
     }
+  }
+
+  private void restart(int id, Version version) throws IOException {
+    // Take a snapshot, so that after the restart the other Bowline version must read both a
+    // snapshot and the log entries after it.
+    assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
+    awaitProgress();
+    if (id == 1) {
+      // Kill one node instead of closing it, so that the other version must recover from a
+      // crash.
+      nodes.get(id).kill();
+    } else {
+      nodes.get(id).close();
+    }
+    startNode(id, version);
+    awaitProgress();
+    assertThat(number(nodes.get(id), "restores")).isPositive();
+
+    // Make the restarted node leader, then the next node. Except after the last restart, they
+    // run different Bowline versions, so each version gets to lead the mixed cluster.
+    for (int leader : List.of(id, (id + 1) % INITIAL_NODES)) {
+      makeLeader(leader);
+      awaitProgress();
+    }
+  }
+
+  /** Lets one leader add a new voter, which needs a snapshot, and another leader remove it. */
+  private void addAndRemove(int id, Version version, int adder, int remover) throws IOException {
+    // A node keeps its log from the older of two snapshots.
+    for (int round = 0; round < 2; round++) {
+      nodes.values().forEach(node -> assertThat(ask(node, "snapshot")).startsWith("Taken"));
+      awaitProgress();
+    }
+    startNode(id, version);
+    changeMembership(adder, "add " + id, members -> members.contains("n" + id + " VOTER"));
+    awaitProgress();
+    assertThat(number(nodes.get(id), "restores")).as("snapshots received").isPositive();
+
+    changeMembership(remover, "remove " + id, members -> !members.contains("n" + id));
+    nodes.remove(id).close();
+  }
+
+  /** Repeats the request if necessary, because a busy machine can cause an election. */
+  private void changeMembership(int leader, String request, Predicate<String> isDone) {
+    await(request + "; logs are in " + directory)
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              makeLeader(leader);
+              ask(nodes.get(leader), request);
+              return isDone.test(ask(nodes.get(leader), "members"));
+            });
   }
 
   private void makeLeader(int id) {
@@ -108,10 +177,9 @@ class MixedClusterTest {
               nodes.values().stream()
                   .filter(this::isLeader)
                   .findFirst()
-                  .ifPresent(leader -> ask(leader, "transfer n" + id));
+                  .ifPresent(leader -> ask(leader, "transfer " + id));
               return isLeader(nodes.get(id));
             });
-    awaitProgress();
   }
 
   private boolean isLeader(NodeProcess node) {
@@ -148,14 +216,15 @@ class MixedClusterTest {
             "-cp",
             released ? releasedClassPath : System.getProperty("java.class.path"),
             CounterProcess.class.getName(),
-            role,
-            id,
+            setup.name(),
             addresses,
-            directory.resolve(id).toString());
+            directory.toString(),
+            role,
+            id);
     NodeProcess process = NodeProcess.start(command, directory.resolve(role + "-" + id + ".log"));
     started.add(process);
     Path library = Path.of(URI.create(ask(process, "library")));
-    assertThat(library.startsWith(ReleasedBuild.DIRECTORY))
+    assertThat(release.contains(library))
         .as("%s is the released build", library)
         .isEqualTo(released);
     return process;

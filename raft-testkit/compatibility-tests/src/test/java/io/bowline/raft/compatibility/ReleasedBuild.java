@@ -14,35 +14,43 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Compiles the last release from git history into {@code target}. The result is never installed,
- * because it has the same Maven version as the current build.
+ * Compiles a release from git history into {@code target}. The result is never installed, because
+ * it has the same Maven version as the current build.
  */
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  private static final String COMMIT = "988f9c4d";
-  static final Path DIRECTORY = Path.of("target", "release-" + COMMIT).toAbsolutePath();
-  private static final BuildCommands COMMANDS = new BuildCommands(DIRECTORY.resolve("build.log"));
+  private final String commit;
+  private final Path directory;
+  private final BuildCommands commands;
 
-  private ReleasedBuild() {}
+  ReleasedBuild(String commit) {
+    this.commit = commit;
+    this.directory = Path.of("target", "release-" + commit).toAbsolutePath();
+    this.commands = new BuildCommands(directory.resolve("build.log"));
+  }
+
+  boolean contains(Path file) {
+    return file.startsWith(directory);
+  }
 
   /**
-   * Returns the test class path with the last release's libraries in place of all current Bowline
-   * code. Skips the calling test if the release's commit is not in the local git history.
+   * Returns the test class path with the release's libraries in place of all current Bowline code.
+   * Skips the calling test if the release's commit is not in the local git history.
    */
-  static String classPath() throws IOException, InterruptedException {
-    Path completed = Files.createDirectories(DIRECTORY).resolve("completed");
+  String classPath() throws IOException, InterruptedException {
+    Path completed = Files.createDirectories(directory).resolve("completed");
     if (!Files.exists(completed)) {
       assumeTrue(
-          COMMANDS.hasCommit(COMMIT), "needs git and a clone that contains commit " + COMMIT);
+          commands.hasCommit(commit), "needs git and a clone that contains commit " + commit);
       extract();
       compile();
       Files.createFile(completed);
     }
     Stream<Path> own =
         Stream.of(
-            DIRECTORY.resolve("raft-core/target/classes"),
-            DIRECTORY.resolve("raft-grpc-transport/target/classes"),
+            directory.resolve("raft-core/target/classes"),
+            directory.resolve("raft-grpc-transport/target/classes"),
             Path.of("target/test-classes").toAbsolutePath());
     Stream<Path> thirdParty =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -51,22 +59,22 @@ final class ReleasedBuild {
     return Stream.concat(own, thirdParty).map(Path::toString).collect(joining(File.pathSeparator));
   }
 
-  private static void extract() throws IOException, InterruptedException {
-    Path archive = DIRECTORY.resolve("sources.zip");
-    COMMANDS.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), COMMIT));
+  private void extract() throws IOException, InterruptedException {
+    Path archive = directory.resolve("sources.zip");
+    commands.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), commit));
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> entries = Files.walk(zip.getPath("/"))) {
       for (Path entry : entries.filter(Files::isRegularFile).toList()) {
-        Path copy = DIRECTORY.resolve(entry.toString().substring(1));
+        Path copy = directory.resolve(entry.toString().substring(1));
         Files.createDirectories(copy.getParent());
         Files.write(copy, Files.readAllBytes(entry));
       }
     }
   }
 
-  private static void compile() throws IOException, InterruptedException {
-    // Remove Error Prone by editing the released POM, which has no property that turns it off.
-    Path pom = DIRECTORY.resolve("pom.xml");
+  private void compile() throws IOException, InterruptedException {
+    // Remove Error Prone by editing the POM of 988f9c4d, which has no property that turns it off.
+    Path pom = directory.resolve("pom.xml");
     Files.writeString(
         pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));
 
@@ -78,6 +86,6 @@ final class ReleasedBuild {
     if (repository != null) {
       command.add("-Dmaven.repo.local=" + repository);
     }
-    COMMANDS.runOrFail(DIRECTORY, command);
+    commands.runOrFail(directory, command);
   }
 }
