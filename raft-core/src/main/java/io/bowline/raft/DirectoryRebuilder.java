@@ -49,6 +49,9 @@ final class DirectoryRebuilder {
   /** A disk that keeps corrupting data needs an operator, not another copy of the data. */
   private static final int MAX_REBUILDS = 3;
 
+  /** How long a rebuild counts toward {@link #MAX_REBUILDS}. */
+  private static final Duration REBUILD_PERIOD = Duration.ofDays(90);
+
   private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
   private static final int CHECKS_PER_LOG_LINE = 100;
 
@@ -148,11 +151,14 @@ final class DirectoryRebuilder {
         interrupted.replacer().stop();
       }
       RebuildJournal journal = journal(target);
-      if (journal.count() >= MAX_REBUILDS) {
+      int recent = journal.countSince(environment.currentTimeMillis() - REBUILD_PERIOD.toMillis());
+      if (recent >= MAX_REBUILDS) {
         throw new StorageException(
             "it has been rebuilt "
-                + journal.count()
-                + " times already. Replace the disk, or move "
+                + recent
+                + " times already in "
+                + REBUILD_PERIOD.toDays()
+                + " days. Replace the disk, or move "
                 + journal.root()
                 + " away to allow further rebuilds");
       }
@@ -276,6 +282,7 @@ final class DirectoryRebuilder {
     try {
       journal.markReplaced();
       journal.deleteReplacedFiles();
+      journal.recordEndTimes(environment.currentTimeMillis());
     } catch (IOException e) {
       log(target)
           .warn(

@@ -103,6 +103,7 @@ public final class HostDirectory {
                 host, path, options, log, new DestroyJournal(environment.disk(), path), factory);
         directory.finishInterruptedDestroys();
         host.directories.add(directory);
+        host.indexLimiter.watch(log);
         return directory;
       } catch (StorageException | RuntimeException | Error e) {
         log.close();

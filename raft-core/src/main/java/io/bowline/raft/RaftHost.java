@@ -17,6 +17,7 @@ import io.bowline.raft.multigroup.HostDrainer;
 import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.ShiftedClockEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.scrub.ScrubTarget;
@@ -62,6 +63,7 @@ public final class RaftHost implements AutoCloseable {
   final DirectoryRebuilder rebuilder;
   final Scrubber scrubber;
   final HostDrainer drainer;
+  final LogIndexLimiter indexLimiter;
   final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
@@ -80,6 +82,8 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = builder.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
+    this.indexLimiter =
+        new LogIndexLimiter(nodes, environment.executor(NodeEnvironment.Stage.BACKGROUND));
     this.drainer = new HostDrainer(node, environment, nodes);
     this.scrubber =
         new Scrubber(
@@ -664,7 +668,13 @@ public final class RaftHost implements AutoCloseable {
       }
       boolean opened = false;
       try {
-        RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
+        RaftHost host =
+            new RaftHost(
+                clusterId,
+                self,
+                hostTransport,
+                ShiftedClockEnvironment.ifNeeded(nodeEnvironment),
+                this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
             new InboundRouter(self, host.groups, host.services));

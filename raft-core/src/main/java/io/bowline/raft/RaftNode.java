@@ -322,6 +322,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return snapshot(null);
   }
 
+  boolean supportsSnapshots() {
+    return adapter.snapshots() != null;
+  }
+
   CompletableFuture<SnapshotOutcome> snapshot(@Nullable Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();

@@ -14,11 +14,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sets the files of a corrupt directory aside, and remembers across crashes how far its rebuild has
@@ -36,6 +38,7 @@ public final class RebuildJournal {
   private static final Pattern JOURNAL_NAME =
       Pattern.compile("([1-9][0-9]{0,8})\\.(moving|creating|replacing|done)");
   private static final String FORMAT = "bowline rebuild 1\n";
+  private static final Pattern END_TIME = Pattern.compile("bowline rebuilt (-?[0-9]{1,18})\n");
   private static final int CHECKSUM_LENGTH = 8;
   private static final int MAX_BYTES = 32 << 20;
   private static final String IDENTITY = "identity";
@@ -86,9 +89,35 @@ public final class RebuildJournal {
     return rebuilds.isEmpty() ? Phase.DONE : rebuilds.lastEntry().getValue();
   }
 
-  /** Returns how many rebuilds of this directory have begun. */
-  public int count() {
-    return rebuilds.size();
+  /** Counts the rebuilds of this directory, except those known to have ended before the time. */
+  public int countSince(long epochMillis) throws IOException {
+    int count = 0;
+    for (int number : rebuilds.keySet()) {
+      count += endTime(number).orElse(epochMillis) < epochMillis ? 0 : 1;
+    }
+    return count;
+  }
+
+  /** Returns the time in a finished journal. Older releases write none. */
+  private OptionalLong endTime(int number) throws IOException {
+    if (rebuilds.get(number) != Phase.DONE) {
+      return OptionalLong.empty();
+    }
+    Matcher time = END_TIME.matcher(Objects.toString(read(journal(number, Phase.DONE))));
+    return time.matches() ? OptionalLong.of(Long.parseLong(time.group(1))) : OptionalLong.empty();
+  }
+
+  /** Returns a journal's text without its checksum, or null if the checksum is wrong. */
+  private @Nullable String read(Path file) throws IOException {
+    String text = new String(WholeFile.read(disk, file, MAX_BYTES), StandardCharsets.US_ASCII);
+    String body = text.substring(0, Math.max(0, text.length() - CHECKSUM_LENGTH));
+    return text.endsWith(checksum(body)) ? body : null;
+  }
+
+  private void write(Path file, String body) throws IOException {
+    Path temp = root.resolve("journal.tmp");
+    WholeFile.write(disk, temp, (body + checksum(body)).getBytes(StandardCharsets.US_ASCII));
+    WholeFile.publish(disk, temp, file);
   }
 
   /** Returns the replicas of the unfinished rebuild, or an empty list if there is none. */
@@ -97,9 +126,8 @@ public final class RebuildJournal {
       return List.of();
     }
     Path file = journal(rebuilds.lastKey(), phase());
-    String text = new String(WholeFile.read(disk, file, MAX_BYTES), StandardCharsets.US_ASCII);
-    String body = text.substring(0, Math.max(0, text.length() - CHECKSUM_LENGTH));
-    if (!body.startsWith(FORMAT) || !text.endsWith(checksum(body))) {
+    String body = read(file);
+    if (body == null || !body.startsWith(FORMAT)) {
       throw new StorageException(
           file + " is corrupt or has a newer format. " + StorageException.WAYS_OUT);
     }
@@ -120,10 +148,8 @@ public final class RebuildJournal {
         replicas.stream()
             .map(replica -> replica.group() + " " + replica.incarnation() + "\n")
             .collect(Collectors.joining("", FORMAT, ""));
-    Path temp = root.resolve("journal.tmp");
     disk.createDirectories(root);
-    WholeFile.write(disk, temp, (body + checksum(body)).getBytes(StandardCharsets.US_ASCII));
-    WholeFile.publish(disk, temp, journal(number, Phase.MOVING));
+    write(journal(number, Phase.MOVING), body);
     rebuilds.put(number, Phase.MOVING);
   }
 
@@ -205,6 +231,15 @@ public final class RebuildJournal {
     for (Map.Entry<Integer, Phase> rebuild : rebuilds.entrySet()) {
       if (rebuild.getValue() == Phase.DONE && disk.exists(oldFiles(rebuild.getKey()))) {
         deleteTree(oldFiles(rebuild.getKey()));
+      }
+    }
+  }
+
+  /** Writes the time into each finished journal that has none, in place of its list of replicas. */
+  public void recordEndTimes(long epochMillis) throws IOException {
+    for (Map.Entry<Integer, Phase> rebuild : rebuilds.entrySet()) {
+      if (rebuild.getValue() == Phase.DONE && endTime(rebuild.getKey()).isEmpty()) {
+        write(journal(rebuild.getKey(), Phase.DONE), "bowline rebuilt " + epochMillis + "\n");
       }
     }
   }

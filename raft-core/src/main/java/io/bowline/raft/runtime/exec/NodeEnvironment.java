@@ -57,6 +57,14 @@ public interface NodeEnvironment extends AutoCloseable {
   long nanoTime();
 
   /**
+   * The wall clock, in milliseconds since 1970. It may jump, so it serves only for ages that span
+   * restarts. By default it stands still.
+   */
+  default long currentTimeMillis() {
+    return 0;
+  }
+
+  /**
    * Runs a task once, no earlier than the deadline on the {@link #nanoTime} clock. The task must
    * not block, and should only pass work to a stage.
    *

@@ -1,0 +1,90 @@
+package io.bowline.raft;
+
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.shared.SharedLog;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Bounds the heap that the indexes of a host's shared logs take.
+ *
+ * <p>An index has a record for every write that is not compacted yet. The snapshot interval limits
+ * that only per group and in bytes, so many groups with small writes could fill the heap before any
+ * of them takes a snapshot. While the indexes exceed the limit, this class therefore asks the
+ * groups with the largest shares for snapshots. A log is compacted up to its older snapshot, so a
+ * group that has none is asked twice.
+ *
+ * <p>Thread-safe.
+ */
+final class LogIndexLimiter {
+  private static final int HEAP_DIVISOR = 16;
+
+  /** The indexes are measured each time that they may have grown by this fraction of the limit. */
+  private static final int CHECK_DIVISOR = 16;
+
+  private final GroupRegistry nodes;
+  private final Executor background;
+  private final List<SharedLog> logs = new CopyOnWriteArrayList<>();
+  private final AtomicLong writes = new AtomicLong();
+  private volatile long limitBytes = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+
+  LogIndexLimiter(GroupRegistry nodes, Executor background) {
+    this.nodes = nodes;
+    this.background = background;
+  }
+
+  /** Replaces the limit, which tests could not reach otherwise. */
+  void setLimit(long bytes) {
+    limitBytes = bytes;
+  }
+
+  void watch(SharedLog log) {
+    logs.add(log);
+    log.onAppend(this::onAppend);
+  }
+
+  private void onAppend() {
+    long interval = Math.max(1, limitBytes / CHECK_DIVISOR / SharedLog.INDEX_BYTES_PER_WRITE);
+    // The first write is checked too, because the log may have been large when it was opened.
+    if (writes.getAndIncrement() % interval == 0) {
+      background.execute(this::requestSnapshots);
+    }
+  }
+
+  long indexBytes() {
+    return shares().stream().mapToLong(Map.Entry::getValue).sum();
+  }
+
+  private List<Map.Entry<GroupId, Long>> shares() {
+    List<Map.Entry<GroupId, Long>> shares = new ArrayList<>();
+    logs.forEach(log -> shares.addAll(log.indexBytes().entrySet()));
+    return shares;
+  }
+
+  private void requestSnapshots() {
+    long limit = limitBytes;
+    long remaining = indexBytes();
+    if (remaining <= limit) {
+      return;
+    }
+    List<Map.Entry<GroupId, Long>> shares = shares();
+    shares.sort(Map.Entry.<GroupId, Long>comparingByValue().reversed());
+    // All groups below this share take at most half of the limit. They are left alone even if the
+    // larger ones cannot shrink, because they are closed or do not support snapshots.
+    long minShare = limit / 2 / Math.max(1, shares.size());
+    for (Map.Entry<GroupId, Long> share : shares) {
+      if (remaining <= limit / 2 || share.getValue() <= minShare) {
+        break;
+      }
+      RaftNode<?, ?> node = nodes.open.get(share.getKey());
+      if (node != null && node.supportsSnapshots()) {
+        node.runtime().snapshot(outcome -> {}); // the node logs a failure, and is asked again
+        remaining -= share.getValue();
+      }
+    }
+  }
+}
