@@ -19,6 +19,11 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
   }
 
   @Override
+  public void remove(NodeId peer) {
+    sink.remove(peer);
+  }
+
+  @Override
   public void add(String name, long delta) {
     sink.add(name, delta);
   }

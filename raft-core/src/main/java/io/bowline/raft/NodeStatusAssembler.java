@@ -118,7 +118,14 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
       return Optional.of(
           "the member's snapshots are corrupt; it is waiting for one from the leader");
     }
-    return trouble(peer.problem());
+    Optional<String> current = trouble(peer.problem());
+    return current.isPresent() || condition.lostUpTo() == 0
+        ? current
+        : Optional.of(
+            "the member lost acknowledged entries up to index "
+                + condition.lostUpTo()
+                + ", and the leader sent them again. Its disk was restored from a snapshot, or"
+                + " does not honour fsync: see docs/operations/copies.md");
   }
 
   private static Optional<String> trouble(@Nullable ServingProblem problem) {

@@ -38,6 +38,14 @@ public interface RaftMetrics {
     void set(String name, NodeId peer, long value);
 
     /**
+     * Called when a peer has left the group, so that its gauges can be unregistered. They have been
+     * set to 0 before, and are set again if the peer returns.
+     *
+     * @param peer the value of the {@code peer} tag
+     */
+    default void remove(NodeId peer) {}
+
+    /**
      * Increments a counter.
      *
      * @param name the metric name, such as {@code bowline.elections.total}

@@ -80,6 +80,8 @@ public record CoreStatus(
    * @param full whether its disk is full (durability.md rule D-e)
    * @param stateLost whether it has no intact snapshot and needs one from the leader (durability.md
    *     rule P6)
+   * @param lostUpTo the index that it had acknowledged when it recently lost entries, or 0
    */
-  public record Condition(long heardNanos, long applied, boolean full, boolean stateLost) {}
+  public record Condition(
+      long heardNanos, long applied, boolean full, boolean stateLost, long lostUpTo) {}
 }

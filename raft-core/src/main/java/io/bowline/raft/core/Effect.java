@@ -147,6 +147,12 @@ public sealed interface Effect {
   record SlowEntry(Peer to, long bytes) implements Effect {}
 
   /**
+   * Reports that a follower no longer has entries that it acknowledged to this leader, up to the
+   * index {@code acknowledged} (durability.md rule P2).
+   */
+  record EntriesLost(Peer peer, long acknowledged, long lastIndex) implements Effect {}
+
+  /**
    * Reports why this replica is unhealthy, or that it has recovered if the reason is null
    * (durability.md rule P4).
    */

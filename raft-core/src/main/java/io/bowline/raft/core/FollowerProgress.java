@@ -44,6 +44,9 @@ final class FollowerProgress {
   /** A large batch that is sent more often than this is being lost, not delayed. */
   private static final int MAX_LARGE_BATCH_SENDS = 2;
 
+  /** How long the status shows that a follower has lost entries: one day. */
+  private static final long LOSS_REPORT_NANOS = 86_400_000_000_000L;
+
   private final Peer peer;
 
   private int replication;
@@ -55,6 +58,17 @@ final class FollowerProgress {
    * Highest index known to be durable on the follower. Invariant: {@code matchIndex < nextIndex}.
    */
   private long matchIndex;
+
+  /**
+   * The highest index that the follower acknowledged in this term before the current stream began,
+   * or 0 after its loss was reported.
+   */
+  private long acknowledgedEarlier;
+
+  /** The acknowledged index at the follower's latest loss of entries, or 0. */
+  private long lostUpTo;
+
+  private long lostAt;
 
   /** Batches sent but not yet acknowledged. */
   private final UnackedBatches inflight = new UnackedBatches();
@@ -142,6 +156,7 @@ final class FollowerProgress {
   void startStream(int number, long leaderNextIndex, long now) {
     Invariant.REPLICATION_NUMBERS_GROW.require(number > replication, number, replication);
     replication = number;
+    acknowledgedEarlier = Math.max(acknowledgedEarlier, matchIndex);
     hasReplied = false;
     backoff.reset();
     round = 0;
@@ -371,6 +386,25 @@ final class FollowerProgress {
     return prevIndex > matchIndex && (state == State.REPLICATE || prevIndex == nextIndex - 1);
   }
 
+  /**
+   * Returns the index that the follower had acknowledged if a rejection on the current stream
+   * proves that it has lost that entry, and otherwise 0. Each loss is returned once.
+   *
+   * <p>Only acknowledgements from earlier streams count. The leader received those before it sent
+   * the rejected message, so the follower had the entries before it rejected. Within one stream, a
+   * rejection may be older than an acknowledgement that overtook it.
+   */
+  long takeProvenLoss(long rejectedIndex, long followerLastIndex, long now) {
+    long acknowledged = acknowledgedEarlier;
+    if (acknowledged == 0 || (rejectedIndex > acknowledged && followerLastIndex >= acknowledged)) {
+      return 0;
+    }
+    acknowledgedEarlier = 0;
+    lostUpTo = acknowledged;
+    lostAt = now;
+    return acknowledged;
+  }
+
   /** Starts probing at {@code index}, or just after the match index if that is higher. */
   void probeFrom(long index, State probe) {
     state = probe;
@@ -446,7 +480,11 @@ final class FollowerProgress {
     return lastSeenAt == Long.MIN_VALUE
         ? null
         : new CoreStatus.Condition(
-            lastSeenAt, applied, isDiskFull, snapshot.isRequestedByFollower(now));
+            lastSeenAt,
+            applied,
+            isDiskFull,
+            snapshot.isRequestedByFollower(now),
+            now - lostAt < LOSS_REPORT_NANOS ? lostUpTo : 0);
   }
 
   // ---- heartbeat rounds

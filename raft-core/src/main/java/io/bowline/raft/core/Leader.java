@@ -423,7 +423,7 @@ final class Leader implements Role {
   public Role onTimer() {
     if (quiescence.isQuiescent()) {
       return this;
-    } else if (mustStepDown()) {
+    } else if (mustStepDown() || state.replicationIds.isExhausted()) {
       return new Follower(state, null);
     } else if (serving.cannotReplicate()
         && serving.othersMightServe()

@@ -41,6 +41,7 @@ final class Replicator {
 
   Replicator(CoreState state) {
     this.state = state;
+    state.replicationIds.onElected();
     membersChanged();
   }
 
@@ -266,7 +267,14 @@ final class Replicator {
               wasSlow ? 0 : inflight - peer.inflightBytes(),
               state.now() - peer.lastContact(),
               state.config);
-    } else if (peer.acceptRejection(reply.matchIndex())) {
+      return;
+    }
+    // The entries are simply sent again. Fencing the follower could cost the quorum.
+    long lostUpTo = peer.takeProvenLoss(reply.matchIndex(), reply.lastIndex(), state.now());
+    if (lostUpTo > 0) {
+      state.emit(new Effect.EntriesLost(peer.peer(), lostUpTo, reply.lastIndex()));
+    }
+    if (peer.acceptRejection(reply.matchIndex())) {
       probeBelow(peer, reply.runs());
     }
   }

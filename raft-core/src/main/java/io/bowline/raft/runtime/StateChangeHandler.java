@@ -70,6 +70,8 @@ final class StateChangeHandler {
       }
     } else if (effect instanceof Effect.SlowEntry slow) {
       observer.onSlowEntry(slow);
+    } else if (effect instanceof Effect.EntriesLost loss) {
+      observer.onEntriesLost(loss);
     } else if (effect instanceof Effect.Reset reset) {
       observer.resetStreams(reset);
     } else if (effect instanceof Effect.Unhealthy unhealthy) {

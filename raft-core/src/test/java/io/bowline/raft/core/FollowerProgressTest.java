@@ -2,8 +2,11 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotId;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -85,5 +88,33 @@ class FollowerProgressTest {
       peer.startStream(peer.replication() + 1, 1, 1_000);
       assertThat(part.maySend(1_000)).isTrue();
     }
+  }
+
+  private static FollowerProgress reconnectedAfterAcknowledging(long index) {
+    Peer peer = new Peer(NodeId.of("n2"), new Incarnation(1, 2));
+    FollowerProgress follower = new FollowerProgress(peer, 1, index + 1, 0);
+    follower.onMatched(index, 0);
+    follower.startStream(2, index + 10, 0);
+    return follower;
+  }
+
+  @Test
+  void rejectionOfAnEntryAcknowledgedOnAnEarlierStreamProvesALossOnce() {
+    FollowerProgress follower = reconnectedAfterAcknowledging(10);
+
+    assertThat(follower.takeProvenLoss(10, 4, 0)).isEqualTo(10);
+    assertThat(follower.takeProvenLoss(10, 4, 0)).isZero();
+    assertThat(follower.condition(0)).extracting("lostUpTo").isEqualTo(10L);
+    assertThat(follower.condition(Duration.ofDays(1).toNanos()))
+        .extracting("lostUpTo")
+        .isEqualTo(0L);
+  }
+
+  @Test
+  void rejectionThatAnAcknowledgementOvertookProvesNothing() {
+    FollowerProgress follower = reconnectedAfterAcknowledging(10);
+    follower.onMatched(15, 0);
+
+    assertThat(follower.takeProvenLoss(12, 10, 0)).isZero();
   }
 }

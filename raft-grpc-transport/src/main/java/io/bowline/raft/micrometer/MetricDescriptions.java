@@ -32,6 +32,9 @@ final class MetricDescriptions {
               "bowline.scrub.repairs.total", "Corrupt files that were rewritten or discarded"),
           Map.entry(
               "bowline.scrub.read.errors.total", "Times that the scrubber could not read a file"),
+          Map.entry(
+              "bowline.replication.losses.total",
+              "Times that this leader found a follower without entries that it had acknowledged"),
           Map.entry("bowline.log.bytes", "Size of the log on disk"),
           Map.entry("bowline.log.cache.bytes", "Size of the recent entries cached in memory"),
           Map.entry("bowline.proposals.appended.total", "Proposals appended to the log"),

@@ -152,6 +152,17 @@ public final class MicrometerMetrics implements RaftMetrics {
       }
     }
 
+    @Override
+    public void remove(NodeId peer) {
+      peerGauges.keySet().removeIf(gauge -> gauge.peer().equals(peer));
+      for (Meter meter : Set.copyOf(registered)) {
+        if (peer.value().equals(meter.getId().getTag("peer"))) {
+          registered.remove(meter);
+          registry.remove(meter);
+        }
+      }
+    }
+
     private AtomicLong gauge(String name, Tags meterTags) {
       AtomicLong value = new AtomicLong();
       track(

@@ -39,6 +39,20 @@ class MicrometerMetricsTest {
   }
 
   @Test
+  void removesOnlyTheGaugesOfAFormerPeerAndRegistersThemAgainIfItReturns() {
+    sink.set("bowline.peer.state", NodeId.of("n2"), 1);
+    sink.set("bowline.peer.state", NodeId.of("n3"), 1);
+
+    sink.remove(NodeId.of("n2"));
+    assertThat(registry.getMeters())
+        .extracting(m -> m.getId().getTag("peer"))
+        .containsExactly("n3");
+
+    sink.set("bowline.peer.state", NodeId.of("n2"), 2);
+    assertThat(registry.get("bowline.peer.state").tag("peer", "n2").gauge().value()).isEqualTo(2);
+  }
+
+  @Test
   void counterAccumulates() {
     sink.add("bowline.proposals.appended.total", 64);
     sink.add("bowline.proposals.appended.total", 1);

@@ -21,6 +21,9 @@ public final class NodeMetrics {
     /** Sets a gauge that is tagged with a peer. */
     void set(String name, NodeId peer, long value);
 
+    /** Unregisters the gauges that are tagged with a peer. */
+    default void remove(NodeId peer) {}
+
     /** Increments a counter. */
     void add(String name, long delta);
 
@@ -63,6 +66,7 @@ public final class NodeMetrics {
     setServing(false);
     setSnapshotBytes(0);
     countElections(0);
+    countFollowerLosses(0);
     setCorruptFiles(0);
     add(REPAIRS, 0);
     add(READ_ERRORS, 0);
@@ -161,6 +165,17 @@ public final class NodeMetrics {
 
   void setPeerJoining(NodeId peer, boolean joining) {
     set("bowline.peer.joining", peer, joining ? 1 : 0);
+  }
+
+  /** Unregisters all gauges of a former member. */
+  void removePeer(NodeId peer) {
+    if (sink != null) {
+      guard.call(SOURCE, () -> sink.remove(peer));
+    }
+  }
+
+  void countFollowerLosses(int count) {
+    add("bowline.replication.losses.total", count);
   }
 
   public void countWrittenBytes(long bytes) {

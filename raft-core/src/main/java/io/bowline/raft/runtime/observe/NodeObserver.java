@@ -322,6 +322,20 @@ public final class NodeObserver {
             + "from the leader");
   }
 
+  /** Reports that a follower's disk has gone back in time. */
+  public void onEntriesLost(Effect.EntriesLost loss) {
+    String text =
+        loss.peer().id()
+            + " has lost acknowledged entries: it had stored index "
+            + loss.acknowledged()
+            + ", and its log now ends at "
+            + loss.lastIndex()
+            + ". They are being sent again; see docs/operations/copies.md";
+    warn(text);
+    metrics.countFollowerLosses(1);
+    feed.publish(RaftEvent.Kind.DISK, text);
+  }
+
   /** Warns that a link may be too slow for the largest commands. */
   public void onSlowEntry(Effect.SlowEntry slow) {
     warn(

@@ -7,6 +7,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
@@ -14,7 +15,7 @@ import java.util.function.Supplier;
 /**
  * Publishes a leader's per-peer replication metrics at most four times a second, because building
  * the core's status can cost more than a loop iteration. When replication to a peer stops, its
- * metrics are reset to zero so that no stale lag remains.
+ * metrics are reset to zero so that no stale lag remains. Those of a former member are removed.
  *
  * <p>Owned by the Raft stage.
  */
@@ -28,6 +29,9 @@ public final class PeerMetricsSampler {
 
   /** The peers that have been up to date at some time during this leadership. */
   private final Set<Peer> caughtUp = new HashSet<>();
+
+  /** The peers that have gauges, including those that were reset to zero. */
+  private final Set<NodeId> registeredPeers = new LinkedHashSet<>();
 
   private boolean hasSampled;
   private long lastSampleNanos;
@@ -88,6 +92,13 @@ public final class PeerMetricsSampler {
       }
     }
     publishedPeers = peers;
+    registeredPeers.addAll(peers);
+    for (NodeId peer : List.copyOf(registeredPeers)) {
+      if (core.effective().member(peer) == null) {
+        registeredPeers.remove(peer);
+        metrics.removePeer(peer);
+      }
+    }
   }
 
   private static long stateCode(String state) {

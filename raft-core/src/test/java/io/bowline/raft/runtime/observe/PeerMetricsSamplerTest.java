@@ -36,6 +36,11 @@ class PeerMetricsSamplerTest {
                 }
 
                 @Override
+                public void remove(NodeId peer) {
+                  published.add("removed " + peer);
+                }
+
+                @Override
                 public void add(String name, long delta) {}
 
                 @Override
@@ -44,10 +49,15 @@ class PeerMetricsSamplerTest {
           index -> (10 - index) * 40);
 
   private static CoreStatus core(List<CoreStatus.Replication> peers) {
+    return core(peers, NodeId.of("n3"));
+  }
+
+  private static CoreStatus core(List<CoreStatus.Replication> peers, NodeId third) {
     NodeId self = NodeId.of("n1");
     Membership members =
         Membership.of(
             Member.voter(self, "a:1"),
+            Member.voter(third, "c:3"),
             Member.voter(N2, "b:2").as(Member.Role.LEARNER).named(PEER.incarnation()));
     EntryId last = new EntryId(9, 3);
     return new CoreStatus(
@@ -129,5 +139,20 @@ class PeerMetricsSamplerTest {
         () -> {
           throw new AssertionError("status was requested within the sampling interval");
         });
+  }
+
+  @Test
+  void removesGaugesOfAFormerMemberEvenAfterLosingLeadership() {
+    Peer leaving = new Peer(NodeId.of("n4"), new Incarnation(3, 4));
+    var progress = new CoreStatus.Replication(leaving, "probe", 1, 1, 0, 0, null, null, null);
+    sampler.sampleIfDue(0, () -> leaderStatus("probe", 0));
+    sampler.sampleIfDue(SECOND, () -> core(List.of(progress), leaving.id()));
+    sampler.sampleIfDue(2 * SECOND, () -> core(List.of(), leaving.id()));
+    published.clear();
+
+    sampler.sampleIfDue(3 * SECOND, () -> core(List.of()));
+    sampler.sampleIfDue(4 * SECOND, () -> core(List.of()));
+
+    assertThat(published).containsExactly("removed n4");
   }
 }

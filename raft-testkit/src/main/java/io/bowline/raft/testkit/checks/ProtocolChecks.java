@@ -20,6 +20,7 @@ import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -53,6 +54,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
   private final AppliedIndexTracker applied;
   private final Marks marks;
   private final TreeSet<Long> truncated = new TreeSet<>();
+  private boolean anyDiskCorrupted;
 
   public ProtocolChecks(
       Simulation simulation, MessageSafetyChecks wire, ConfiguredNodeLimits[] settings) {
@@ -131,6 +133,7 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
    * relied on.
    */
   public void markCorrupted(int slot) {
+    anyDiskCorrupted = true;
     corruptionBudget.markCorrupted(slot);
     wire.forget(slot);
   }
@@ -143,6 +146,16 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
     bootstrap.wiped(slot);
     peerBootIds.onDiskReplaced(slot);
     wire.forget(slot);
+  }
+
+  /** Checks that a leader reports lost entries only after a fault that can destroy them. */
+  public void onLossReported(int leader) {
+    if (!anyDiskCorrupted && Arrays.stream(nodes).noneMatch(node -> node.durable().hasLostTail())) {
+      throw fail(
+          "LOSS_IS_REAL",
+          leader,
+          "reported that a follower lost entries, but all disks are intact");
+    }
   }
 
   public RetainedLogTracker retainedLogs() {

@@ -94,6 +94,9 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
 
   @Override
   public void add(String name, long delta) {
+    if (name.equals("bowline.replication.losses.total") && delta > 0 && !life.isDead()) {
+      protocol.onLossReported(slot);
+    }
     boolean dropped = name.equals("bowline.messages.dropped.total");
     protocol.marks().hitIf(dropped, NodeCoverage.LIMIT_MAILBOX_BYTES);
     userCode.called(Seam.METRICS);

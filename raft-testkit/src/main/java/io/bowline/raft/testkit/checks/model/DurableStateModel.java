@@ -86,6 +86,7 @@ public final class DurableStateModel {
   private boolean writingMetadata;
   private boolean ballotCorrupted;
   private boolean tailMayBeCorrupt;
+  private boolean lostTail;
 
   public DurableStateModel(SimulatedDisk disk) {
     this.disk = disk;
@@ -318,6 +319,11 @@ public final class DurableStateModel {
     }
   }
 
+  /** Whether any recovery has lost durable entries to a corrupt last page. */
+  public boolean hasLostTail() {
+    return lostTail;
+  }
+
   public boolean isDown() {
     return down;
   }
@@ -370,6 +376,7 @@ public final class DurableStateModel {
             && !candidate.contains(before.index(), before.term());
     marks.hitIf(isInstalled, SnapshotCoverage.RECOVERED_BEFORE_INSTALL);
     agrees |= isInstalled && known.equals(vote);
+    lostTail |= !agrees && tailMayBeCorrupt;
     agrees |= tailMayBeCorrupt && isExplainedByTailLoss(candidate, found) && known.equals(vote);
     tailMayBeCorrupt = false;
     String wrong =
