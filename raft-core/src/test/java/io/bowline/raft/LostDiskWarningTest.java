@@ -18,22 +18,22 @@ class LostDiskWarningTest {
       cluster.openAll(RestartableClusterFixture.BOOTSTRAP);
       await().until(() -> cluster.tryCommit("first"));
       await().until(() -> !cluster.applied("n1").isEmpty() && !cluster.applied("n3").isEmpty());
-      replaceDisk(cluster, 2);
+      replaceDisk(cluster, 2, () -> {});
 
       try (LogCapture log = new LogCapture()) {
-        replaceDisk(cluster, 3);
+        replaceDisk(cluster, 3, () -> log.awaitLine("if its disk was lost"));
 
-        assertThat(log.lines("if its disk was lost"))
-            .isNotEmpty()
-            .noneMatch(line -> line.contains("node n3"));
+        assertThat(log.lines("if its disk was lost")).noneMatch(line -> line.contains("node n3"));
       }
     }
   }
 
-  private static void replaceDisk(RestartableClusterFixture cluster, int number)
+  private static void replaceDisk(
+      RestartableClusterFixture cluster, int number, Runnable beforeReplacing)
       throws RaftException {
     NodeId id = NodeId.of("n" + number);
     RaftNode<String, Long> node = cluster.open(id.value(), "empty" + number, GroupBuilder::join);
+    beforeReplacing.run();
     await()
         .until(
             () -> {

@@ -94,6 +94,7 @@ final class ReplacementResponder {
   }
 
   private void report(NodeId to, MembershipQuery query, Replica replica, int groupCount) {
+    replica.runtime().handshakes().onPeerRebuilding(to);
     Consumer<Boolean> send =
         hasQuorum -> sendReport(to, query.nonce(), replica, groupCount, hasQuorum, "");
     if (!query.confirmQuorum() || !leads(replica)) {

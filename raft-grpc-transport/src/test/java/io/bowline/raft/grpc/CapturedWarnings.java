@@ -20,7 +20,11 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
   }
 
   CapturedWarnings(Class<?> loggerClass) {
-    logger = (Logger) LoggerFactory.getLogger(loggerClass);
+    this(loggerClass.getName());
+  }
+
+  CapturedWarnings(String loggerName) {
+    logger = (Logger) LoggerFactory.getLogger(loggerName);
     start();
     logger.addAppender(this);
   }

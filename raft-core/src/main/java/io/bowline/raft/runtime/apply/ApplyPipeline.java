@@ -229,7 +229,7 @@ public final class ApplyPipeline extends Actor {
 
   /**
    * Restores the state machine from a snapshot. This can be slow, so it runs on the executor for
-   * long snapshot tasks ({@code STATE}), and no entry is applied meanwhile.
+   * restores ({@code RESTORE}), and no entry is applied meanwhile.
    */
   private void restore() {
     boolean isLost = false;

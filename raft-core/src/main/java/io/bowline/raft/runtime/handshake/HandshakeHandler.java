@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.handshake;
 
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 
@@ -18,4 +19,7 @@ public interface HandshakeHandler {
 
   /** Called when the connection to the peer closes or stops carrying this group's messages. */
   void onLinkClosed(GroupLink link);
+
+  /** Called repeatedly while a peer is working on the replacement of its lost replicas. */
+  void onPeerRebuilding(NodeId peer);
 }

@@ -25,6 +25,8 @@ import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +49,9 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private static final long QUIET_PROGRESS_LOG_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long WRITE_RETRY_NANOS = 200_000_000L;
   private static final int RETRIES_PER_WARNING = 300;
+
+  /** How long an unlisted replica may wait for its replacement before an operator is told. */
+  private static final int MISMATCH_ELECTION_TIMEOUTS = 5;
 
   /**
    * The maximum number of handshake messages from peers that may be queued. Tasks that this node
@@ -72,6 +77,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final Executor background;
   private final HandshakeProtocol protocol;
   private final PeerBootRegistry bootIds;
+  private final PeerWarningFilter warnings;
+
+  /** Cancels the pending check of each peer whose replica is not the listed one. */
+  private final Map<NodeId, Runnable> mismatchTimers = new ConcurrentHashMap<>();
 
   /** The bootstrap state whose write must be repeated, or null. */
   private @Nullable Founding unsavedState;
@@ -124,6 +133,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     this.node = node;
     this.log = environment.log(HandshakeStage.class);
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.warnings = new PeerWarningFilter(environment::nanoTime);
     this.status = bootstrap.captureStatus();
     this.bootIds =
         new PeerBootRegistry(storage, background, this::post, peers::isMember, this::onWriteFailed);
@@ -164,6 +174,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     stopped = true;
     cancelBootstrapTimer.run();
     cancelProgressLog.run();
+    mismatchTimers.values().forEach(Runnable::run);
     tasks.clear();
   }
 
@@ -178,12 +189,23 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   @Override
   public void onLinkClosed(GroupLink link) {
-    post(() -> protocol.onClosed(link));
+    post(
+        () -> {
+          warnings.onLinkClosed(link);
+          protocol.onClosed(link);
+        });
+  }
+
+  @Override
+  public void onPeerRebuilding(NodeId peer) {
+    if (peers.membership().member(peer) != null) {
+      warnings.onRebuilding(peer);
+    }
   }
 
   @Override
   public void onLinkRefused(GroupLink link, String reason) {
-    post(() -> onRefused(link.peer(), "refused by " + link.peer() + ": " + reason));
+    post(() -> onRefused(link, "refused by " + link.peer() + ": " + reason));
   }
 
   @Override
@@ -355,14 +377,45 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   /** Handles a rejection by the peer. The transport reopens the link later. */
-  private void onRefused(NodeId peer, String reason) {
-    if (log.isQuietStart()) {
-      // The peer has probably not opened this group yet. If the start does not succeed, the warning
-      // that there is no leader gives the reason.
-      diagnostics.recordFailure(peer, reason);
-      log.debug(reason, "peer", peer);
-    } else {
+  private void onRefused(GroupLink link, String reason) {
+    NodeId peer = link.peer();
+    // During a quiet start, the warning that there is no leader gives the reason.
+    if (warnings.onRefused(link) && !log.isQuietStart()) {
       reportFailure(peer, reason);
+    } else if (diagnostics.recordUnreportedFailure(peer, reason)) {
+      log.debug(reason, "peer", peer);
+    }
+  }
+
+  private @Nullable String describeMismatch(NodeId id) {
+    // A joining replica replays old memberships, which may list replicas that were replaced since.
+    Membership membership = peers.membership();
+    return membership.names(new Peer(config.self(), config.incarnation()))
+        ? diagnostics.describeMismatch(id, membership)
+        : null;
+  }
+
+  private void scheduleMismatchCheck(NodeId id) {
+    long due = environment.nanoTime() + MISMATCH_ELECTION_TIMEOUTS * config.electionTimeoutNanos();
+    Runnable cancel = environment.schedule(due, () -> post(() -> checkMismatch(id)));
+    Runnable cancelEarlier = mismatchTimers.put(id, cancel);
+    if (cancelEarlier != null) {
+      cancelEarlier.run();
+    }
+    if (stopped) {
+      cancel.run();
+    }
+  }
+
+  /** Warns that a peer runs an unlisted replica, unless the peer is having it replaced. */
+  private void checkMismatch(NodeId id) {
+    mismatchTimers.remove(id);
+    String mismatch = describeMismatch(id);
+    if (mismatch != null && warnings.isRebuilding(id)) {
+      scheduleMismatchCheck(id);
+    } else if (mismatch != null) {
+      log.warn(
+          null, mismatch + "; if its disk was lost, replace it: see docs/operations/members.md");
     }
   }
 
@@ -393,16 +446,9 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
     @Override
     public void onIdentified(NodeId id, @Nullable DirectoryState replica) {
-      if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())) {
-        String mismatch = diagnostics.describeMismatch(id, peers.membership());
-        // A joining replica replays old memberships, which may list replicas that were replaced
-        // since.
-        Peer self = new Peer(config.self(), config.incarnation());
-        if (mismatch != null && peers.membership().names(self)) {
-          log.warn(
-              null,
-              mismatch + "; if its disk was lost, replace it: see docs/operations/members.md");
-        }
+      if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())
+          && describeMismatch(id) != null) {
+        scheduleMismatchCheck(id);
       }
       coreInputs.accept(replicaInput(id, replica));
     }

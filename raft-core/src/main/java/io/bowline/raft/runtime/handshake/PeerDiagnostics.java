@@ -37,10 +37,12 @@ public final class PeerDiagnostics {
   private record RecentFailures(String latest, @Nullable String previous) {}
 
   private final Map<NodeId, RecentFailures> failures = new LinkedHashMap<>();
+  private final Map<NodeId, String> lastFailures = new LinkedHashMap<>();
   private final Map<NodeId, Incarnation> answering = new LinkedHashMap<>();
 
   /** Records a handshake failure, and returns whether it differs from the last two. */
   synchronized boolean recordFailure(NodeId peer, String reason) {
+    recordUnreportedFailure(peer, reason);
     RecentFailures before = failures.get(peer);
     if (before != null && reason.equals(before.latest())) {
       return false;
@@ -52,13 +54,25 @@ public final class PeerDiagnostics {
     return before == null || !reason.equals(before.previous());
   }
 
+  /**
+   * Records a failure for status reports only, so that {@link #recordFailure} still takes it for
+   * new. Returns whether it differs from the last one.
+   */
+  synchronized boolean recordUnreportedFailure(NodeId peer, String reason) {
+    String before = lastFailures.put(peer, reason);
+    if (lastFailures.size() > MAX_FAILED_PEERS) {
+      lastFailures.remove(lastFailures.keySet().iterator().next());
+    }
+    return !reason.equals(before);
+  }
+
   public synchronized @Nullable String lastFailure(NodeId peer) {
-    RecentFailures recent = failures.get(peer);
-    return recent == null ? null : recent.latest();
+    return lastFailures.get(peer);
   }
 
   synchronized void clearFailures(NodeId peer) {
     failures.remove(peer);
+    lastFailures.remove(peer);
   }
 
   /**

@@ -34,6 +34,11 @@ import org.jspecify.annotations.Nullable;
 public final class OutboundPeerStream extends PeerStream {
   static final long RESPONSIVE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /**
+   * The longest time that a host takes by default from closing a group to closing its transport.
+   */
+  private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final PeerDialer dialer;
   private final String address;
   private final long connectionId;
@@ -46,6 +51,9 @@ public final class OutboundPeerStream extends PeerStream {
 
   /** When the peer last sent something other than a {@link StreamAck} on the control stream. */
   private volatile long lastReplyNanos = context.nanoTime() - RESPONSIVE_WINDOW_NANOS;
+
+  /** When the peer last closed a group that used this stream. */
+  private volatile long groupClosedNanos = context.nanoTime() - SHUTDOWN_NANOS;
 
   private boolean callStarted;
   private boolean abandoned;
@@ -116,7 +124,7 @@ public final class OutboundPeerStream extends PeerStream {
   private void checkHelloTimeout(int seconds) {
     if (peer() == null && !isEnded()) {
       String reason = "the handshake timed out: the peer sent no hello within " + seconds + " s";
-      context.warnings.warn("peer gone", dialer.peer(), dialer.groups(), reason);
+      dialer.reportUnreachable(reason);
       dialer.extendTimeout();
       abort(reason);
     }
@@ -159,12 +167,15 @@ public final class OutboundPeerStream extends PeerStream {
                     : GrpcChannels.wasReset(status)));
         sendBuffer.close();
         channel.shutdownNow();
-        if (!GrpcChannels.isGracefulClose(status)) {
-          context.warnings.warn(
-              "peer gone",
-              dialer.peer(),
-              dialer.groups(),
-              context.accessControl.describe(status, peer() != null));
+        boolean isGraceful = GrpcChannels.isGracefulClose(status);
+        // A host that shuts down closes its groups first. Its last TCP packet may still be a reset.
+        if (peer() != null
+            && !isEnded()
+            && (isGraceful || context.nanoTime() - groupClosedNanos < SHUTDOWN_NANOS)) {
+          dialer.onPeerShutdown();
+        }
+        if (!isGraceful) {
+          dialer.reportUnreachable(context.accessControl.describe(status, peer() != null));
         }
         onClosed();
         dialer.onEnded(OutboundPeerStream.this);
@@ -206,7 +217,7 @@ public final class OutboundPeerStream extends PeerStream {
     }
     if (watchdog.checkStalled()) {
       String reason = "the " + kind.rpc() + " stream is open, but the peer does not answer on it";
-      context.warnings.warn("reopening a stream", dialer.peer(), dialer.groups(), reason);
+      context.warnings.warn("reopening a stream", dialer.peer(), dialer.openGroups(), reason);
       abort(reason);
     } else {
       context.after(StreamWatchdog.CHECK_NANOS, this::checkProgress);
@@ -287,6 +298,7 @@ public final class OutboundPeerStream extends PeerStream {
   @Override
   void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed) {
     if (notServed && binding.admitted() != null) {
+      groupClosedNanos = context.nanoTime();
       unbind(binding);
       notifyClosed(binding);
       startHandshake(binding.group());

@@ -25,6 +25,9 @@ final class PeerDialer {
   /** The backoff is reset only after a connection has stayed up for this long. */
   private static final long STABLE_CONNECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** How long a peer that has shut down cleanly may take to restart before it is reported. */
+  private static final long RESTART_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final TransportContext context;
   private final NodeId peer;
   private final ConnectionKind kind;
@@ -48,6 +51,7 @@ final class PeerDialer {
   private long attemptStartNanos;
   private @Nullable Long openedNanos;
   private @Nullable Long lastSkipNanos;
+  private @Nullable Long shutdownNanos;
   private int backoffGeneration;
   private boolean backingOff;
   private boolean lost;
@@ -153,7 +157,10 @@ final class PeerDialer {
       next.dial();
     } catch (RuntimeException | Error e) {
       context.warnings.warn(
-          "cannot connect to a peer", peer, groups, NetworkInputChecks.sanitize(e.toString()));
+          "cannot connect to a peer",
+          peer,
+          openGroups(),
+          NetworkInputChecks.sanitize(e.toString()));
       if (next == null) {
         scheduleReconnect();
       } else {
@@ -197,6 +204,7 @@ final class PeerDialer {
       reconnected = lost;
       timeoutSeconds = DialTimeout.INITIAL_SECONDS;
       lost = false;
+      shutdownNanos = null;
       stored = addresses.get(0);
       elsewhere =
           !stream.address().equals(stored)
@@ -208,7 +216,7 @@ final class PeerDialer {
       context.warnings.warn(
           "a peer is not at its stored address",
           peer,
-          groups,
+          openGroups(),
           peer
               + " answers at "
               + stream.address()
@@ -222,10 +230,30 @@ final class PeerDialer {
               "peer",
               peer,
               "groups",
-              ThrottledWarnings.summarizeGroups(groups),
+              ThrottledWarnings.summarizeGroups(openGroups()),
               "address",
               stream.address());
     }
+  }
+
+  /** Records that the peer has closed an established stream deliberately. */
+  synchronized void onPeerShutdown() {
+    shutdownNanos = context.nanoTime();
+  }
+
+  /** Warns that the peer is unreachable, unless it is probably restarting. */
+  void reportUnreachable(String reason) {
+    synchronized (this) {
+      if (shutdownNanos != null && context.nanoTime() - shutdownNanos < RESTART_NANOS) {
+        return;
+      }
+    }
+    context.warnings.warn("peer gone", peer, openGroups(), reason);
+  }
+
+  /** Returns the groups to name in logs. A host also lists peers under names that are no groups. */
+  List<GroupId> openGroups() {
+    return groups.stream().filter(context.groups::contains).toList();
   }
 
   /** Schedules a reconnect after an attempt has ended. */
