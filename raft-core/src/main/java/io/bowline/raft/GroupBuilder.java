@@ -475,6 +475,7 @@ public final class GroupBuilder<C, R> {
             listensFirst,
             applicationLevel,
             host.services.receiveBudget,
+            host.services.requestBudget,
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     try {

@@ -8,6 +8,7 @@ import io.bowline.raft.runtime.ReceiveBudget;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;
+import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.function.BiFunction;
@@ -36,7 +37,11 @@ public final class MultiGroupServices implements HostMessageSender {
    */
   private static final long MIN_RECEIVE_BYTES = 32 << 20;
 
+  /** Half of this is the default of {@code maxUncommittedBytes}, which one group may still use. */
+  private static final long MIN_REQUEST_BYTES = 128 << 20;
+
   public final ReceiveBudget receiveBudget;
+  public final PendingRequestBudget requestBudget;
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
   public final ReplacementService replacements;
@@ -69,6 +74,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.heartbeats = new CoalescedHeartbeats(environment, this);
     this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
     this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
+    this.requestBudget = new PendingRequestBudget(Math.max(cacheBytes, MIN_REQUEST_BYTES));
     this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest, openGroups);
     this.requestGuard =
         new ReplicaRequestGuard(

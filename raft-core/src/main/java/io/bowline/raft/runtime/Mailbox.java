@@ -199,6 +199,9 @@ public final class Mailbox implements LogWriter.Listener {
    * node has yet to make durable. The Raft stage calls this after each iteration.
    */
   void releaseHandledBytes(boolean stopped) {
+    if (stopped) {
+      admission.onStopped();
+    }
     long released =
         stopped || polledBytes == 0 ? polledBytes : polledBytes - undurableBytes.getAsLong();
     if (released > 0) {

@@ -162,7 +162,7 @@ public final class NodeRuntime {
       tail.setBudget(setup.hostResources().caches());
     }
     PendingProposals pending = new PendingProposals();
-    this.admission = new AdmissionControl(config, environment::nanoTime);
+    this.admission = new AdmissionControl(config, setup.requestBudget(), environment::nanoTime);
     this.mailbox =
         new Mailbox(
             config,

@@ -10,6 +10,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.observe.NodeEventListener;
 import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
@@ -42,6 +43,7 @@ public record NodeSetup(
     boolean listensFirst,
     int applicationLevel,
     ReceiveBudget receiveBudget,
+    PendingRequestBudget requestBudget,
     @Nullable HostResources hostResources) {
 
   /**

@@ -26,6 +26,7 @@ import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.observe.NodeEventListener;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.observe.RecordedMetrics;
+import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.storage.RaftStorage;
@@ -143,6 +144,7 @@ public final class ManuallySteppedNode {
             false,
             1,
             new ReceiveBudget(1 << 20),
+            new PendingRequestBudget(1 << 20),
             null);
     this.runtime = new NodeRuntime(setup);
   }

@@ -20,6 +20,7 @@ import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -149,6 +150,38 @@ class SharedClientStreamTest {
     assertThat(pool.receivedBytes()).isLessThan(1_100 << 10);
     node.answerHeld();
     await().until(() -> stalled.events.replies.size() == 1_000);
+  }
+
+  @Test
+  void stalledClientsAreRefusedBeforeTheyExhaustTheByteBudget() {
+    List<Client> clients = connect(node.transport.address(), 33);
+    List<Client> stalled = clients.subList(1, 33);
+    node.holdAnswers = true;
+    List<ClientRequest> small =
+        LongStream.rangeClosed(1, REQUEST_SHARE).mapToObj(id -> command(id, 8)).toList();
+    stalled.forEach(client -> client.connection.send(small));
+    await().until(() -> node.requests.get() == 32 * REQUEST_SHARE);
+
+    // Waiting requests may use 48 MiB.
+    ClientRequest large = command(REQUEST_SHARE + 1, 2 << 20);
+    stalled.forEach(client -> client.connection.send(List.of(large)));
+
+    await().until(() -> stalled.stream().anyMatch(client -> !client.events.replies.isEmpty()));
+    assertThat(stalled.stream().flatMap(client -> client.events.replies.stream()))
+        .allMatch(
+            reply ->
+                reply instanceof ClientReply.Refused refused
+                    && refused.refusal() instanceof Refusal.Overloaded);
+    node.holdAnswers = false;
+    clients.get(0).roundTrip();
+    await()
+        .until(
+            () -> {
+              node.answerHeld();
+              return stalled.stream()
+                  .allMatch(client -> client.events.replies.size() == REQUEST_SHARE + 1);
+            });
+    assertThat(clients).allMatch(client -> client.events.closed.isEmpty());
   }
 
   @Test

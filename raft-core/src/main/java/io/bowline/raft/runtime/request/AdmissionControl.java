@@ -25,10 +25,17 @@ public final class AdmissionControl {
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong dropped = new AtomicLong();
+  private final PendingRequestBudget.Account hostBudget;
   private long publishedBytes;
   private long publishedDropped;
 
+  /** Creates the limits of a node that shares no budget with other groups. */
   public AdmissionControl(RuntimeConfig config, LongSupplier clock) {
+    this(config, new PendingRequestBudget(Long.MAX_VALUE), clock);
+  }
+
+  public AdmissionControl(RuntimeConfig config, PendingRequestBudget host, LongSupplier clock) {
+    this.hostBudget = host.openAccount();
     this.config = config;
     this.clock = clock;
     long maxWaitNanos = config.callTimeoutNanos() / 2;
@@ -57,7 +64,7 @@ public final class AdmissionControl {
       if (refusal == null) {
         return null;
       }
-      bytes.addAndGet(-sizeBytes);
+      releaseBytes(count, sizeBytes);
     }
     proposals.addAndGet(-count);
     return refusal;
@@ -75,7 +82,7 @@ public final class AdmissionControl {
       if (refusal == null) {
         return null;
       }
-      bytes.addAndGet(-sizeBytes);
+      releaseBytes(count, sizeBytes);
     }
     reads.addAndGet(-count);
     return refusal;
@@ -98,12 +105,25 @@ public final class AdmissionControl {
    */
   private @Nullable Refusal reserve(int count, long sizeBytes) {
     long total = bytes.addAndGet(sizeBytes);
-    if (total <= config.maxUncommittedBytes() || (count == 1 && total == sizeBytes)) {
-      return null;
+    Refusal refusal =
+        total <= config.maxUncommittedBytes() || (count == 1 && total == sizeBytes)
+            ? hostBudget.reserve(count, sizeBytes)
+            : new Refusal.Overloaded(
+                "maxUncommittedBytes", config.maxUncommittedBytes(), total - sizeBytes);
+    if (refusal != null) {
+      bytes.addAndGet(-sizeBytes);
     }
+    return refusal;
+  }
+
+  private void releaseBytes(int count, long sizeBytes) {
     bytes.addAndGet(-sizeBytes);
-    return new Refusal.Overloaded(
-        "maxUncommittedBytes", config.maxUncommittedBytes(), total - sizeBytes);
+    hostBudget.release(count, sizeBytes);
+  }
+
+  /** Returns this node's part of the host's budget, because the node has stopped. */
+  public void onStopped() {
+    hostBudget.close();
   }
 
   /**
@@ -148,7 +168,7 @@ public final class AdmissionControl {
     if (readCount != 0) {
       reads.addAndGet(-readCount);
     }
-    bytes.addAndGet(-sizeBytes);
+    releaseBytes(proposalCount + readCount, sizeBytes);
   }
 
   /** Releases the capacity of one finished request. */

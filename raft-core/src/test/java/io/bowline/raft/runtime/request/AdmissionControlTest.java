@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 public class AdmissionControlTest {
@@ -23,6 +25,45 @@ public class AdmissionControlTest {
     assertThat(admission.admitProposals(3, 3))
         .isEqualTo(new Refusal.Overloaded("maxPendingProposals", 12, 10));
     assertThat(admission.admitProposals(2, 2)).isNull();
+  }
+
+  @Test
+  void stalledGroupsShareALimitAndLeaveRoomForAnother() {
+    int requestBytes = PendingRequestBudget.REQUEST_BYTES + 44;
+    PendingRequestBudget host = new PendingRequestBudget(40L * requestBytes);
+    List<AdmissionControl> groups =
+        Stream.generate(() -> new AdmissionControl(CONFIG, host, now::get)).limit(10).toList();
+    AdmissionControl healthy = groups.get(0);
+    List<AdmissionControl> stalled = groups.subList(1, 10);
+
+    stalled.forEach(group -> fill(group, 44));
+
+    assertThat(stalled.stream().mapToInt(AdmissionControl::pendingProposals).sum()).isEqualTo(34);
+    assertThat(stalled.get(8).admitReads(1, 44))
+        .isEqualTo(
+            new Refusal.Overloaded(
+                "pending bytes of all groups", 20L * requestBytes, 34L * requestBytes));
+    assertThat(fill(healthy, 44)).isEqualTo(2);
+
+    stalled.subList(0, 2).forEach(AdmissionControl::onStopped);
+    stalled.get(0).release(12, 0, 12 * 44);
+    healthy.release(2, 0, 2 * 44);
+    assertThat(fill(healthy, 44)).as("up to half of the budget").isEqualTo(6);
+  }
+
+  @Test
+  void onlyUserOfTheHostBudgetIsBoundByItsOwnLimits() {
+    assertThat(fill(new AdmissionControl(CONFIG, new PendingRequestBudget(1), now::get), 1))
+        .isEqualTo(12);
+  }
+
+  /** Admits proposals until one is refused, and returns their number. */
+  private static int fill(AdmissionControl group, int bytes) {
+    int admitted = 0;
+    while (group.admitProposals(1, bytes) == null) {
+      admitted++;
+    }
+    return admitted;
   }
 
   @Test

@@ -102,6 +102,29 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     flowControl.onMessage(received, bytes);
   }
 
+  /**
+   * Refuses the requests that wait in a paused lane while the host is short of memory for them.
+   * Each lane's window is bounded, but their sum is not, and pausing the shared connection would
+   * stop healthy groups too. A client that does not read its replies gets no further ones.
+   */
+  void shedWaitingRequests() {
+    boolean refusedSome = true;
+    while (refusedSome) {
+      Refusal full = inbound.connection.account().checkWaitingShare();
+      refusedSome =
+          full != null
+              && noRoom() == null
+              && flowControl.refuseWaiting(requests -> refuseAll(requests, full));
+    }
+  }
+
+  private void refuseAll(List<ClientRequest> requests, Refusal refusal) {
+    reply(
+        requests.stream()
+            .<ClientReply>map(request -> new ClientReply.Refused(request.id(), refusal, null, null))
+            .toList());
+  }
+
   private void warn(String event, String reason) {
     context.warnings.warnUntrusted(event, inbound.connection.origin().name, reason);
   }

@@ -27,7 +27,8 @@ import java.util.function.Consumer;
 
 /**
  * Serves the lanes of a shared client stream. Each lane is admitted like a stream and has its own
- * {@link ClientService}. The batches of a paused lane wait here, within its {@link LaneWindow}.
+ * {@link ClientService}. The batches of a paused lane wait here, within its {@link LaneWindow},
+ * unless the host is short of memory.
  *
  * <p>Confined to the connection's event loop, except that lanes send and close from any thread.
  * Replies that are queued before the event loop gets to them leave as one message.
@@ -184,6 +185,7 @@ final class LaneDemultiplexer {
         waiting.add(batch);
         inbound.addReceived(LaneWindow.cost(batch.length()));
         deliverWaiting();
+        service.shedWaitingRequests();
       }
     }
 

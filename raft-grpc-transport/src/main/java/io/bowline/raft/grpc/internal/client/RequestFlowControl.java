@@ -124,6 +124,25 @@ final class RequestFlowControl {
   }
 
   /**
+   * If the stream is paused, passes the waiting requests to {@code refuser} instead of the host,
+   * and reads on. Returns whether it did. Runs on the connection's event loop.
+   */
+  boolean refuseWaiting(Consumer<List<ClientRequest>> refuser) {
+    synchronized (this) {
+      if (!paused || ended) {
+        return false;
+      }
+      paused = false;
+      addInFlight(waiting.size());
+    }
+    List<ClientRequest> refused = waiting;
+    waiting = List.of();
+    refuser.accept(refused);
+    deliverWaiting();
+    return true;
+  }
+
+  /**
    * Returns how many of the wanted requests may be delivered to the host now, and counts them as
    * unanswered. After a result of 0, {@link #deliverWaiting} runs again when the stream is back
    * under its limits.

@@ -308,22 +308,15 @@ public final class AcceptedConnection {
 
   /**
    * Closes a connection that makes no progress while it holds more than its fair share of an
-   * exhausted memory budget. Thread-safe.
+   * exhausted memory budget. The address is not banned, because flow control allowed those bytes.
+   * Thread-safe.
    */
   private void evictStalled() {
     socket.execute(
-        () -> {
-          String reason =
-              "the connection exceeds its share of the byte budget and is neither "
-                  + "completing messages nor reading replies";
-          if (account().receivedBytes()
-              // Bowline's own client never has this much in transit, so treat it as abuse.
-              > admission.budget.bytes()) {
-            ban(reason);
-          } else {
-            close(reason);
-          }
-        });
+        () ->
+            close(
+                "the connection exceeds its share of the byte budget and is neither "
+                    + "completing messages nor reading replies"));
   }
 
   /**

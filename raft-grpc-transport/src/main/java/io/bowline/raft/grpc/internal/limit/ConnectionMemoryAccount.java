@@ -1,6 +1,8 @@
 package io.bowline.raft.grpc.internal.limit;
 
+import io.bowline.raft.model.Refusal;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the bytes that one accepted connection holds in its {@link ConnectionResourcePool}, and
@@ -85,6 +87,11 @@ public final class ConnectionMemoryAccount {
    */
   void scheduleReadCheck() {
     socket.execute(this::pauseOrResumeReads);
+  }
+
+  /** Returns a refusal if this connection must keep no further requests waiting, or else null. */
+  public @Nullable Refusal checkWaitingShare() {
+    return pool.checkWaitingShare(received.get());
   }
 
   public boolean exceedsUnsentShare() {

@@ -3,6 +3,7 @@ package io.bowline.raft.grpc.internal.limit;
 import io.bowline.raft.grpc.TransportBudget;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.model.Refusal;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -149,6 +150,19 @@ public final class ConnectionResourcePool {
    */
   boolean exceedsReceivedShare(long heldBytes) {
     return exceedsShare(receivedBytes(), budget.bytes(), heldBytes);
+  }
+
+  /**
+   * Returns a refusal if a connection that holds this many received bytes must keep no further
+   * requests waiting, and otherwise null. Waiting requests may use half of the budget. The rest is
+   * for messages in transit, so that reading need not pause.
+   */
+  @Nullable Refusal checkWaitingShare(long heldBytes) {
+    long limit = budget.bytes() / 2;
+    long total = receivedBytes();
+    return total > limit && heldBytes > limit / Math.max(1, accounts.size())
+        ? new Refusal.Overloaded("waiting bytes of all clients", limit, total)
+        : null;
   }
 
   /** Returns whether a connection with this many unsent bytes must get no further replies. */
