@@ -51,14 +51,10 @@ class SlowLineTest {
     assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
   }
 
-  /**
-   * The leader limits how much data it has in flight, but must send even a large entry whole. This
-   * test therefore relies on TCP congestion control to keep the network queue short enough for
-   * heartbeats.
-   */
+  /** TCP Reno would fill the network queue with the entry, unless the transport paces it. */
   @Test
   void heartbeatsArriveWhileReplicatingLargeEntry() throws Exception {
-    network.congestionControl("cubic");
+    network.congestionControl("reno");
     try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network);
         RaftClient<Command, List<Count>> client = client()) {
       int leader = cluster.awaitLeader();
