@@ -143,10 +143,7 @@ public final class SimulatedService<C, R> {
               long serial = history.calls().size() + 1L;
               RecordedCall<C> call = history.invoked(endpoint.slot, request, serial, mode);
               call.setTimeout(endpoint.timeoutNanos);
-              CompletableFuture<Outcome<R>> future =
-                  request.query()
-                      ? endpoint.queries.apply(request.value(), mode)
-                      : endpoint.commands.apply(request.value());
+              CompletableFuture<Outcome<R>> future = call.send(endpoint.commands, endpoint.queries);
               history.sent(call);
               var unused =
                   future.whenComplete(

@@ -2,6 +2,8 @@ package io.bowline.raft.testkit.checks;
 
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.service.Request;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** One call of a client, as its {@link CheckedCallHistory} keeps it. */
@@ -84,8 +86,16 @@ public final class RecordedCall<C> {
     return reply;
   }
 
-  public C value() {
+  C value() {
     return request.value();
+  }
+
+  /**
+   * Makes the call through the function that matches its record. This is a workload's only access
+   * to the value, so it cannot record a query and send a command.
+   */
+  public <T> T send(Function<C, T> commands, BiFunction<C, ReadMode, T> queries) {
+    return isQuery() ? queries.apply(value(), mode) : commands.apply(value());
   }
 
   /** Sets the call's timeout. Time during which the caller's machine is paused does not count. */

@@ -95,7 +95,7 @@ final class FaultFreePhaseWorkload<C, R> {
   }
 
   private void runRound() {
-    submit(Kind.READ, Caller.NODE, node::read, FaultFreePhaseWorkload::nothing);
+    submit(Kind.READ, Caller.NODE, node::propose, FaultFreePhaseWorkload::nothing);
     readInRandomMode();
     submit(Kind.WRITE, Caller.NODE, node::propose, this::submitFromCallback);
     if (largeBytes > 0 && random.nextInt(4) == 0) {
@@ -117,40 +117,32 @@ final class FaultFreePhaseWorkload<C, R> {
       return;
     }
     RecordedCall<C> call = history.invokedInAnyMode(slot, true, random);
-    send(
-        call,
-        value -> call.isQuery() ? node.read(value, call.mode()) : node.propose(value),
-        FaultFreePhaseWorkload::nothing);
+    send(call, node::propose, FaultFreePhaseWorkload::nothing);
   }
 
   private void submitFromCallback() {
-    submit(Kind.READ, Caller.CALLBACK, node::read, FaultFreePhaseWorkload::nothing);
+    submit(Kind.READ, Caller.CALLBACK, node::propose, FaultFreePhaseWorkload::nothing);
     submit(Kind.WRITE, Caller.CALLBACK, node::propose, FaultFreePhaseWorkload::nothing);
   }
 
   private @Nullable RecordedCall<C> submit(
-      Kind kind,
-      Caller caller,
-      Function<C, CompletableFuture<Outcome<R>>> operation,
-      Runnable then) {
+      Kind kind, Caller caller, Function<C, CompletableFuture<Outcome<R>>> propose, Runnable then) {
     if (history.isEnded()) {
       return null;
     }
     RecordedCall<C> call = history.invoked(slot, kind == Kind.READ, random);
-    if (kind == Kind.READ && !call.isQuery()) {
-      // The service has no queries, so a command was generated instead of the read.
-      operation = node::propose;
-    } else {
+    // The call is of the other kind if the service has no queries, or a fault allows only queries.
+    if (call.isQuery() == (kind == Kind.READ)) {
       call.classify(kind, caller);
     }
-    send(call, operation, then);
+    send(call, propose, then);
     return call;
   }
 
   private void send(
-      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> operation, Runnable then) {
+      RecordedCall<C> call, Function<C, CompletableFuture<Outcome<R>>> propose, Runnable then) {
     call.setTimeout(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
-    CompletableFuture<Outcome<R>> future = operation.apply(call.value());
+    CompletableFuture<Outcome<R>> future = call.send(propose, node::read);
     history.sent(call);
     CompletableFuture<?> unused =
         future.whenComplete(
@@ -201,6 +193,10 @@ final class FaultFreePhaseWorkload<C, R> {
             Caller.NODE,
             value -> forgetOnFailure(in, sequence, in.propose(sequence, value)),
             () -> retry(in, sequence, first.get(0))));
+    RecordedCall<C> call = first.get(0);
+    if (call != null && call.isQuery()) {
+      in.forget(sequence);
+    }
   }
 
   /**
@@ -218,13 +214,13 @@ final class FaultFreePhaseWorkload<C, R> {
   }
 
   private void retry(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
-    if (call == null) {
+    if (call == null || call.isQuery()) {
       return;
     }
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
     service.commands().serial(call.serial());
     CompletableFuture<?> unused =
-        in.propose(sequence, call.value())
+        call.send(value -> in.propose(sequence, value), node::read)
             .whenComplete(
                 (outcome, thrown) -> {
                   in.forget(sequence);

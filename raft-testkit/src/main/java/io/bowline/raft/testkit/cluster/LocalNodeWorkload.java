@@ -159,7 +159,7 @@ final class LocalNodeWorkload<C, R> {
     call.setTimeout(ServedGroup.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future;
     try {
-      future = call.isQuery() ? node.read(call.value(), call.mode()) : node.propose(call.value());
+      future = call.send(node::propose, node::read);
     } catch (Exception | Error thrown) {
       if (!Thrown.isForeign(thrown)) {
         throw thrown;

@@ -66,8 +66,17 @@ final class NodeShutdown {
     if (!finished && !process.life().isDead()) {
       closed = true;
       simulation.run(process::closeHost);
-      schedule(DRAIN_NANOS, "check resources released", this::requireResourcesReleased);
+      awaitDrain();
     }
+  }
+
+  /**
+   * Checks the process after a whole drain period without a fault. A blocked task may end just
+   * before the period does, and its last callback then leaves a short timer.
+   */
+  private void awaitDrain() {
+    boolean wasDelayed = isDelayedByFault();
+    schedule(DRAIN_NANOS, "check resources released", () -> requireResourcesReleased(wasDelayed));
   }
 
   /** Returns whether an injected fault is delaying the process, which extends its deadlines. */
@@ -81,9 +90,9 @@ final class NodeShutdown {
         || (world != null && world.hasBlockedTask());
   }
 
-  private void requireResourcesReleased() {
-    if (isDelayedByFault()) {
-      schedule(DRAIN_NANOS, "check resources released", this::requireResourcesReleased);
+  private void requireResourcesReleased(boolean wasDelayed) {
+    if (wasDelayed || isDelayedByFault()) {
+      awaitDrain();
       return;
     }
     process.requireResourcesReleased();

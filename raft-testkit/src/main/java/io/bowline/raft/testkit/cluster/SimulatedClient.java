@@ -166,8 +166,7 @@ public final class SimulatedClient<C, R> {
     boolean query = random.chance(settings.queries());
     RecordedCall<C> call = history.invokedInAnyMode(slot, query, random);
     call.setTimeout(settings.timeoutNanos());
-    CompletableFuture<Outcome<R>> future =
-        call.isQuery() ? current.query(call.value(), call.mode()) : current.submit(call.value());
+    CompletableFuture<Outcome<R>> future = call.send(current::submit, current::query);
     history.sent(call);
     CompletableFuture<?> unused =
         future.whenComplete(

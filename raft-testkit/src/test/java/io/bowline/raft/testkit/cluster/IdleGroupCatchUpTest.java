@@ -106,7 +106,9 @@ class IdleGroupCatchUpTest {
         (CheckedCallHistory<LedgerOp, LedgerAnswer>) cluster.history();
     RecordedCall<LedgerOp> call = history.invoked(0, false, random);
     CompletableFuture<Outcome<LedgerAnswer>> future =
-        ((RaftNode<LedgerOp, LedgerAnswer>) node).propose(call.value());
+        call.send(
+            ((RaftNode<LedgerOp, LedgerAnswer>) node)::propose,
+            ((RaftNode<LedgerOp, LedgerAnswer>) node)::read);
     history.sent(call);
     var unused =
         future.whenComplete(
