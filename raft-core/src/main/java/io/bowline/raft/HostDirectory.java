@@ -137,7 +137,7 @@ public final class HostDirectory {
    * Returns the size of the shared log on disk.
    *
    * @return the size in bytes; after obsolete data has been reclaimed, at most twice {@link
-   *     #liveBytes} plus three segments
+   *     #liveBytes} plus three segments, unless many entries are just under half a segment
    */
   public long logBytes() {
     return log.bytes();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +32,16 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
    * @param replicas the replicas that peers must account for, each with a name for messages
    */
   public record Contents(Predicate<Incarnation> owns, Map<Incarnation, String> replicas) {
-    /** Adds the replicas that an unfinished earlier rebuild of the directory was replacing. */
+    /**
+     * Adds the replicas that an unfinished earlier rebuild of the directory was replacing. They
+     * stand in for their successors, which hold nothing unless the same peers list them as members.
+     */
     public Contents including(List<LostReplica> earlier) {
       Map<Incarnation, String> all = new LinkedHashMap<>(replicas);
-      earlier.forEach(lost -> all.put(lost.incarnation(), "group '" + lost.group() + "'"));
+      Map<Incarnation, String> replaced = new LinkedHashMap<>();
+      earlier.forEach(lost -> replaced.put(lost.incarnation(), "group '" + lost.group() + "'"));
+      all.values().removeAll(Set.copyOf(replaced.values()));
+      all.putAll(replaced);
       return new Contents(owns.or(all::containsKey), all);
     }
   }

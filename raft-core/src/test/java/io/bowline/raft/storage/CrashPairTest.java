@@ -42,11 +42,14 @@ class CrashPairTest {
   private boolean cleanupWasPending;
 
   private StorageProvider provider(Layout layout, CrashDisk disk) throws IOException {
-    if (layout == Layout.GROUP_DIRECTORY) {
-      return StorageFixture.on(disk, SMALL);
-    }
+    return layout == Layout.GROUP_DIRECTORY
+        ? StorageFixture.on(disk, SMALL)
+        : openHost(disk).storageProvider(GROUP);
+  }
+
+  private SharedLog openHost(CrashDisk disk) throws IOException {
     var dependencies = new SharedLog.Dependencies(disk, Runnable::run, Runnable::run, random);
-    return SharedLog.open(DIRECTORY, CLUSTER, NODE, SMALL, dependencies).storageProvider(GROUP);
+    return SharedLog.open(DIRECTORY, CLUSTER, NODE, SMALL, dependencies);
   }
 
   private RaftStorage start(Layout layout, CrashDisk disk) throws IOException {
@@ -96,7 +99,10 @@ class CrashPairTest {
         new CrashDisk(),
         start,
         start,
-        disk -> assertThat(start(layout, disk).identity().group()).isEqualTo(GROUP));
+        disk -> {
+          assertThat(start(layout, disk).identity().group()).isEqualTo(GROUP);
+          assertThat(disk.list(DIRECTORY)).doesNotContain("identity.bootstrap");
+        });
   }
 
   @ParameterizedTest
@@ -123,6 +129,20 @@ class CrashPairTest {
           Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 9, 0, 10);
           acknowledged = 9;
           storage.beginBehind(Snapshots.meta(9), ignored -> {});
+        });
+  }
+
+  @Test
+  void groupDestruction() throws IOException {
+    CrashPairSweep.run(
+        filled(Layout.HOST_DIRECTORY),
+        disk -> openHost(disk).destroy(GROUP),
+        this::openHost,
+        disk -> {
+          int groups = openHost(disk).groups().size();
+          assertThat(disk.list(DIRECTORY.resolve("replicas")))
+              .filteredOn(name -> name.endsWith(".replica"))
+              .hasSize(groups);
         });
   }
 

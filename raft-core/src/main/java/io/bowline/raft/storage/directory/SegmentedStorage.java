@@ -408,6 +408,9 @@ public final class SegmentedStorage implements StorageProvider {
     TermVoteFile ballot = TermVoteFile.open(disk, directory, slots);
     boolean opened = false;
     try {
+      // A killed bootstrap may have left its rename unsynced. If its marker came back after a power
+      // cut, a later bootstrap could take the replica's files for leftovers.
+      disk.syncDirectory(directory);
       Path next = directory.resolve(IdentityFile.TEMP_NAME);
       WholeFile.write(disk, next, IdentityFile.encode(identity));
       WholeFile.publish(disk, next, directory.resolve(IdentityFile.NAME));

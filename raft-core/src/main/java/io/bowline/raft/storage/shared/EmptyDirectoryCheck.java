@@ -17,7 +17,7 @@ public final class EmptyDirectoryCheck {
   private static final List<String> DATA_FILES =
       List.of("ballot", "ballot.copy", SharedLogManifest.NAME, "peers");
   private static final List<String> DATA_DIRECTORIES =
-      List.of(SegmentFiles.LOG, SnapshotFiles.DIRECTORY);
+      List.of(SegmentFiles.LOG, SnapshotFiles.DIRECTORY, ReplicaList.DIRECTORY);
 
   private static final List<String> EXPECTED_NAMES =
       List.of(

@@ -37,6 +37,7 @@ final class ExtentReader implements Closeable {
       } catch (IOException second) {
         if (CorruptFileException.caused(first) && CorruptFileException.caused(second)) {
           log.markCorrupt(extent);
+          segments.unusableSegment = SegmentFiles.segment(extent.logPosition());
         }
         segments.failedReadListener.accept(SegmentFiles.segment(extent.logPosition()));
         throw second;
@@ -56,7 +57,6 @@ final class ExtentReader implements Closeable {
     try {
       EntryBatch entries = EntryBatch.decode(bytes.array(), 0, got);
       if (Frame.fingerprint(bytes.array(), 0, got) != extent.fingerprint()) {
-        segments.unusableSegment = segment;
         throw corrupt(extent, "they are not the entries that were written there");
       }
       return entries.range(extent.first(), extent.last());

@@ -36,8 +36,8 @@ final class SegmentCleaner {
    */
   private static final int MIN_GAIN_BYTES = 128 << 10;
 
-  /** After this many failed attempts on one segment, it is repaired like a corrupt one. */
-  private static final int MAX_ATTEMPTS = 3;
+  /** Each failed attempt makes the scrubber verify the segment at once, so retries need a limit. */
+  private static final int MAX_RETRIES = 3;
 
   /**
    * A pass over the segments up to {@code lastSegment}, to bring the log down to its size limit.
@@ -66,8 +66,8 @@ final class SegmentCleaner {
    */
   private volatile long pausedAtSegment;
 
-  /** How often the live entries of the oldest segment could not be read. */
-  private final AtomicInteger failedAttempts = new AtomicInteger();
+  /** How often the scrubber found the oldest segment intact while cleaning was paused. */
+  private final AtomicInteger retries = new AtomicInteger();
 
   private volatile @Nullable Pass sizePass;
   private volatile boolean hasReportedPadding;
@@ -116,8 +116,19 @@ final class SegmentCleaner {
 
   /** Retries a segment that could not be cleaned, because the scrubber has found it intact. */
   void onVerified(long segment) {
-    if (pausedAtSegment != 0 && segment == segments.manifest().firstSegment()) {
+    if (pausedAtSegment == 0 || segment != segments.manifest().firstSegment()) {
+      return;
+    }
+    int retry = retries.incrementAndGet();
+    if (retry <= MAX_RETRIES) {
       resume();
+    } else if (retry == MAX_RETRIES + 1) {
+      LOG.warn(
+          null,
+          "cannot clean the shared log, because reads fail intermittently; will retry after the"
+              + " next segment is full. Check the disk",
+          "file",
+          segments.path(segment));
     }
   }
 
@@ -271,10 +282,6 @@ final class SegmentCleaner {
   }
 
   private void pause() {
-    long oldest = segments.manifest().firstSegment();
-    if (failedAttempts.incrementAndGet() == MAX_ATTEMPTS) {
-      segments.unusableSegment = oldest;
-    }
     pausedAtSegment = segments.manifest().newestSegment();
     running.set(false);
   }
@@ -287,7 +294,7 @@ final class SegmentCleaner {
             && segments.sealedBytes(oldest) <= segmentBytes + BlockHeader.PAGE
             && writer.spaceShortage() == null;
     segments.reserve.run(() -> segments.dropOldest(oldest, reusable));
-    failedAttempts.set(0);
+    retries.set(0);
     running.set(false);
     if (writer.spaceShortage() != null) {
       writer.scheduleFlush();

@@ -45,7 +45,7 @@ public final class SharedLog implements AutoCloseable {
   private static final String SNAPSHOTS = "snapshots";
 
   /** The heap that one group's batched write takes in the index until it is compacted. */
-  public static final int INDEX_BYTES_PER_WRITE = 24;
+  public static final int INDEX_BYTES_PER_WRITE = 28;
 
   /**
    * The dependencies of a shared log.
@@ -72,6 +72,7 @@ public final class SharedLog implements AutoCloseable {
   final SharedLogRecovery recovery;
 
   final ReplicaIdentities identities;
+  final ReplicaList replicaList;
   final BootFile boots;
 
   /**
@@ -95,6 +96,7 @@ public final class SharedLog implements AutoCloseable {
 
   private SharedLog(
       SegmentFiles segments,
+      @Nullable SharedLogManifest previous,
       BootRecords bootRecords,
       Closeable lock,
       Dependencies dependencies,
@@ -118,6 +120,11 @@ public final class SharedLog implements AutoCloseable {
         };
     this.recovery = new SharedLogRecovery(segments);
     this.contents = recovery.read();
+    this.replicaList = new ReplicaList(segments.disk, segments.directory);
+    if (previous != null && replicaList.isCompleteFor(previous)) {
+      replicaList.requireAllIn(contents);
+      replicaList.carryOver(previous, segments.manifest());
+    }
     this.identities = new ReplicaIdentities(segments.manifest(), contents.metadata, random);
     this.active = recovery.reopen(segmentBytes, contents.liveBytes::get, random);
     this.commitWriter =
@@ -168,11 +175,13 @@ public final class SharedLog implements AutoCloseable {
                                   manifest.starts().current());
                       return new SharedLog(
                           new SegmentFiles(disk, directory, manifest),
+                          found,
                           boots,
                           lock,
                           dependencies,
                           options.segmentBytes());
                     });
+        log.updateReplicaList();
         log.removeOrphanedSnapshots(snapshotOwners);
         return log;
       } finally {
@@ -182,6 +191,16 @@ public final class SharedLog implements AutoCloseable {
       }
     } catch (IOException e) {
       throw StorageException.of(directory + " cannot be opened", e);
+    }
+  }
+
+  /** Closes the log if the list cannot be updated. */
+  private void updateReplicaList() throws IOException {
+    try {
+      segments.reserve.run(() -> replicaList.update(contents, segments.manifest()));
+    } catch (IOException | RuntimeException e) {
+      close();
+      throw e;
     }
   }
 
@@ -351,6 +370,7 @@ public final class SharedLog implements AutoCloseable {
     try {
       GroupLogIndex log = contents.group(group);
       if (log != null) {
+        runWithReserve(() -> replicaList.remove(log.owner, group));
         Consumer<BlockBuilder> record =
             block -> {
               block.add(RecordKind.DESTROYED, log.owner, new byte[0]);

@@ -85,6 +85,8 @@ public final class SharedLogEditor implements AutoCloseable {
         new SharedLogEditor(
             SharedLog.open(directory, cluster, node, StorageOptions.defaults(), dependencies));
     try {
+      // Replicas are swapped atomically, which their markers cannot be. The next start lists them.
+      editor.log.replicaList.invalidate();
       for (GroupId group : editor.view.groups()) {
         if (isUnfinished(editor.view.group(group).identity())) {
           editor.log.destroy(group);

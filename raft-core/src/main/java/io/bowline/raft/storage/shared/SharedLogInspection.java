@@ -31,7 +31,12 @@ public final class SharedLogInspection {
     SegmentFiles segments =
         new SegmentFiles(disk, directory, SharedLogManifest.read(disk, directory));
     SharedLogRecovery recovery = new SharedLogRecovery(segments);
-    return new SharedLogInspection(segments, recovery, recovery.readInPlace());
+    LiveRecordIndex contents = recovery.readInPlace();
+    ReplicaList listed = new ReplicaList(disk, directory);
+    if (listed.isCompleteFor(segments.manifest())) {
+      listed.requireAllIn(contents);
+    }
+    return new SharedLogInspection(segments, recovery, contents);
   }
 
   /** Returns the stored groups, sorted by ID. The directory must not be in use. */

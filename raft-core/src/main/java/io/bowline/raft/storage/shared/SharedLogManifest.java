@@ -86,6 +86,13 @@ record SharedLogManifest(
         && ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong() == MAGIC;
   }
 
+  /** Returns the bytes where the latest nonce should be, without verifying the file; or 0. */
+  static long readUnverifiedNonce(Disk disk, Path directory) throws IOException {
+    byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MAX_BYTES);
+    int at = bytes.length - Long.BYTES - Integer.BYTES;
+    return at < 0 ? 0 : ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong(at);
+  }
+
   static SharedLogManifest read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     byte[] bytes = WholeFile.read(disk, file, MAX_BYTES);

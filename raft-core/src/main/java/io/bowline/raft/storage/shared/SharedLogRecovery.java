@@ -159,7 +159,7 @@ final class SharedLogRecovery {
     }
   }
 
-  private static StorageException checksumFailure(Path file, String what) {
+  static StorageException checksumFailure(Path file, String what) {
     return StorageException.corrupt(
         String.valueOf(SegmentFiles.corruption(file, what).getMessage()));
   }

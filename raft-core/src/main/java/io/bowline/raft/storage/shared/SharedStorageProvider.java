@@ -20,7 +20,7 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
     implements StorageProvider {
   /** Creates or looks up the group's log index. */
   private interface IndexSupplier {
-    GroupLogIndex open() throws StorageException;
+    GroupLogIndex open() throws IOException;
   }
 
   @Override
@@ -69,7 +69,7 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
     return open(cluster, id, node, this::requireExisting);
   }
 
-  private GroupLogIndex create(Membership list, Founding initialState) throws StorageException {
+  private GroupLogIndex create(Membership list, Founding initialState) throws IOException {
     if (exists()) {
       throw new StorageException(this + " already exists: resume it, or destroy it first");
     }
@@ -90,6 +90,14 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
     directory.commitWriter.writeBlocking(
         new PendingWrite(
             owner, RecordKind.HEADER_BYTES + identity.length, record, true, any -> {}));
+    try {
+      directory.segments.reserve.run(() -> directory.replicaList.add(owner, group));
+    } catch (IOException e) {
+      if (!StorageException.isRetryable(e)) {
+        throw e;
+      }
+      // The replica exists, so it opens without its marker.
+    }
     return log;
   }
 
@@ -106,6 +114,10 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
       GroupLogIndex log = opening.open();
       Identity identity = identity(log);
       identity.requireNotFenced(toString());
+      if (!directory.replicaList.contains(
+          log.owner)) { // its creation or destruction failed halfway
+        directory.replicaList.invalidate();
+      }
       SharedGroupStorage storage =
           new SharedGroupStorage(
               directory, identity, log, new LevelCheck(toString(), applicationLevel));

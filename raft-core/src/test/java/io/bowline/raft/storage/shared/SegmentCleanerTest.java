@@ -28,6 +28,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
   private RaftStorage storage;
   private long last;
   private boolean entryReadsFail;
+  private boolean failedReadsReturnZeros;
 
   @BeforeEach
   void openLog() throws IOException {
@@ -39,6 +40,9 @@ class SegmentCleanerTest extends SharedLogTestBase {
               @Override
               public int read(ByteBuffer target, long position) throws IOException {
                 if (entryReadsFail && target.remaining() == Frame.HEADER_BYTES + 1) {
+                  if (failedReadsReturnZeros) {
+                    return target.remaining();
+                  }
                   throw new IOException("Input/output error");
                 }
                 return super.read(target, position);
@@ -113,16 +117,26 @@ class SegmentCleanerTest extends SharedLogTestBase {
   }
 
   @Test
-  void asksForARepairIfOnlyItsOwnReadsKeepFailing() throws IOException {
+  void stopsRetryingIfOnlyItsOwnReadsKeepFailing() throws IOException {
     StoredFile check = pauseAtAFailedRead();
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < 3; i++) {
       check.verify(0);
+      assertThat(background).isNotEmpty();
       runCleaner();
     }
 
+    check.verify(0);
+
+    assertThat(background).isEmpty();
+  }
+
+  /** Small reads come from the page cache, while those of the scrubber bypass it. */
+  @Test
+  void asksForARepairIfOnlyItsOwnReadsAreCorrupt() throws IOException {
+    failedReadsReturnZeros = true;
+    StoredFile check = pauseAtAFailedRead();
+
     assertThatThrownBy(() -> check.verify(0)).isInstanceOf(CorruptFileException.class);
-    check.repair();
-    runCleaner();
     assertThat(check.repair()).containsOnlyKeys(A);
   }
 }
