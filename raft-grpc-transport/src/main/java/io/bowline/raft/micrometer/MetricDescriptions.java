@@ -57,10 +57,8 @@ final class MetricDescriptions {
               "bowline.sessions.verdicts.total",
               "Committed commands skipped by session checks, by verdict"),
           Map.entry(
-              "bowline.snapshot.index", "Last index in the newest snapshot taken by this node"),
-          Map.entry(
-              "bowline.snapshot.bytes",
-              "Size of the newest snapshot taken by this node or found at startup"),
+              "bowline.snapshot.index", "Last index in the newest usable snapshot on this node"),
+          Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),
           Map.entry("bowline.peer.lag.entries", "Entries that the peer has not acknowledged"),
           Map.entry(
