@@ -129,12 +129,14 @@ final class ClusterDiagnosis {
             host.getNode(),
             Math.abs(ahead) / 1e3,
             ahead > 0 ? "ahead of" : "behind");
+        boolean isLastDay = Math.abs(host.getCertificateDays()) < 1;
         reportIf(
             host.getCertificateDays() > 0 ? Rank.ADVICE : Rank.CAUSE,
-            host.hasCertificateDays() && host.getCertificateDays() < MIN_CERTIFICATE_DAYS,
-            "the certificate chain of %s expires in %.1f days: replace its files",
+            host.hasCertificateDays() && host.getCertificateDays() < minCertificateDays(host),
+            "the certificate chain of %s expires in %.1f %s: replace its files",
             host.getNode(),
-            host.getCertificateDays());
+            host.getCertificateDays() * (isLastDay ? 24 : 1),
+            isLastDay ? "hours" : "days");
       }
     }
     List<HostView> hosts = survey.hosts();
@@ -358,5 +360,12 @@ final class ClusterDiagnosis {
         label,
         Table.formatBytes(own.getUsableBytes()),
         Table.formatBytes(needed));
+  }
+
+  /** Automatic renewal usually happens with a third or half of the lifetime left. */
+  private static double minCertificateDays(HostView host) {
+    return host.hasCertificateLifetimeDays()
+        ? Math.min(MIN_CERTIFICATE_DAYS, host.getCertificateLifetimeDays() / 5)
+        : MIN_CERTIFICATE_DAYS;
   }
 }

@@ -209,4 +209,14 @@ class ClusterDiagnosisTest {
         .allMatch(finding -> finding.contains("check the route from this machine"));
     assertThat(findingsFromOutside(host("n2"))).anyMatch(one -> one.contains("bowline recover"));
   }
+
+  @Test
+  void shortLivedCertificateIsJudgedByItsLifetime() {
+    assertThat(findings(0, host -> host.setCertificateLifetimeDays(1).setCertificateDays(0.3)))
+        .isEmpty();
+    assertHostFinding(
+        "expires in 2.4 hours", host -> host.setCertificateLifetimeDays(1).setCertificateDays(0.1));
+    assertThat(findings(0, host -> host.setCertificateLifetimeDays(365).setCertificateDays(15)))
+        .isEmpty();
+  }
 }
