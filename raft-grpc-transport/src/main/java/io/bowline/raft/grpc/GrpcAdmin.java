@@ -62,7 +62,7 @@ public final class GrpcAdmin implements AutoCloseable {
   private final Context.CancellableContext rootContext = Context.ROOT.withCancellation();
 
   private GrpcAdmin(@Nullable Tls tls) {
-    DependencyCheck.requireShadedNetty(GrpcAdmin.class.getClassLoader());
+    DependencyCheck.requireUsableGrpc(GrpcAdmin.class.getClassLoader());
     this.accessControl = new AccessControl(Tls.contextOrNull(tls), null, Authorizer.ALL_GROUPS);
     accessControl.open();
   }

@@ -82,7 +82,7 @@ public final class GrpcClientTransport implements ClientTransport {
    * in plaintext with a warning and dials only loopback addresses.
    */
   public static Builder builder() {
-    DependencyCheck.requireShadedNetty(GrpcClientTransport.class.getClassLoader());
+    DependencyCheck.requireUsableGrpc(GrpcClientTransport.class.getClassLoader());
     return new Builder();
   }
 

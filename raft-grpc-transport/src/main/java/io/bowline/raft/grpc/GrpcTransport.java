@@ -91,7 +91,7 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
    * loopback addresses, and cannot serve the admin API.
    */
   public static Builder builder() {
-    DependencyCheck.requireShadedNetty(GrpcTransport.class.getClassLoader());
+    DependencyCheck.requireUsableGrpc(GrpcTransport.class.getClassLoader());
     return new Builder();
   }
 

@@ -56,21 +56,12 @@ final class JsonCounters
 
   <T> Codec<T> codec(Class<T> type) {
     if (useJackson) {
-      return jackson(type);
+      return JacksonCodec.of(type);
     }
     Gson gson = new Gson();
     return Codec.of(
         value -> gson.toJson(value).getBytes(UTF_8),
         bytes -> gson.fromJson(UTF_8.decode(bytes).toString(), type));
-  }
-
-  @SuppressWarnings("unchecked")
-  private static <T> JacksonCodec<T> jackson(Class<T> type) {
-    try {
-      return (JacksonCodec<T>) JacksonCodec.class.getMethod("of", Class.class).invoke(null, type);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("cannot create a JacksonCodec", e);
-    }
   }
 
   @Override
@@ -97,7 +88,7 @@ final class JsonCounters
   public synchronized StateSnapshot snapshot() {
     State copy = state.copy();
     return useJackson
-        ? jackson(State.class).snapshotOf(copy)
+        ? JacksonCodec.of(State.class).snapshotOf(copy)
         : out -> out.write(codec(State.class).encode(copy));
   }
 
@@ -105,7 +96,7 @@ final class JsonCounters
   public synchronized void restore(InputStream json) throws IOException {
     state =
         useJackson
-            ? jackson(State.class).read(json)
+            ? JacksonCodec.of(State.class).read(json)
             : codec(State.class).decode(ByteBuffer.wrap(json.readAllBytes()));
     restores++;
   }

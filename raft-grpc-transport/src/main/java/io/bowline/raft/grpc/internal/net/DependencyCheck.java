@@ -13,7 +13,7 @@ public final class DependencyCheck {
   private DependencyCheck() {}
 
   /** Throws {@link IllegalStateException} if gRPC is incomplete, too old or badly packaged. */
-  public static void requireShadedNetty(ClassLoader loader) {
+  public static void requireUsableGrpc(ClassLoader loader) {
     if (!isPresent("io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder", loader)) {
       throw new IllegalStateException(
           "io.grpc:grpc-netty-shaded is missing: add it to the runtime dependencies."

@@ -11,7 +11,7 @@ class DependencyCheckTest {
   @Test
   void namesTheMissingArtifact() {
     assertThatIllegalStateException()
-        .isThrownBy(() -> DependencyCheck.requireShadedNetty(ClassLoader.getPlatformClassLoader()))
+        .isThrownBy(() -> DependencyCheck.requireUsableGrpc(ClassLoader.getPlatformClassLoader()))
         .withMessageContaining("io.grpc:grpc-netty-shaded");
   }
 
@@ -28,7 +28,7 @@ class DependencyCheckTest {
           }
         };
     assertThatIllegalStateException()
-        .isThrownBy(() -> DependencyCheck.requireShadedNetty(old))
+        .isThrownBy(() -> DependencyCheck.requireUsableGrpc(old))
         .withMessageContainingAll("grpc-java 1.69 or newer", "grpc-bom");
   }
 
