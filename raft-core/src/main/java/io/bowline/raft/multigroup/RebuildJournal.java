@@ -42,7 +42,8 @@ public final class RebuildJournal {
   private static final int CHECKSUM_LENGTH = 8;
   private static final int MAX_BYTES = 32 << 20;
   private static final String IDENTITY = "identity";
-  private static final List<String> METADATA = List.of(IDENTITY, "ballot", "ballot.copy", "peers");
+  private static final List<String> METADATA =
+      List.of(IDENTITY, "ballot", "ballot.copy", "peers", "boots");
   private static final List<String> SUBDIRECTORIES = List.of("log", "snapshots", "replicas");
 
   /** The steps of a rebuild, in order. */
