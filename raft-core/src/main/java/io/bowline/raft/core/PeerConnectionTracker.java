@@ -36,9 +36,10 @@ final class PeerConnectionTracker {
     return replicas.get(id);
   }
 
-  /** Returns whether the connection to the node has closed and not been replaced. */
-  boolean isLost(NodeId id) {
-    return lost.contains(id);
+  /** Returns whether the connection has closed, or now leads to another incarnation. */
+  boolean isLost(Peer peer) {
+    ReplicaInfo current = replicas.get(peer.id());
+    return lost.contains(peer.id()) || (current != null && !current.incarnation().equals(peer.incarnation()));
   }
 
   /** Discards the connection state of former members. */
@@ -51,12 +52,8 @@ final class PeerConnectionTracker {
     connected.add(peer);
   }
 
-  /** Whether this incarnation is connected. Its successor's connection does not count. */
   boolean isConnected(Peer peer) {
-    ReplicaInfo current = replicas.get(peer.id());
-    return connected.contains(peer)
-        && !isLost(peer.id())
-        && (current == null || current.incarnation().equals(peer.incarnation()));
+    return connected.contains(peer) && !isLost(peer);
   }
 
   /**

@@ -135,7 +135,7 @@ final class Replicator {
     // interval before a whole timeout has passed.
     long since = state.now() - state.config.electionTimeoutNanos() + state.config.heartbeatNanos();
     for (FollowerProgress peer : slots) {
-      if (peer != null && !peer.isDiskFull() && !state.connections.isLost(peer.peer().id())) {
+      if (peer != null && !peer.isDiskFull() && !state.connections.isLost(peer.peer())) {
         long bytes = peer.takeSlowEntryBytes(since);
         if (bytes > 0) {
           state.emit(new Effect.SlowEntry(peer.peer(), bytes));

@@ -82,7 +82,7 @@ final class ServingMonitor {
   private @Nullable ServingProblem followerProblem(FollowerProgress peer) {
     // The commit history cannot tell the age of a backlog from before the replication stream.
     long backlogEnd = Math.min(peer.streamStartIndex(), state.commitIndex());
-    if (!peer.isAlive(state.now(), timeoutNanos) || state.connections.isLost(peer.peer().id())) {
+    if (!peer.isAlive(state.now(), timeoutNanos) || state.connections.isLost(peer.peer())) {
       return ServingProblem.UNREACHABLE;
     } else if (peer.isDiskFull()) {
       return ServingProblem.DISK_FULL;
