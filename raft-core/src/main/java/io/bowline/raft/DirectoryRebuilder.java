@@ -166,15 +166,16 @@ final class DirectoryRebuilder {
           .warn(
               null,
               "the data directory is corrupt; asking the group leaders to approve a rebuild: "
-                  + damage.getMessage());
+                  + String.valueOf(damage.getMessage())
+                      .replace(StorageException.WAYS_OUT, "")
+                      .strip());
       RebuildDecision decision =
           awaitDecision(target, target.layout().inspect().including(journal.replicas()));
       if (decision.obstacle() != null) {
         throw notRebuilt(RaftException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
       }
       journal.begin(decision.replicas());
-      log(target)
-          .warn(null, "the leaders agreed; setting the corrupt files aside", "in", journal.root());
+      log(target).info("the leaders agreed; setting the corrupt files aside", "in", journal.root());
     } catch (IOException e) {
       throw notRebuilt(RaftException.Reason.OTHER, damage, String.valueOf(e.getMessage()));
     }

@@ -363,7 +363,7 @@ public final class HostDirectory {
    * or more. The result is negative if the log cannot be written now.
    */
   private double headroom() {
-    if (!log.isWritable()) {
+    if (!log.isWritable() || log.isShortOfSpace()) {
       return -1;
     }
     try {

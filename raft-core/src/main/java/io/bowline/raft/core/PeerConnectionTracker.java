@@ -39,7 +39,8 @@ final class PeerConnectionTracker {
   /** Returns whether the connection has closed, or now leads to another incarnation. */
   boolean isLost(Peer peer) {
     ReplicaInfo current = replicas.get(peer.id());
-    return lost.contains(peer.id()) || (current != null && !current.incarnation().equals(peer.incarnation()));
+    return lost.contains(peer.id())
+        || (current != null && !current.incarnation().equals(peer.incarnation()));
   }
 
   /** Discards the connection state of former members. */

@@ -25,8 +25,9 @@ import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -80,7 +81,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final PeerWarningFilter warnings;
 
   /** Cancels the pending check of each peer whose replica is not the listed one. */
-  private final Map<NodeId, Runnable> mismatchTimers = new ConcurrentHashMap<>();
+  private final Map<NodeId, Runnable> mismatchTimers =
+      Collections.synchronizedMap(new LinkedHashMap<>());
 
   /** The bootstrap state whose write must be repeated, or null. */
   private @Nullable Founding unsavedState;
@@ -174,7 +176,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     stopped = true;
     cancelBootstrapTimer.run();
     cancelProgressLog.run();
-    mismatchTimers.values().forEach(Runnable::run);
+    mismatchTimers.forEach((peer, cancel) -> cancel.run());
     tasks.clear();
   }
 

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.handshake;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
@@ -23,8 +23,8 @@ final class PeerWarningFilter {
   private record Refusals(long firstNanos, long lastNanos) {}
 
   private final LongSupplier clock;
-  private final Map<GroupLink, Refusals> refusals = new HashMap<>();
-  private final Map<NodeId, Long> rebuildingAt = new HashMap<>();
+  private final Map<GroupLink, Refusals> refusals = new LinkedHashMap<>();
+  private final Map<NodeId, Long> rebuildingAt = new LinkedHashMap<>();
 
   PeerWarningFilter(LongSupplier clock) {
     this.clock = clock;

@@ -5,7 +5,6 @@ import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -28,7 +27,7 @@ public final class PeerMetricsSampler {
   private Set<NodeId> joiningPeers = Set.of();
 
   /** The peers that have been up to date at some time during this leadership. */
-  private final Set<Peer> caughtUp = new HashSet<>();
+  private final Set<Peer> caughtUp = new LinkedHashSet<>();
 
   /** The peers that have gauges, including those that were reset to zero. */
   private final Set<NodeId> registeredPeers = new LinkedHashSet<>();

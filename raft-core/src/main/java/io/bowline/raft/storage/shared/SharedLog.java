@@ -350,6 +350,11 @@ public final class SharedLog implements AutoCloseable {
     return commitWriter.failure() == null;
   }
 
+  /** Returns whether writes are waiting for disk space or file descriptors. */
+  public boolean isShortOfSpace() {
+    return commitWriter.spaceShortage() != null;
+  }
+
   /** Returns the total size of all segments. */
   public long bytes() {
     return active.bytes();
