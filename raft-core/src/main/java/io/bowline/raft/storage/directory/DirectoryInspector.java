@@ -23,6 +23,15 @@ final class DirectoryInspector {
    * @throws StorageException if the storage is missing, unreadable or in use
    */
   static Identity identityOf(Path directory) throws StorageException {
+    UnfinishedRebuild.requireInspectable(new FileDisk(), directory, false);
+    Identity identity = read(directory);
+    if (!identity.founding().mayHaveLog()) {
+      UnfinishedRebuild.requireInspectable(new FileDisk(), directory, true);
+    }
+    return identity;
+  }
+
+  private static Identity read(Path directory) throws StorageException {
     Path file = directory.resolve(IdentityFile.NAME);
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException(directory + " holds no storage: " + file + " does not exist");

@@ -27,6 +27,7 @@ public final class HostLogInspector {
   public HostLogInspector(Path directory) throws StorageException {
     this.directory = directory;
     DirectoryInspector.requireNotHeld(directory);
+    UnfinishedRebuild.requireInspectable(disk, directory, false);
     try {
       if (!SharedLogInspection.isHostDirectory(disk, directory)) {
         throw new StorageException(

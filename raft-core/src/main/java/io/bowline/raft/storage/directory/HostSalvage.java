@@ -71,7 +71,7 @@ public final class HostSalvage {
     if (gaps.size() > MAX_GAP_LINES) {
       RecoveryPlan.line(text, "unreadable", gaps.size() - MAX_GAP_LINES + " more ranges");
     }
-    if (!gaps.isEmpty()) {
+    if (!gaps.isEmpty() && !log.listsEveryGroup()) {
       RecoveryPlan.line(
           text, "warning", "a group may be missing below, or listed although it was destroyed");
     }
@@ -88,8 +88,10 @@ public final class HostSalvage {
   private void add(SalvagedReplica replica) throws IOException {
     GroupSalvage group = GroupSalvage.of(disk, log, replica, destroys);
     String problem = null;
-    if (group == null) {
-      problem = "its identity record is lost";
+    if (log.listsEveryGroup() && !replica.isListed() && replica.mayHaveHeldMore()) {
+      problem = "the directory lists it as destroyed or not yet created";
+    } else if (group == null) {
+      problem = "its identity record is lost and no snapshot can replace it";
     } else if (groups.putIfAbsent(group.id(), group) != null) {
       problem = "a later replica of group " + group.id() + " replaced it";
     }

@@ -128,18 +128,19 @@ final class OfflineDirectory implements Closeable {
    * the page cache, and the new identity and commit index count on them (durability.md rule D-h).
    */
   private void syncData() throws IOException {
-    for (String name : List.of(SegmentedStorage.LOG, SnapshotFiles.DIRECTORY)) {
-      Path data = path.resolve(name);
-      for (String file : disk.list(data)) {
-        try (DiskFile open = disk.open(data.resolve(file))) {
-          open.force();
+    Path log = path.resolve(SegmentedStorage.LOG);
+    for (String name : disk.list(log)) {
+      if (name.endsWith(".log")) {
+        try (DiskFile segment = disk.open(log.resolve(name))) {
+          segment.force();
         }
       }
-      if (disk.exists(data)) {
-        disk.syncDirectory(data);
+    }
+    for (Path directory : List.of(log, path.resolve(SnapshotFiles.DIRECTORY), path)) {
+      if (disk.exists(directory)) {
+        disk.syncDirectory(directory);
       }
     }
-    disk.syncDirectory(path);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -13,7 +14,7 @@ import io.bowline.raft.storage.shared.SalvagedReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -35,8 +36,8 @@ final class UnfinishedRebuild {
   private final Disk disk;
   private final boolean isHost;
   private final RebuildJournal journal;
-  private final Map<GroupId, List<Incarnation>> lost = new HashMap<>();
-  private final Map<Path, Map<Incarnation, SalvagedReplica>> scanned = new HashMap<>();
+  private final Map<GroupId, List<Incarnation>> lost = new LinkedHashMap<>();
+  private final Map<Path, Map<Incarnation, SalvagedReplica>> scanned = new LinkedHashMap<>();
 
   UnfinishedRebuild(Disk disk, Path directory, boolean isHost) throws IOException {
     this.disk = disk;
@@ -59,12 +60,7 @@ final class UnfinishedRebuild {
       throw stillMoving(directory);
     }
     if (own.phase() == Phase.CREATING) {
-      throw new DirectoryRefusedException(
-          Reason.REBUILDING,
-          directory
-              + " is being rebuilt from peers and has no data yet. Start its node to continue, or"
-              + " use a copy of its old files in "
-              + paths(disk, own));
+      throw noDataYet(directory, paths(disk, own));
     }
     Path parent = directory.getParent();
     Path owner = parent == null ? null : parent.getParent();
@@ -73,6 +69,33 @@ final class UnfinishedRebuild {
         throw stillMoving(owner);
       }
     }
+  }
+
+  /**
+   * Like {@link #requireComplete}, for commands that only read. An operator must not conclude from
+   * an empty new replica that the directory can be deleted.
+   */
+  static void requireInspectable(Disk disk, Path directory, boolean isEmpty)
+      throws StorageException {
+    try {
+      requireComplete(disk, directory);
+      if (isEmpty && !paths(disk, directory).isEmpty()) {
+        throw noDataYet(directory, paths(disk, directory));
+      }
+    } catch (DirectoryRefusedException e) {
+      throw new StorageException(String.valueOf(e.getMessage()), e);
+    } catch (IOException e) {
+      throw StorageException.of(directory + " cannot be read", e);
+    }
+  }
+
+  private static DirectoryRefusedException noDataYet(Path directory, List<Path> oldFiles) {
+    return new DirectoryRefusedException(
+        Reason.REBUILDING,
+        directory
+            + " is being rebuilt from peers and has no data yet. Start its node to continue, or"
+            + " use a copy of its old files in "
+            + oldFiles);
   }
 
   private static DirectoryRefusedException stillMoving(Path directory) {
@@ -138,7 +161,7 @@ final class UnfinishedRebuild {
   private Map<Incarnation, SalvagedReplica> scan(Path path, Identity current) throws IOException {
     Map<Incarnation, SalvagedReplica> replicas = scanned.get(path);
     if (replicas == null) {
-      replicas = new HashMap<>();
+      replicas = new LinkedHashMap<>();
       scanned.put(path, replicas);
       for (SalvagedReplica replica :
           SalvagedLog.read(disk, path, current.cluster(), current.node(), any -> {}).replicas()) {

@@ -15,8 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
 public final class SalvagedLog {
   private final SegmentFiles segments;
   private final Map<Incarnation, SalvagedReplica> replicas = new LinkedHashMap<>();
-  private final Set<Incarnation> destroyed = new HashSet<>();
+  private final Set<Incarnation> destroyed = new LinkedHashSet<>();
   private final NavigableSet<Long> gapPositions = new TreeSet<>();
   private final List<String> gaps = new ArrayList<>();
+  private boolean listsEveryGroup;
 
   private SalvagedLog(SegmentFiles segments) {
     this.segments = segments;
@@ -63,7 +64,17 @@ public final class SalvagedLog {
     } catch (NewerFormatException e) {
       throw new StorageException(e);
     }
-    // A replica may have lost all its records and still have a snapshot.
+    // A replica may have lost all its records, and still have a marker or a snapshot.
+    ReplicaList list = new ReplicaList(disk, directory);
+    list.replicas()
+        .forEach(
+            (owner, group) -> {
+              SalvagedReplica replica = log.replica(owner);
+              if (replica != null) {
+                replica.listedAs(group);
+              }
+            });
+    log.listsEveryGroup = list.isCompleteFor(manifest);
     for (String name : disk.list(directory.resolve(SnapshotFiles.DIRECTORY))) {
       if (name.matches("[0-9a-f]{32}")) {
         log.replica(Incarnation.parse(name));
@@ -120,6 +131,11 @@ public final class SalvagedLog {
 
   public NodeId node() {
     return segments.manifest().node();
+  }
+
+  /** Returns whether the {@link ReplicaList} names exactly the replicas that may hold data. */
+  public boolean listsEveryGroup() {
+    return listsEveryGroup;
   }
 
   /** Describes the parts of the log that are lost, in order. */

@@ -19,7 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -54,15 +54,16 @@ public final class SalvagedReplica {
   private final NavigableSet<Long> gaps;
 
   /** The gaps that cannot have held an overwrite of this replica's entries. */
-  private final Set<Long> harmlessGaps = new HashSet<>();
+  private final Set<Long> harmlessGaps = new LinkedHashSet<>();
 
   /** The latest record of each entry, by first index. The ranges do not overlap. */
   private final TreeMap<Long, EntryExtent> extents = new TreeMap<>();
 
   /** The other replicas that this one has met or has seen in a membership. */
-  private final Set<Incarnation> peers = new HashSet<>();
+  private final Set<Incarnation> peers = new LinkedHashSet<>();
 
   private @Nullable Identity identity;
+  private @Nullable GroupId listedGroup;
   private EntryId start = EntryId.ZERO;
   private long startPosition = NOWHERE;
   private long ballotTerm;
@@ -140,6 +141,15 @@ public final class SalvagedReplica {
     }
   }
 
+  void listedAs(GroupId group) {
+    listedGroup = group;
+  }
+
+  /** Returns whether the directory's {@link ReplicaList} has this replica. */
+  public boolean isListed() {
+    return listedGroup != null;
+  }
+
   long lastPosition() {
     return lastPosition;
   }
@@ -161,7 +171,7 @@ public final class SalvagedReplica {
   /** Returns the replica's group, or null if nothing intact names it. */
   public @Nullable GroupId group() {
     Identity known = identity();
-    return known == null ? null : known.group();
+    return known == null ? listedGroup : known.group();
   }
 
   /** Names the replica for the operator. */

@@ -95,6 +95,32 @@ class HostSalvageTest {
   }
 
   @Test
+  void groupThatLostAllItsRecordsContinuesFromItsSnapshot() throws IOException {
+    hosts.create("a", 1);
+    HostFixture.snapshot(hosts.replica("a", 1), 1);
+    hosts.stop();
+    disk.lose(StorageFixture.segment(1));
+
+    assertThat(salvage(disk)).contains("a keeps entries up to 1@3 and MAY LOSE later ones");
+    assertThat(salvaged("a").log().last()).isEqualTo(new EntryId(2, 4));
+  }
+
+  @Test
+  void lostRecordOfADestructionDoesNotReviveTheGroup() throws IOException {
+    hosts.create("gone", 1);
+    hosts.replica("gone", 1).close();
+    hosts.host(1).destroy(GroupId.of("gone"));
+    hosts.create("a", 1);
+
+    // A record begins with its kind, its length and its owner.
+    assertThat(
+            corruptAndSalvage(
+                "\3\0\0\0\0\0\0\0" + (char) (hosts.incarnation("gone", 1).high() & 0xff)))
+        .contains("of group gone, because the directory lists it as destroyed");
+    assertThat(SharedLogInspection.open(disk, TARGET).groups()).containsExactly(GroupId.of("a"));
+  }
+
+  @Test
   void entriesAfterALostOneAreGivenUp() throws IOException {
     hosts.create("a", 1);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));

@@ -1,5 +1,6 @@
 package io.bowline.raft.cli;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostLogInspector;
@@ -77,6 +78,9 @@ final class HostGroupSelection {
       return REFUSED;
     } catch (IOException e) {
       EscapingPrinter.printError(spec, e.getMessage());
+      if (e instanceof StorageException failure && failure.isCorrupt()) {
+        EscapingPrinter.printError(spec, "bowline salvage copies the directory's intact data.");
+      }
       return FAILED;
     }
   }

@@ -64,6 +64,18 @@ class BootstrapStateCommandTest {
   }
 
   @Test
+  void emptyReplicaOfAnUnfinishedRebuildIsNotReportedAsUnused() throws IOException {
+    bootstrap().close();
+    Files.createDirectories(temp.resolve("set-aside/1"));
+    Files.createFile(temp.resolve("set-aside/1.replacing"));
+
+    CommandOutput output = founding();
+
+    assertThat(output.exit()).isEqualTo(2);
+    assertThat(output.err()).contains("being rebuilt from peers", "set-aside");
+  }
+
+  @Test
   void incompleteBootstrapExitsWithZero() throws StorageException {
     RaftStorage storage = bootstrap();
     Founding written = Founding.written(record(storage));

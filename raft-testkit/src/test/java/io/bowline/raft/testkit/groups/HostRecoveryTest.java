@@ -13,6 +13,7 @@ import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.directory.HostRecovery;
 import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
+import io.bowline.raft.storage.directory.HostSalvage;
 import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.shared.SharedLogInspection;
@@ -34,6 +35,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the offline commands recover, renew and restore on simulated host directories. */
 class HostRecoveryTest {
@@ -170,6 +173,44 @@ class HostRecoveryTest {
     cluster.get(() -> survivor.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
     cluster.awaitHealthy();
     assertThat(survivor.incarnation(GROUP).high()).isNotEqualTo(old.high());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void salvagedHostServesEveryWriteAgain(int hosts) throws IOException {
+    DamageCluster damaged = new DamageCluster(2, Layout.HOST_DIRECTORY, hosts, 2).startAndFill();
+    Machine machine = damaged.machines.get(0);
+    Incarnation old = machine.incarnation(GROUP);
+    machine.crash();
+    // Only the peers could replace an entry that no snapshot covers.
+    machine.flip(hosts == 1 ? ByteKind.DEAD_BYTES : ByteKind.ENTRY);
+    Path corrupt = Path.of("/data/corrupt");
+    move(machine.disk, directory, corrupt);
+
+    HostSalvage salvage = HostSalvage.plan(machine.disk.process(), corrupt, null, null, any -> {});
+    salvage.writeTo(directory, salvage.confirmation(), random, group -> {});
+
+    machine.disk.powerCut(0);
+    machine.start();
+    if (hosts > 1) {
+      Map<NodeId, String> peers = Map.of(Names.id(1), Names.address(1));
+      damaged.get(
+          () -> machine.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
+    }
+    damaged.awaitHealthy();
+    assertThat(machine.incarnation(GROUP)).isNotEqualTo(old);
+  }
+
+  private static void move(SimulatedDisk disk, Path from, Path to) throws IOException {
+    if (disk.fileAt(from) != null) {
+      disk.process().rename(from, to);
+      return;
+    }
+    disk.process().createDirectories(to);
+    for (String name : disk.list(from)) {
+      move(disk, from.resolve(name), to.resolve(name));
+    }
+    disk.process().delete(from);
   }
 
   @Test
