@@ -64,7 +64,6 @@ class ArchitectureTest {
           RAFT + ".disk",
           RAFT + ".logging",
           RAFT + ".model",
-          RAFT + ".multigroup", // for the journals of rebuilds and destroyed groups
           RAFT + ".storage",
           RAFT + ".storage.log",
           RAFT + ".storage.shared",
@@ -91,6 +90,7 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".runtime..",
           RAFT + ".storage",
+          RAFT + ".storage.shared",
           RAFT + ".transport");
 
   @ArchTest

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.multigroup.LostReplica;
-import io.bowline.raft.multigroup.RebuildJournal;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.LostReplica;
+import io.bowline.raft.storage.shared.RebuildJournal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.multigroup.DestroyJournal;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;

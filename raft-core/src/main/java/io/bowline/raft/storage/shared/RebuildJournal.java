@@ -1,4 +1,4 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
