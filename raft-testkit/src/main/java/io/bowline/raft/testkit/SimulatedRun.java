@@ -10,6 +10,7 @@ import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.SnapshotRoundTrip;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.ClusterAge;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
 import io.bowline.raft.testkit.cluster.IdleResourceChecks;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
@@ -127,6 +128,9 @@ public final class SimulatedRun {
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : DEFAULT_MAX_COMMAND_BYTES;
     ClusterSettings initialSettings =
         ClusterSettings.draw(simulation.random("settings"), nodes, plan.clients(), commandBytes);
+    if (served instanceof Ledger) {
+      initialSettings = initialSettings.withAge(ClusterAge.ofSeed(plan.seed()));
+    }
     this.settings =
         plan.areas().contains(FaultArea.OPERATOR)
             ? initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes)

@@ -77,7 +77,7 @@ public record LeakChecks(
 
   /**
    * Counters that may be nonzero on an idle node, because they hold running totals or the number of
-   * scheduled timers.
+   * scheduled timers or open groups.
    */
   private static final Set<String> TOTALS =
       Set.of(
@@ -87,7 +87,8 @@ public record LeakChecks(
           "CompletionDispatcher.completed",
           "CompletionDispatcher.signals",
           "GuardedEnvironment$Timer.ended",
-          "GuardedEnvironment.timers");
+          "GuardedEnvironment.timers",
+          "PendingRequestBudget.accounts");
 
   /** Non-atomic counters of pending work, which must be zero when idle. */
   public static final List<String> PENDING_COUNTERS =

@@ -28,6 +28,9 @@ final class LogMatchingChecks {
    */
   private int[] frameBytes = new int[0];
 
+  /** The index at position 0 of {@link #frameBytes}. */
+  private long baseIndex;
+
   private @Nullable SessionModel sessions;
   private @Nullable ReferenceMembershipHistory members;
 
@@ -38,6 +41,14 @@ final class LogMatchingChecks {
   /** Registers the session model to receive each new entry. */
   void register(SessionModel model) {
     sessions = model;
+  }
+
+  /** Declares that the entries up to {@code index} precede the run, and opened no session. */
+  void startAfter(long index) {
+    baseIndex = index;
+    if (sessions != null) {
+      sessions.startAfter(index);
+    }
   }
 
   /** Registers the membership history to receive each new membership entry. */
@@ -51,8 +62,10 @@ final class LogMatchingChecks {
    */
   long bytesBetween(long afterIndex, long last) {
     long bytes = 0;
-    for (long index = afterIndex + 1; index <= last && index < frameBytes.length; index++) {
-      bytes += frameBytes[(int) index];
+    for (long at = Math.max(0, afterIndex + 1 - baseIndex);
+        at <= last - baseIndex && at < frameBytes.length;
+        at++) {
+      bytes += frameBytes[(int) at];
     }
     return bytes;
   }
@@ -81,7 +94,7 @@ final class LogMatchingChecks {
           "two different entries have the ID " + cursor.index() + "@" + cursor.term());
     }
     if (known == 0) {
-      noteSize((int) cursor.index(), cursor.payload().remaining());
+      noteSize(Math.toIntExact(cursor.index() - baseIndex), cursor.payload().remaining());
     }
     if (known == 0 && sessions != null) {
       sessions.written(cursor);

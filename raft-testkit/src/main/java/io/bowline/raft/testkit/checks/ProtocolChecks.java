@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -23,6 +24,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -79,6 +81,21 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
 
   public void add(int slot, StorageChecks checks) {
     nodes[slot] = checks;
+  }
+
+  /** Records that the group bootstrapped and committed up to {@code last} before the run began. */
+  public void startAfter(Membership record, EntryId last) {
+    committed.fillTo(last);
+    wire.entries().startAfter(last.index());
+    for (Member member : record.members()) {
+      int slot = Names.slot(member.id());
+      nodes[slot].durable().replaced(committed, new Ballot(last.term(), null));
+      bootstrap.opened(slot, Objects.requireNonNull(member.incarnation()));
+      onBootstrapSaved(slot, Founding.written(record));
+    }
+    record
+        .members()
+        .forEach(one -> onBootstrapSaved(Names.slot(one.id()), Founding.complete(record)));
   }
 
   public StorageChecks node(int slot) {

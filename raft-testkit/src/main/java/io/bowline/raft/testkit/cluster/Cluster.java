@@ -58,6 +58,7 @@ public final class Cluster {
   private final List<SimulatedClient<?, ?>> clients = new ArrayList<>();
   private final List<SimulatedClient<?, ?>> neighbourClients = new ArrayList<>();
   private final int machines;
+  private final ClusterAge age;
 
   private boolean healed;
   private final FaultFreePhases faultFreePhases;
@@ -67,6 +68,7 @@ public final class Cluster {
 
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
     this.simulation = simulation;
+    this.age = settings.age();
     int clientCount = settings.clients().size() + (settings.neighbour() ? 1 : 0);
     this.machines = settings.nodes().size() + clientCount;
     this.service = new ServiceRunContext<>(simulation, application, Names.GROUP);
@@ -107,6 +109,9 @@ public final class Cluster {
       nodes.add(
           new SimulatedNode(this, slot, settings.nodes().get(slot), settings.initialMembership()));
     }
+    if (!age.isNew()) {
+      ClusterAger.installDirectories(this, settings);
+    }
     if (settings.onlyCommands()) {
       history().requestGenerator().onlyCommands();
     }
@@ -122,6 +127,10 @@ public final class Cluster {
 
   public Simulation simulation() {
     return simulation;
+  }
+
+  public ClusterAge age() {
+    return age;
   }
 
   public SimulatedNetwork network() {

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
  *     proposal
  * @param neighbour whether each host serves a second group with its own workload
  * @param spares how many of the last nodes skip bootstrap and wait for an operator to add them
+ * @param age how long the cluster has been in service
  */
 public record ClusterSettings(
     NetworkSettings network,
@@ -29,7 +30,8 @@ public record ClusterSettings(
     GroupSettings group,
     boolean onlyCommands,
     boolean neighbour,
-    int spares) {
+    int spares,
+    ClusterAge age) {
   /** Maximum number of initial voters. */
   public static final int MAX_NODES = 7;
 
@@ -38,7 +40,7 @@ public record ClusterSettings(
 
   private static final long MIN_REPLY_BYTES = 1_024;
 
-  /** Creates settings without spare machines. */
+  /** Creates the settings of a new cluster without spare machines. */
   public ClusterSettings(
       NetworkSettings network,
       List<NodeSettings> nodes,
@@ -46,7 +48,7 @@ public record ClusterSettings(
       GroupSettings group,
       boolean onlyCommands,
       boolean neighbour) {
-    this(network, nodes, clients, group, onlyCommands, neighbour, 0);
+    this(network, nodes, clients, group, onlyCommands, neighbour, 0, ClusterAge.NEW);
   }
 
   /** Returns the number of initial members, which occupy the first slots. */
@@ -68,7 +70,13 @@ public record ClusterSettings(
     List<NodeSettings> all = new ArrayList<>(nodes);
     all.addAll(more);
     return new ClusterSettings(
-        network, all, clients, group, onlyCommands, neighbour, spares + more.size());
+        network, all, clients, group, onlyCommands, neighbour, spares + more.size(), age);
+  }
+
+  /** Returns a copy with the given age. The application must support snapshots. */
+  public ClusterSettings withAge(ClusterAge other) {
+    return new ClusterSettings(
+        network, nodes, clients, group, onlyCommands, neighbour, spares, other);
   }
 
   /**

@@ -80,6 +80,9 @@ public final class ServedGroup<C, R> {
         isMainGroup
             ? machine.script().open(group, storage, initial)
             : group.bootstrapOrResume(initial);
+    if (!cluster.age().isNew()) {
+      ClusterAger.skipRequests(node, cluster.age().requests());
+    }
     this.localCaller =
         new LocalNodeWorkload<>(service, machine.slot(), life, node, random, userCode);
     localCaller.begin(machine.settings().localCallIntervalNanos());

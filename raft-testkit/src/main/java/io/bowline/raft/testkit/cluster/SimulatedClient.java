@@ -48,7 +48,9 @@ public final class SimulatedClient<C, R> {
     this.service = service;
     this.history = service.history();
     this.random = simulation.random("client " + slot);
-    this.clock = new SimulatedClock(random.nextLong(1L << 40), random.nextLong(-200, 201));
+    this.clock =
+        new SimulatedClock(
+            cluster.age().clockStart(random.nextLong(1L << 40)), random.nextLong(-200, 201));
   }
 
   public int slot() {

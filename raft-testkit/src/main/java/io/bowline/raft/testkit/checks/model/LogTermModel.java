@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.checks.model;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.TermRun;
 import java.util.Arrays;
 import java.util.List;
@@ -13,6 +14,11 @@ public final class LogTermModel {
   private long[] terms = new long[8];
   private int count;
   private long last;
+
+  /** Fills an empty log up to the given entry, with that entry's term. */
+  public void fillTo(EntryId entry) {
+    append(1, entry.index(), entry.term());
+  }
 
   public LogTermModel copy() {
     LogTermModel twin = new LogTermModel();

@@ -47,6 +47,10 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   private long[] refused = new long[1024];
   private long[] firstSlots = new long[1024];
   private final Map<Long, R> newestReplies = new LinkedHashMap<>();
+
+  /** The index at position 0 of the arrays that are indexed by log index. */
+  private long baseIndex;
+
   private long lastIndex;
   private int longestReply;
   private long lastTime;
@@ -59,6 +63,15 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     this.oracle = Oracle.of(application.model());
   }
 
+  /** Declares that no command was applied up to {@code index}, where the run begins. */
+  public void startAfter(long index) {
+    baseIndex = index;
+  }
+
+  private int at(long index) {
+    return Math.toIntExact(index - baseIndex);
+  }
+
   /** Returns the highest command index applied by any node. */
   public long lastIndex() {
     return lastIndex;
@@ -66,12 +79,12 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
 
   @Override
   public int hash(long index) {
-    return (int) replySummaries[(int) index];
+    return (int) replySummaries[at(index)];
   }
 
   @Override
   public int length(long index) {
-    return (int) (replySummaries[(int) index] >>> Integer.SIZE);
+    return (int) (replySummaries[at(index)] >>> Integer.SIZE);
   }
 
   /** The bytes of the longest reply. */
@@ -92,10 +105,10 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   /** Checks and records a command that a node applied, with its reply. */
   public void applied(int slot, Applied applied, C command, R reply) {
     long index = applied.index();
-    entries = ensureCapacity(entries, index);
-    states = ensureCapacity(states, index);
-    replies = ensureCapacity(replies, index);
-    int at = (int) index;
+    entries = ensureCapacity(entries, at(index));
+    states = ensureCapacity(states, at(index));
+    replies = ensureCapacity(replies, at(index));
+    int at = at(index);
     byte[] encoded = encoded(reply);
     long checksum = simulation.checksum(encoded);
     appliedHash = Prng.mix(Prng.mix(appliedHash * 31 + checksum) + applied.state());
@@ -105,7 +118,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
       states[at] = applied.state();
       replies[at] = checksum;
       remember(slot, index, reply);
-      replySummaries = ensureCapacity(replySummaries, index);
+      replySummaries = ensureCapacity(replySummaries, at(index));
       int hash = Payload.of(encoded).hashCode();
       replySummaries[at] = (long) encoded.length << Integer.SIZE | (hash & 0xffffffffL);
       return;
@@ -150,8 +163,8 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   }
 
   private void remember(int slot, long index, R reply) {
-    firstSlots = ensureCapacity(firstSlots, index);
-    firstSlots[(int) index] = slot;
+    firstSlots = ensureCapacity(firstSlots, at(index));
+    firstSlots[at(index)] = slot;
     newestReplies.put(index, reply);
     if (newestReplies.size() > MAX_REPLIES) {
       newestReplies.remove(newestReplies.keySet().iterator().next());
@@ -161,14 +174,14 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   /** Describes the reply of the first node that applied the entry. */
   private String describeFirstReply(long index) {
     R reply = newestReplies.get(index);
-    return name((int) firstSlots[(int) index])
+    return name((int) firstSlots[at(index)])
         + " had replied "
         + (reply == null ? "(no longer retained)" : reply);
   }
 
   /** Checks that a state restored from a snapshot has the hash recorded for its index. */
   public void restored(int slot, long index, long state) {
-    if (index > lastIndex || (index > 0 && states[(int) index] != state)) {
+    if (index > lastIndex || (index > 0 && states[at(index)] != state)) {
       throw simulation.failure(
           "SNAPSHOT_IS_STATE",
           name(slot) + " restored a state that differs from the state at index " + index);
@@ -242,7 +255,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
               + known
               + " (0 means never)");
     }
-    if (replies[(int) index] != simulation.checksum(encoded(reply))) {
+    if (replies[at(index)] != simulation.checksum(encoded(reply))) {
       throw simulation.failure(
           "ACKNOWLEDGED_IS_COMMITTED",
           command

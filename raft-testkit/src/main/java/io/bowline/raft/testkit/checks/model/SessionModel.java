@@ -46,6 +46,9 @@ public final class SessionModel {
   private GroupSettings settings;
   private long applied;
 
+  /** The index at position 0 of {@link #hashes}. */
+  private long baseIndex;
+
   /** Creates a model for a group with these initial settings. */
   public SessionModel(GroupSettings settings, Replies replies) {
     this.settings = settings;
@@ -75,12 +78,19 @@ public final class SessionModel {
       if (sessionEntry != null) {
         apply(applied, sessionEntry);
       }
-      if (applied == hashes.length) {
+      int at = Math.toIntExact(applied - baseIndex);
+      if (at == hashes.length) {
         hashes = Arrays.copyOf(hashes, 2 * hashes.length);
       }
-      hashes[(int) applied] = sessionEntry == null ? hashes[(int) applied - 1] : hash();
+      hashes[at] = sessionEntry == null ? hashes[at - 1] : hash();
     }
-    return hashes[(int) index];
+    return hashes[(int) Math.max(0, index - baseIndex)];
+  }
+
+  /** Declares that the table is empty at {@code index}, where the run begins. */
+  public void startAfter(long index) {
+    baseIndex = index;
+    applied = index;
   }
 
   private void apply(long index, SessionEntry sessionEntry) {
