@@ -63,8 +63,8 @@ public sealed interface Refusal {
   }
 
   /**
-   * This member could not serve the read, because no leader told it the current commit index within
-   * an election timeout. Try another member.
+   * This member could not serve the read, because for an election timeout no leader told it the
+   * current commit index, or its state machine was busy. Try another member.
    */
   record Unconfirmed(String detail) implements Refusal {
     @Override

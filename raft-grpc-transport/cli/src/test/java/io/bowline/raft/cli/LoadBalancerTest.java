@@ -74,9 +74,9 @@ class LoadBalancerTest {
           .contains("nodes that answer: 3")
           .doesNotContain("does not answer", "leader");
       for (String target : List.of("n2", "n1")) {
-        awaitOutput(balancer, "admin transfer " + target, "^done");
+        awaitOutput(balancer, "admin transfer " + target, "^done|already the leader");
+        awaitOutput(balancer, "status", "g +" + target + " +leader");
       }
-      awaitOutput(balancer, "status", "g +n1 +leader");
 
       nodes.process(0).kill();
 
