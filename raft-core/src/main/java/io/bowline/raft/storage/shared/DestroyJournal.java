@@ -7,9 +7,10 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -36,7 +37,7 @@ public final class DestroyJournal {
 
   private final Disk disk;
   private final Path directory;
-  private final Map<GroupId, Entry> entries = new ConcurrentSkipListMap<>();
+  private final Map<GroupId, Entry> entries = Collections.synchronizedMap(new TreeMap<>());
   private volatile boolean everUsed;
 
   /**
