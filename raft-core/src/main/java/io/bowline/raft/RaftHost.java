@@ -537,6 +537,9 @@ public final class RaftHost implements AutoCloseable {
      * while idle). The groups that are currently active share this budget, and each uses at most
      * its {@link RaftConfig#tailCacheBytes}.
      *
+     * <p>The pending proposals and reads of all groups have a separate budget of this size, but at
+     * least 128 MiB. Beyond half of it, groups above an equal share refuse calls as overloaded.
+     *
      * @param bytes 0 to 16 GiB; by default 256 MiB
      * @return this builder
      */

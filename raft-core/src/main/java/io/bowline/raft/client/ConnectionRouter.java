@@ -317,7 +317,7 @@ final class ConnectionRouter {
     NodeConnection link = current;
     return link != null
             && link.isWaiting()
-            && now - link.silentSinceNanos >= limits.attemptTimeoutNanos()
+            && link.untilUnresponsiveNanos(now, limits.attemptTimeoutNanos()) <= 0
         ? link
         : null;
   }
@@ -469,7 +469,7 @@ final class ConnectionRouter {
     }
     NodeConnection link = current;
     if (link != null && link.isWaiting()) {
-      wait = Math.min(wait, link.silentSinceNanos + timeout - now);
+      wait = Math.min(wait, link.untilUnresponsiveNanos(now, timeout));
       wait = Math.min(wait, link.untilProbeNanos(now, timeout));
       wait = Math.min(wait, link.untilResendNanos(now, timeout));
     }

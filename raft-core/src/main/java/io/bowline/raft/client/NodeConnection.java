@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * threads and only post events to the client loop, which owns the mutable state.
  */
 final class NodeConnection implements ClientTransport.Listener {
+  /** A pending command earns its node one further attempt timeout for each of this many bytes. */
+  private static final int BYTES_PER_TIMEOUT = 256 << 10;
+
   final String address;
   final CallRingBuffer inFlight = new CallRingBuffer();
 
@@ -91,6 +94,9 @@ final class NodeConnection implements ClientTransport.Listener {
   /** How many more times {@link #lingerUntilNanos} may be postponed. */
   int lingerExtensions;
 
+  /** The ID of the largest command that was unanswered when it was sent; 0 if there was none. */
+  private long largestCommand;
+
   private final ClientLoop loop;
   private ClientTransport.@Nullable Connection connection;
 
@@ -156,6 +162,29 @@ final class NodeConnection implements ClientTransport.Listener {
     }
   }
 
+  void onCommandSent(PendingCall command) {
+    int timeouts = command.payload.length() / BYTES_PER_TIMEOUT;
+    if (timeouts > 0 && timeouts >= extraTimeouts()) {
+      largestCommand = command.requestId;
+    }
+  }
+
+  /**
+   * Returns the further attempt timeouts that a large command may need on a slow link, to the node
+   * or from there to the followers. Sending it elsewhere meanwhile would only congest those links.
+   */
+  private int extraTimeouts() {
+    PendingCall command = inFlight.get(largestCommand);
+    return command == null || command.isCompleted()
+        ? 0
+        : command.payload.length() / BYTES_PER_TIMEOUT;
+  }
+
+  /** Returns nanoseconds until the node counts as unresponsive, unless it replies. */
+  long untilUnresponsiveNanos(long nowNanos, long timeoutNanos) {
+    return silentSinceNanos - nowNanos + (1 + extraTimeouts()) * timeoutNanos;
+  }
+
   /** Records a sign of life. Only the reply to a call shows that the node also makes progress. */
   void onReplyReceived(ClientReply reply, long nowNanos) {
     if (reply.id() == probeId || reply instanceof ClientReply.Members) {
@@ -189,7 +218,9 @@ final class NodeConnection implements ClientTransport.Listener {
     PendingCall oldest = inFlight.get(inFlight.lowest());
     return oldest == null || oldest.kind == PendingCall.Kind.QUERY
         ? Long.MAX_VALUE
-        : Math.max(oldest.retryAtNanos(timeoutNanos) - nowNanos, nextResendNanos - nowNanos);
+        : Math.max(
+            oldest.retryAtNanos(timeoutNanos) - nowNanos + extraTimeouts() * timeoutNanos,
+            nextResendNanos - nowNanos);
   }
 
   /** Whether the connection is still opening or has unanswered requests. */

@@ -236,6 +236,8 @@ final class SendQueue {
       }
       if (call.kind == PendingCall.Kind.QUERY) {
         link.newestQuery = call.requestId;
+      } else if (call.kind == PendingCall.Kind.COMMAND) {
+        link.onCommandSent(call);
       }
       batch.add(request(call));
       // Count the attempt as possibly applied before sending it, because the transport may

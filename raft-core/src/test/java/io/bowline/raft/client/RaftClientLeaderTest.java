@@ -257,6 +257,22 @@ class RaftClientLeaderTest extends RaftClientTestBase {
   }
 
   @Test
+  void waitsForALargeCommandInProportionToItsSize() {
+    RaftClient<String, String> bulk = builder().maxCommandBytes(1 << 20).open();
+    outcomes.add(bulk.submit("x".repeat(512 << 10)));
+    ScriptedConnection connection = nodes.last().open();
+    connection.openSession(7);
+    ClientRequest first = connection.lastRequest();
+
+    time.advance(ATTEMPT.multipliedBy(3).minusMillis(10));
+    assertThat(nodes.last()).isSameAs(connection);
+    assertThat(connection.lastRequest()).isSameAs(first);
+
+    time.advance(Duration.ofMillis(50));
+    assertThat(nodes.last()).isNotSameAs(connection);
+  }
+
+  @Test
   void abandonsUnresponsiveNodeAndIgnoresHintsToIt() {
     ScriptedConnection connection = connected();
     outcomes.add(client.submit("x"));
