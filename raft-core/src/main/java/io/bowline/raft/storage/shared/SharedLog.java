@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
+  private static final int MANY_SEGMENTS = 32;
 
   /** The heap that one group's batched write takes in the index until it is compacted. */
   public static final int INDEX_BYTES_PER_WRITE = 28;
@@ -183,6 +184,7 @@ public final class SharedLog implements AutoCloseable {
                     });
         log.updateReplicaList();
         log.removeOrphanedSnapshots(snapshotOwners);
+        log.cleanAfterManyStarts();
         return log;
       } finally {
         if (log == null) {
@@ -398,6 +400,16 @@ public final class SharedLog implements AutoCloseable {
       segments.reserve.run(write);
     } catch (IOException e) {
       throw StorageException.of("cannot write to " + segments.directory, e);
+    }
+  }
+
+  /**
+   * Every start adds a segment, and a crash loop may never reach the write that starts cleaning.
+   */
+  private void cleanAfterManyStarts() {
+    SharedLogManifest manifest = segments.manifest();
+    if (manifest.newestSegment() - manifest.firstSegment() >= MANY_SEGMENTS) {
+      cleaner.cleanIfNeeded();
     }
   }
 

@@ -12,10 +12,13 @@ import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 public class SessionTableTest {
   /** The test key for the session opened at this index. */
@@ -66,6 +69,28 @@ public class SessionTableTest {
     assertThat(table.lookup(header(5, Long.MAX_VALUE, Long.MAX_VALUE), 0))
         .isEqualTo(Verdict.Plain.FRESH);
     assertThat(table.lookup(header(5, 1, 1), 0)).isEqualTo(Verdict.Plain.FORGOTTEN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {15, 16, 31, 32})
+  void sequenceNumbersAndSessionIdsCrossAPowerOfTwo(int bits) throws IOException {
+    long first = (1L << bits) - 5;
+    long session = first + 5;
+    open(session, 0);
+    for (int i = 0; i < 10; i++) {
+      apply(header(session, first + i, first), session + 1 + i, 0);
+    }
+    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+    table.capture().writeTo(snapshot);
+
+    SessionTable restored =
+        SessionTable.restore(table.settings(), new ByteArrayInputStream(snapshot.toByteArray()));
+
+    for (int i = 0; i < 10; i++) {
+      long index = session + 1 + i;
+      assertThat(restored.lookup(header(session, first + i, first), 0))
+          .isEqualTo(new Verdict.Duplicate(index, reply(index)));
+    }
   }
 
   @Test

@@ -9,9 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Random;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests log compaction and restarting the log after a snapshot, including crashes (durability.md
@@ -343,6 +347,48 @@ class CompactionTest {
                 assertThat(shape.runs()).allMatch(run -> run.first() > base);
                 assertThat(shape.memberships()).hasSize((int) (300 - base) / 10);
               });
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {15, 16, 31, 32})
+  void segmentAndBlockNumbersCrossAPowerOfTwo(int bits) throws Exception {
+    long number = (1L << bits) - 2;
+    CrashDisk disk = new CrashDisk();
+    RaftStorage created = StorageFixture.bootstrap(disk, SMALL);
+    saveBallot(created, 3);
+    Snapshots.publish(snapshots(created), 100, 20, 30);
+    EntryId base = snapshots(created).kept().get(0);
+    created.close();
+    Identity owner = created.identity();
+    SegmentHeader aged =
+        new SegmentHeader(
+            owner.cluster(),
+            owner.group(),
+            owner.node(),
+            owner.incarnation(),
+            number,
+            SMALL.blockAlignment(),
+            1,
+            number,
+            101,
+            base);
+    disk.rename(segment(1), segment(number));
+    try (DiskFile file = disk.open(segment(number))) {
+      file.write(aged.encode(), 0);
+    }
+
+    try (RaftStorage storage = resume(disk, SMALL)) {
+      for (int first = 101; first <= ENTRIES; first += 10) {
+        append(storage, Entries.batch(first, 3, 10, 1_400));
+      }
+      Snapshots.publish(snapshots(storage), 200, 20, 30);
+      storage.compact(200);
+    }
+
+    assertThat(disk.files()).doesNotContain(segment(number)).contains(segment(number + 3));
+    try (RaftStorage storage = resume(disk, SMALL)) {
+      assertLogRange(storage, 201, ENTRIES);
     }
   }
 }

@@ -13,6 +13,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -24,6 +25,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that groups in a shared log share writes and fsyncs while their data stays separate. */
 class SharedLogTest extends SharedLogTestBase {
@@ -225,5 +228,49 @@ class SharedLogTest extends SharedLogTestBase {
       entries.addAll(Entries.texts(batch));
       lastTerm = term;
     }
+  }
+
+  @Test
+  void startsWithoutWritesDoNotAccumulateSegments() throws IOException {
+    CrashDisk disk = new CrashDisk();
+    try (SharedLog log = open(disk, MEMORY)) {
+      append(createReplica(log, A), 1, 1, 1, 100);
+    }
+
+    for (int start = 0; start < 100; start++) {
+      open(disk, MEMORY).close();
+    }
+
+    assertThat(disk.list(MEMORY.resolve(SegmentFiles.LOG))).hasSizeLessThan(50);
+    assertThat(entries(resume(open(disk, MEMORY), A))).containsExactly("1@1:100");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {(1 << 15) - 3, (1 << 16) - 3, Integer.MAX_VALUE - 100})
+  void writesCleansAndRecoversWithHighSegmentNumbers(long first) throws IOException {
+    CrashDisk disk = new CrashDisk();
+    disk.createDirectories(MEMORY.resolve(SegmentFiles.LOG));
+    SharedLogManifest aged =
+        new SharedLogManifest(
+            StorageFixture.CLUSTER,
+            StorageFixture.NODE,
+            1,
+            Identity.Starts.first(1),
+            first,
+            first - 1,
+            0);
+    new SharedLogRecovery(new SegmentFiles(disk, MEMORY, aged))
+        .reopen(SEGMENT, () -> 0, random)
+        .close();
+    try (SharedLog log = open(disk, MEMORY)) {
+      RaftStorage storage = createReplica(log, A);
+      for (long index = 1; index <= 100; index++) {
+        append(storage, index, 1, 1, 3_000);
+        storage.compact(index - 10);
+      }
+      assertThat(log.segments.manifest().firstSegment()).isGreaterThan(first + 3);
+    }
+
+    assertThat(entries(resume(open(disk, MEMORY), A))).hasSize(10).endsWith("100@1:3000");
   }
 }

@@ -70,6 +70,16 @@ class DirectoryCommandsTest {
   }
 
   @Test
+  void confirmNeedsAStoppedNode() throws IOException {
+    RaftStorage running = openStorage();
+    assertResult("confirm", 1, "RUNNING: ");
+    running.close();
+
+    assertResult("confirm", 0, "confirmed ");
+    assertThat(temp.resolve("boots")).exists();
+  }
+
+  @Test
   void renewCommandPrintsDirectorysPreviousIncarnationIdAndLastLogEntry() throws IOException {
     RaftStorage running = openStorage();
     assertResult("renew", 1, "RUNNING: ");
