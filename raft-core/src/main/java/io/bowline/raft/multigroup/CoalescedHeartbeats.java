@@ -60,20 +60,37 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     /** The send time of the latest probe that the host has answered. */
     long lastContactNanos;
 
-    long intervalNanos = Long.MAX_VALUE;
-    long timeoutNanos = Long.MAX_VALUE;
+    /** The number of watches that need each timing. The two fields below are their minimum. */
+    final Map<Timing, Integer> timings = new LinkedHashMap<>();
+
+    long intervalNanos;
+    long timeoutNanos;
     Runnable cancel = () -> {};
 
     PeerHost(NodeId other, long nowNanos) {
       this.other = other;
       this.lastContactNanos = nowNanos;
     }
+
+    void addTiming(Timing timing, int delta) {
+      timings.merge(timing, delta, (count, more) -> count + more == 0 ? null : count + more);
+      intervalNanos = Long.MAX_VALUE;
+      timeoutNanos = Long.MAX_VALUE;
+      for (Timing needed : timings.keySet()) {
+        intervalNanos = Math.min(intervalNanos, needed.intervalNanos());
+        timeoutNanos = Math.min(timeoutNanos, needed.timeoutNanos());
+      }
+    }
   }
+
+  /** How often a group needs a probe, and how long it may wait for a reply. */
+  private record Timing(long intervalNanos, long timeoutNanos) {}
 
   /** Tracks the liveness of one remote member on behalf of one quiesced group. */
   private static final class MemberWatch {
     final PeerHost peer;
     final long fingerprint;
+    final Timing timing;
     final Runnable wake;
 
     /**
@@ -85,7 +102,8 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
 
     boolean expired;
 
-    MemberWatch(PeerHost peer, long fingerprint, Runnable wake, long nowNanos) {
+    MemberWatch(PeerHost peer, long fingerprint, Timing timing, Runnable wake, long nowNanos) {
+      this.timing = timing;
       this.peer = peer;
       this.fingerprint = fingerprint;
       this.wake = wake;
@@ -101,17 +119,16 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   public synchronized Registration register(
       GroupId group, Effect.Quiesced quiesced, CoreConfig config, Runnable wake) {
     long now = environment.nanoTime();
+    long timeout = config.electionTimeoutNanos();
+    Timing timing = new Timing(Math.min(config.heartbeatNanos(), timeout / 10), timeout * 9 / 10);
     Map<Peer, MemberWatch> watches = new LinkedHashMap<>();
     for (Peer member : quiesced.with()) {
       PeerHost peer = peers.computeIfAbsent(member.id(), id -> new PeerHost(id, now));
       Incarnation follower =
           member.equals(quiesced.leader()) ? config.incarnation() : member.incarnation();
-      MemberWatch watch = new MemberWatch(peer, fingerprint(group, quiesced, follower), wake, now);
-      peer.intervalNanos =
-          Math.min(
-              peer.intervalNanos,
-              Math.min(config.heartbeatNanos(), config.electionTimeoutNanos() / 10));
-      peer.timeoutNanos = Math.min(peer.timeoutNanos, config.electionTimeoutNanos() * 9 / 10);
+      MemberWatch watch =
+          new MemberWatch(peer, fingerprint(group, quiesced, follower), timing, wake, now);
+      peer.addTiming(timing, 1);
       if (peer.watches.isEmpty()) {
         scheduleProbe(peer);
       }
@@ -164,6 +181,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     PeerHost peer = watch.peer;
     peer.watches.remove(watch.fingerprint);
     peer.digest -= watch.fingerprint;
+    peer.addTiming(watch.timing, -1);
     if (peer.watches.isEmpty()) {
       peer.cancel.run();
       peers.remove(peer.other);
