@@ -84,6 +84,16 @@ final class GroupSalvage {
     Identity found = replica.identity();
     SnapshotMeta snapshot = state.snapshot();
     GroupId group = replica.group();
+    Identity unverified = replica.unverifiedIdentity();
+    if (found == null && unverified != null) {
+      group = unverified.group();
+      // Until its next snapshot, a recovered group has one with the old bootstrap record.
+      if (snapshot == null
+          || snapshot.founding().equals(unverified.founding().record())
+          || !unverified.past().recoveries().isEmpty()) {
+        found = unverified;
+      }
+    }
     if (found == null && group != null && snapshot != null) {
       Member self =
           state.membershipAt(state.last().index(), snapshot.founding()).member(log.node());
@@ -159,6 +169,9 @@ final class GroupSalvage {
                   ? "renewed, with the last known members " + survivor.membership().describe()
                   : "renewed as an empty replica";
         };
+    if (replica.identity() == null && replica.unverifiedIdentity() != null) {
+      next += "; its name, address and initial settings come from a corrupt block, so check them";
+    }
     return "keeps entries up to " + last() + " and " + loss + "; " + next;
   }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the intact blocks of a corrupt shared log, and the gaps between them. Blocks are numbered
- * consecutively across segments, so every lost block shows as a missing number. No byte of a
- * corrupt block is used. Writes nothing. Not thread-safe.
+ * consecutively across segments, so every lost block shows as a missing number. Writes nothing. Not
+ * thread-safe.
  */
 final class DamagedLogScan {
   /** Stands for a block number that no intact header states. Real numbers begin at 1. */
@@ -25,6 +25,9 @@ final class DamagedLogScan {
   /** Receives blocks and gaps in log order. */
   interface Visitor {
     void block(ByteBuffer records, long logPosition);
+
+    /** Receives records that fail their checksum, before the gap that they cause. */
+    void corruptBlock(ByteBuffer records);
 
     void gap(long logPosition, boolean isOneBlock, String description);
   }
@@ -162,6 +165,11 @@ final class DamagedLogScan {
           visitor.block(records, SegmentFiles.logPosition(header.number(), block.offset()));
           nextBlock = block.number() + 1;
           nextPosition = SegmentFiles.logPosition(header.number(), block.end());
+        } else if (block.number() >= nextBlock && block.end() <= file.size()) {
+          ByteBuffer raw = Fields.buffer(block.length());
+          if (orNull(() -> file.read(raw, block.offset() + BlockHeader.HEADER_BYTES)) != null) {
+            visitor.corruptBlock(raw.clear());
+          }
         }
       }
     }

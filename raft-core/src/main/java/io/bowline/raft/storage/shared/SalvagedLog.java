@@ -36,6 +36,7 @@ public final class SalvagedLog {
   private final Set<Incarnation> destroyed = new LinkedHashSet<>();
   private final NavigableSet<Long> gapPositions = new TreeSet<>();
   private final List<String> gaps = new ArrayList<>();
+  private final Map<Incarnation, Identity> unverifiedIdentities = new LinkedHashMap<>();
   private boolean listsEveryGroup;
 
   private SalvagedLog(SegmentFiles segments) {
@@ -80,6 +81,7 @@ public final class SalvagedLog {
         log.replica(Incarnation.parse(name));
       }
     }
+    log.replicas.forEach((owner, replica) -> replica.suggest(log.unverifiedIdentities.get(owner)));
     return log;
   }
 
@@ -180,6 +182,32 @@ public final class SalvagedLog {
             replica.replay(kind, content, position);
           } catch (CorruptFrameException e) {
             gap(position, false, "a record of replica " + owner + " (" + e.getMessage() + ")");
+          }
+        }
+      }
+    }
+
+    /**
+     * Takes identities, but never entries or terms, from a corrupt block. The cleaner packs the
+     * identities of all idle groups into one block, and each is otherwise lost with its whole log.
+     */
+    @Override
+    public void corruptBlock(ByteBuffer records) {
+      while (records.remaining() >= RecordKind.HEADER_BYTES) {
+        int kind = records.getInt();
+        int length = records.getInt();
+        Incarnation owner = new Incarnation(records.getLong(), records.getLong());
+        if (length < 0 || length > records.remaining()) {
+          return;
+        }
+        byte[] content = new byte[length];
+        records.get(content);
+        if (kind == RecordKind.IDENTITY.code()) {
+          try {
+            unverifiedIdentities.put(
+                owner, MetadataCodec.identity(content, segments.manifest(), owner));
+          } catch (RuntimeException expected) {
+            // This record holds the corrupt bytes.
           }
         }
       }

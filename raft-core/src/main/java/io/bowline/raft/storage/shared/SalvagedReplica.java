@@ -63,6 +63,7 @@ public final class SalvagedReplica {
   private final Set<Incarnation> peers = new LinkedHashSet<>();
 
   private @Nullable Identity identity;
+  private @Nullable Identity unverifiedIdentity;
   private @Nullable GroupId listedGroup;
   private EntryId start = EntryId.ZERO;
   private long startPosition = NOWHERE;
@@ -139,6 +140,20 @@ public final class SalvagedReplica {
     if (ballotTerm == highestEntryTerm && gaps.higher(ballotPosition) == null) {
       harmlessGaps.add(position);
     }
+  }
+
+  void suggest(@Nullable Identity unverified) {
+    boolean isPlausible =
+        unverified != null
+            && !SharedLogEditor.isUnfinished(unverified)
+            && unverified.list().member(unverified.node()) != null
+            && (listedGroup == null || listedGroup.equals(unverified.group()));
+    unverifiedIdentity = isPlausible ? unverified : null;
+  }
+
+  /** Returns an identity record from a corrupt block, or null. Any of its fields may be wrong. */
+  public @Nullable Identity unverifiedIdentity() {
+    return unverifiedIdentity;
   }
 
   void listedAs(GroupId group) {

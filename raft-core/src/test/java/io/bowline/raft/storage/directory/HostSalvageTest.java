@@ -121,6 +121,25 @@ class HostSalvageTest {
   }
 
   @Test
+  void groupsKeepTheirLogsIfTheBlockWithTheirOnlyIdentitiesIsCorrupt() throws IOException {
+    hosts.create("a", 1);
+    hosts.create("b", 1);
+    HostFixture.snapshot(hosts.replica("a", 1), 1);
+    for (int i = 0; disk.exists(StorageFixture.segment(1)); i++) { // until the cleaner has run
+      saveBallot(hosts.replica("b", 1), 4 + i);
+    }
+
+    hosts.append("a", 1, Entries.batch(2, 3, 1, 10));
+    Path markers = DIRECTORY.resolve("replicas"); // which older releases do not write
+    disk.list(markers).forEach(name -> disk.lose(markers.resolve(name)));
+
+    assertThat(corruptAndSalvage("host:1"))
+        .contains("a keeps entries up to 2@3", "come from a corrupt block")
+        .doesNotContain("omits");
+    assertThat(salvaged("a").log().last().index()).isEqualTo(3);
+  }
+
+  @Test
   void entriesAfterALostOneAreGivenUp() throws IOException {
     hosts.create("a", 1);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
