@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.shared.SharedLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,11 +31,12 @@ final class LogIndexLimiter {
   private final Executor background;
   private final List<SharedLog> logs = new CopyOnWriteArrayList<>();
   private final AtomicLong writes = new AtomicLong();
-  private volatile long limitBytes = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+  private volatile long limitBytes;
 
-  LogIndexLimiter(GroupRegistry nodes, Executor background) {
+  LogIndexLimiter(GroupRegistry nodes, NodeEnvironment environment) {
     this.nodes = nodes;
-    this.background = background;
+    this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.limitBytes = environment.maxHeapBytes() / HEAP_DIVISOR;
   }
 
   /** Replaces the limit, which tests could not reach otherwise. */

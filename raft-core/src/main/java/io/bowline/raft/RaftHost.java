@@ -82,8 +82,7 @@ public final class RaftHost implements AutoCloseable {
     this.maxMessageBytes = builder.maxMessageBytes;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
-    this.indexLimiter =
-        new LogIndexLimiter(nodes, environment.executor(NodeEnvironment.Stage.BACKGROUND));
+    this.indexLimiter = new LogIndexLimiter(nodes, environment);
     this.drainer = new HostDrainer(node, environment, nodes);
     this.scrubber =
         new Scrubber(

@@ -64,6 +64,11 @@ public interface NodeEnvironment extends AutoCloseable {
     return 0;
   }
 
+  /** The largest size that the heap may reach, in bytes. */
+  default long maxHeapBytes() {
+    return 1L << 30;
+  }
+
   /**
    * Runs a task once, no earlier than the deadline on the {@link #nanoTime} clock. The task must
    * not block, and should only pass work to a stage.

@@ -114,6 +114,11 @@ public final class RealEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public long maxHeapBytes() {
+    return Runtime.getRuntime().maxMemory();
+  }
+
+  @Override
   public void pause(long nanos) {
     long end = System.nanoTime() + nanos;
     for (long left = nanos; left > 0; left = end - System.nanoTime()) {

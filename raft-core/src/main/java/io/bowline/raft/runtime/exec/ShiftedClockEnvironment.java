@@ -47,6 +47,11 @@ public final class ShiftedClockEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public long maxHeapBytes() {
+    return environment.maxHeapBytes();
+  }
+
+  @Override
   public void pause(long nanos) {
     environment.pause(nanos);
   }
