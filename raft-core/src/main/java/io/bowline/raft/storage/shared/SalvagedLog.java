@@ -31,12 +31,15 @@ import org.jspecify.annotations.Nullable;
  * nothing. Not thread-safe; calls block on disk I/O.
  */
 public final class SalvagedLog {
+  /** Two random IDs differ in so few bits with a probability of less than 10^-13. */
+  private static final int MAX_FLIPPED_BITS = 4;
+
   private final SegmentFiles segments;
   private final Map<Incarnation, SalvagedReplica> replicas = new LinkedHashMap<>();
   private final Set<Incarnation> destroyed = new LinkedHashSet<>();
   private final NavigableSet<Long> gapPositions = new TreeSet<>();
   private final List<String> gaps = new ArrayList<>();
-  private final Map<Incarnation, Identity> unverifiedIdentities = new LinkedHashMap<>();
+  private final Map<Incarnation, byte[]> unverifiedIdentities = new LinkedHashMap<>();
   private boolean listsEveryGroup;
 
   private SalvagedLog(SegmentFiles segments) {
@@ -81,7 +84,7 @@ public final class SalvagedLog {
         log.replica(Incarnation.parse(name));
       }
     }
-    log.replicas.forEach((owner, replica) -> replica.suggest(log.unverifiedIdentities.get(owner)));
+    log.replicas.forEach((owner, replica) -> replica.suggest(log.unverifiedIdentity(owner)));
     return log;
   }
 
@@ -164,6 +167,22 @@ public final class SalvagedLog {
         : replicas.computeIfAbsent(owner, id -> new SalvagedReplica(id, segments, gapPositions));
   }
 
+  /** Finds a replica's identity from a corrupt block, even if the record's owner is corrupt. */
+  private @Nullable Identity unverifiedIdentity(Incarnation owner) {
+    for (Map.Entry<Incarnation, byte[]> record : unverifiedIdentities.entrySet()) {
+      Incarnation named = record.getKey();
+      if (Long.bitCount(named.high() ^ owner.high()) + Long.bitCount(named.low() ^ owner.low())
+          <= MAX_FLIPPED_BITS) {
+        try {
+          return MetadataCodec.identity(record.getValue(), segments.manifest(), owner);
+        } catch (RuntimeException expected) {
+          // This record holds the corrupt bytes.
+        }
+      }
+    }
+    return null;
+  }
+
   private final class Replayer implements DamagedLogScan.Visitor {
     @Override
     public void block(ByteBuffer records, long logPosition) {
@@ -203,12 +222,7 @@ public final class SalvagedLog {
         byte[] content = new byte[length];
         records.get(content);
         if (kind == RecordKind.IDENTITY.code()) {
-          try {
-            unverifiedIdentities.put(
-                owner, MetadataCodec.identity(content, segments.manifest(), owner));
-          } catch (RuntimeException expected) {
-            // This record holds the corrupt bytes.
-          }
+          unverifiedIdentities.put(owner, content);
         }
       }
     }

@@ -24,6 +24,9 @@ import io.bowline.raft.storage.shared.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -120,8 +123,10 @@ class HostSalvageTest {
     assertThat(SharedLogInspection.open(disk, TARGET).groups()).containsExactly(GroupId.of("a"));
   }
 
-  @Test
-  void groupsKeepTheirLogsIfTheBlockWithTheirOnlyIdentitiesIsCorrupt() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void groupsKeepTheirLogsIfTheBlockWithTheirOnlyIdentitiesIsCorrupt(boolean inOwner)
+      throws IOException {
     hosts.create("a", 1);
     hosts.create("b", 1);
     HostFixture.snapshot(hosts.replica("a", 1), 1);
@@ -133,7 +138,16 @@ class HostSalvageTest {
     Path markers = DIRECTORY.resolve("replicas"); // which older releases do not write
     disk.list(markers).forEach(name -> disk.lose(markers.resolve(name)));
 
-    assertThat(corruptAndSalvage("host:1"))
+    // The owner's ID is followed by the bootstrap state, a flag and the group ID.
+    byte[] bytes = new byte[15];
+    ByteBuffer record =
+        ByteBuffer.wrap(bytes)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .putLong(hosts.incarnation("a", 1).low());
+    record.put((byte) 2).put((byte) 0).putInt(1).put((byte) 'a');
+
+    assertThat(
+            corruptAndSalvage(inOwner ? new String(bytes, StandardCharsets.ISO_8859_1) : "host:1"))
         .contains("a keeps entries up to 2@3", "come from a corrupt block")
         .doesNotContain("omits");
     assertThat(salvaged("a").log().last().index()).isEqualTo(3);
