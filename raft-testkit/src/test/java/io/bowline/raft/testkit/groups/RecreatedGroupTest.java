@@ -7,7 +7,9 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
@@ -16,14 +18,17 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +41,8 @@ class RecreatedGroupTest {
   private FoundingId oldId;
 
   /** Unlike the cluster's own state machine, this one allows a group to have two histories. */
-  private static final class IndexStateMachine implements StateMachine<String, Long> {
+  private static final class IndexStateMachine
+      implements StateMachine<String, Long>, Snapshottable {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       while (batch.next()) {
@@ -48,6 +54,14 @@ class RecreatedGroupTest {
     public Long query(String any) {
       return 0L;
     }
+
+    @Override
+    public StateSnapshot snapshot() {
+      return out -> {};
+    }
+
+    @Override
+    public void restore(InputStream state) {}
   }
 
   @BeforeEach
@@ -140,14 +154,11 @@ class RecreatedGroupTest {
     corrupt.crash();
     corrupt.flip(ByteKind.ENTRY);
 
-    corrupt.boot();
-    cluster.await(
-        "the directory is rebuilt",
-        () -> {
-          corrupt.open();
-          return corrupt.refusal == null;
-        });
+    corrupt.start();
+    cluster.simulation.run(Duration.ofSeconds(5)); // every peer reports meanwhile
+    corrupt.open();
 
+    assertThat(corrupt.refusal).isNull();
     cluster.await(
         "the lost replica is replaced",
         () -> cluster.get(leader()::status).membership().removedAt(lost).isPresent());
@@ -189,7 +200,7 @@ class RecreatedGroupTest {
 
   private void destroyWithoutStraggler() {
     // The snapshot makes the straggler remember that its membership is committed.
-    cluster.get(node(STRAGGLER)::snapshot);
+    assertThat(cluster.get(node(STRAGGLER)::snapshot)).isInstanceOf(SnapshotOutcome.Taken.class);
     machine(STRAGGLER).crash();
     destroy(0, 1, 2);
   }
@@ -230,7 +241,12 @@ class RecreatedGroupTest {
   }
 
   private HostReplacement replaceLostReplicas(Machine on) {
-    Map<NodeId, String> peers = Map.of(Names.id(0), Names.address(0));
+    Map<NodeId, String> peers = new TreeMap<>();
+    for (Machine peer : cluster.machines) {
+      if (!peer.id.equals(on.id)) {
+        peers.put(peer.id, Names.address(peer.slot));
+      }
+    }
     return cluster.get(
         () -> on.host().replaceLostReplicas(peers, Duration.ofSeconds(10), now -> {}));
   }
