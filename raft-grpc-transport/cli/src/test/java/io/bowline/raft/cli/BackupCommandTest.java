@@ -1,0 +1,22 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupCommandTest {
+  @Test
+  void writesABackupWithAndWithoutATimeout(@TempDir Path directory) throws Exception {
+    try (AdminFixture cluster = new AdminFixture(directory, "table")) {
+      cluster.bootstrap("orders", 1);
+
+      cluster.assertSucceeds("backup " + directory.resolve("default.backup"));
+      cluster.assertSucceeds("backup " + directory.resolve("limited.backup") + " --within 90");
+
+      assertThat(directory.resolve("default.backup")).isNotEmptyFile();
+      assertThat(directory.resolve("limited.backup")).isNotEmptyFile();
+    }
+  }
+}
