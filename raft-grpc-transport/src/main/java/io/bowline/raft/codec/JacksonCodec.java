@@ -136,7 +136,8 @@ public final class JacksonCodec<T> implements Codec<T> {
    * <p>The snapshot reads its own output back, which needs memory for the JSON and for another copy
    * of the value. If that copy differs in contents or order, {@code writeTo} throws an {@link
    * IOException} that names the place, and the node keeps its log. Fields that are {@code
-   * transient} or ignored by a Jackson annotation are not compared.
+   * transient} or ignored by a Jackson annotation are not compared. If the heap is too small for
+   * this check, the snapshot is accepted with a warning.
    *
    * @param copy a copy of the state, because it is written on another thread while commands apply
    * @return the snapshot
@@ -147,11 +148,11 @@ public final class JacksonCodec<T> implements Codec<T> {
       writerFor(snapshotMapper(), reader.getValueType())
           .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
           .writeValue(json, copy);
-      verify(copy, json.replay());
+      json.verifyWith((written, reserve) -> verify(copy, written, reserve));
     };
   }
 
-  private void verify(T written, InputStream json) throws IOException {
+  private void verify(T written, InputStream json, HeapReserve reserve) throws IOException {
     T restored;
     try {
       restored = read(json);
@@ -161,7 +162,8 @@ public final class JacksonCodec<T> implements Codec<T> {
               + e.getMessage(),
           e);
     }
-    String difference = new StateComparison(snapshotMapper()).difference(written, restored);
+    String difference =
+        new StateComparison(snapshotMapper(), reserve).difference(written, restored);
     if (difference != null) {
       throw new IOException("the JSON snapshot would not restore the state: state" + difference);
     }

@@ -65,7 +65,8 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
    *
    * <p>The snapshot reads its own output back, which needs memory for the bytes and for another
    * copy of the message. If that fails or the copy differs, {@code writeTo} throws an {@link
-   * IOException}, and the node keeps its log.
+   * IOException}, and the node keeps its log. If the heap is too small for this check, the snapshot
+   * is accepted with a warning.
    *
    * @param state the state, with at most 1,000 levels of nesting
    * @return the snapshot
@@ -74,11 +75,14 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
     return out -> {
       ReplayableOutputStream bytes = new ReplayableOutputStream(out);
       state.writeTo(bytes);
-      if (!state.equals(read(bytes.replay()))) {
-        throw new IOException(
-            "the protobuf snapshot would not restore the state. Remove extensions from the message,"
-                + " and strings with an unpaired surrogate");
-      }
+      bytes.verifyWith(
+          (written, reserve) -> {
+            if (!state.equals(read(written))) {
+              throw new IOException(
+                  "the protobuf snapshot would not restore the state. Remove extensions from the message,"
+                      + " and strings with an unpaired surrogate");
+            }
+          });
     };
   }
 

@@ -1,9 +1,11 @@
 package io.bowline.raft.codec;
 
+import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
@@ -51,22 +53,30 @@ final class StateComparison {
   private record Strategy(@Nullable List<Field> fields, boolean definesEquals) {}
 
   private final ObjectMapper mapper;
+  private final HeapReserve reserve;
   private final Map<Class<?>, Strategy> strategies = new HashMap<>();
 
   /** Maps the objects compared by field to their copies, so that the walk ends on a cycle. */
   private final IdentityHashMap<Object, Object> visited = new IdentityHashMap<>();
 
-  StateComparison(ObjectMapper mapper) {
+  StateComparison(ObjectMapper mapper, HeapReserve reserve) {
     this.mapper = mapper;
+    this.reserve = reserve;
   }
 
   /** Returns the path to the first difference, its cause and a remedy, or null if there is none. */
   @Nullable String difference(@Nullable Object written, @Nullable Object restored) {
+    reserve.require();
     if (written == restored) {
       return null;
     }
     if (written == null || restored == null) {
       return changedValue();
+    }
+    if (written instanceof JsonNode tree && restored instanceof JsonNode copy) {
+      return tree.equals((left, right) -> isSameLeaf(left, right) ? 0 : 1, copy)
+          ? null
+          : " has a value that JSON changes. Store binary data, objects and exact decimals as text";
     }
     // Different comparators may agree on the present elements, but not on later ones.
     Class<?> sortedBy = comparatorType(written);
@@ -99,6 +109,14 @@ final class StateComparison {
               .formatted(written.getClass().getTypeName(), restored.getClass().getTypeName());
     }
     return compareInstances(written, restored);
+  }
+
+  /** A tree is read with the smallest type for each number, and converts it on access. */
+  private static boolean isSameLeaf(JsonNode written, JsonNode restored) {
+    return written.equals(restored)
+        || (written.isNumber()
+            && restored.isNumber()
+            && written.asText().equals(restored.asText()));
   }
 
   /** Returns the class of a sorted collection's comparator, or null for any other value. */
@@ -142,7 +160,10 @@ final class StateComparison {
   /** Pairs the elements by {@code equals}, and those that remain by their JSON. */
   private @Nullable String compareInAnyOrder(Collection<?> written, Collection<?> restored) {
     Map<@Nullable Object, @Nullable Object> copies = new HashMap<>();
-    restored.forEach(copy -> copies.put(keyOf(copy), copy));
+    for (Object copy : restored) {
+      reserve.require();
+      copies.put(keyOf(copy), copy);
+    }
     List<@Nullable Object> unpaired = new ArrayList<>();
     for (Object element : written) {
       if (!copies.containsKey(keyOf(element))) {
@@ -190,7 +211,7 @@ final class StateComparison {
     for (Field field : fields) {
       try {
         String difference = difference(field.get(written), field.get(restored));
-        if (difference != null) {
+        if (difference != null && !isCachedHashCode(field, written, restored)) {
           return "." + field.getName() + difference;
         }
       } catch (IllegalAccessException e) {
@@ -198,6 +219,15 @@ final class StateComparison {
       }
     }
     return null;
+  }
+
+  /** Whether the field holds a hash code that the copy has not computed yet. */
+  private static boolean isCachedHashCode(Field field, Object written, Object restored)
+      throws IllegalAccessException {
+    return field.getType() == int.class
+        && field.getInt(restored) == 0
+        && field.getInt(written) == written.hashCode()
+        && written.equals(restored);
   }
 
   private Strategy strategyFor(Class<?> type) {
@@ -241,20 +271,40 @@ final class StateComparison {
         }
       }
     }
-    Set<String> ignored = ignoredProperties(type);
-    fields.removeIf(field -> ignored.contains(field.getName()));
+    removeIgnored(type, fields);
     return fields;
   }
 
-  private Set<String> ignoredProperties(Class<?> type) {
+  /** Removes the fields that a Jackson annotation leaves out. */
+  private void removeIgnored(Class<?> type, List<Field> fields) {
     DeserializationConfig config = mapper.getDeserializationConfig();
     BeanDescription bean = config.introspect(mapper.constructType(type));
     // Jackson collects the ignored names while it looks for properties.
-    bean.findProperties();
-    Set<String> names = new HashSet<>(bean.getIgnoredPropertyNames());
+    Map<String, String> jsonNames = new HashMap<>();
+    bean.findProperties()
+        .forEach(property -> jsonNames.put(property.getInternalName(), property.getName()));
+    Set<String> ignored = new HashSet<>(bean.getIgnoredPropertyNames());
     Optional.ofNullable(config.getDefaultPropertyIgnorals(type, bean.getClassInfo()))
-        .ifPresent(ignorals -> names.addAll(ignorals.getIgnored()));
-    return names;
+        .ifPresent(ignorals -> ignored.addAll(ignorals.getIgnored()));
+    Optional<Set<String>> included =
+        Optional.ofNullable(config.getDefaultPropertyInclusions(type, bean.getClassInfo()))
+            .map(JsonIncludeProperties.Value::getIncluded);
+    fields.removeIf(
+        field -> {
+          String name = jsonNames.getOrDefault(field.getName(), field.getName());
+          return ignored.contains(field.getName())
+              || (included.isPresent() && !included.get().contains(name))
+              || isIgnoredType(field.getType());
+        });
+  }
+
+  private boolean isIgnoredType(Class<?> type) {
+    DeserializationConfig config = mapper.getDeserializationConfig();
+    return Objects.requireNonNullElse(
+        config
+            .getAnnotationIntrospector()
+            .isIgnorableType(config.introspectClassAnnotations(type).getClassInfo()),
+        false);
   }
 
   /** Returns a value's JSON, or an empty array if the mapper cannot write it. */

@@ -7,20 +7,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonBackReference;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreType;
+import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonManagedReference;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.math.BigDecimal;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -145,6 +151,84 @@ class JsonSnapshotTest {
     job.advance();
 
     assertRefused(new TypeReference<List<Job>>() {}, List.of(new Job(), job), "state[1].hidden ");
+  }
+
+  @Test
+  void treeMayChangeTheTypeOfANumberButNotItsText() throws Exception {
+    ObjectNode state = JsonNodeFactory.instance.objectNode().put("version", 5L);
+    state.putArray("prices").add(new BigDecimal("1.5"));
+
+    assertThat(roundTrip(JacksonCodec.of(JsonNode.class), state)).hasToString(state.toString());
+    state.put("total", new BigDecimal("0.1000000000000000000001"));
+    assertRefused(new TypeReference<JsonNode>() {}, state, "state has a value");
+  }
+
+  static final class Sku {
+    public String code = "a";
+    private int hash;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Sku sku && code.equals(sku.code);
+    }
+
+    @Override
+    public int hashCode() {
+      hash = hash == 0 ? code.hashCode() : hash;
+      return hash;
+    }
+  }
+
+  @Test
+  void cachedHashCodeIsNotState() throws Exception {
+    List<Sku> state = List.copyOf(new HashSet<>(List.of(new Sku())));
+
+    assertThat(roundTrip(JacksonCodec.of(new TypeReference<List<Sku>>() {}), state))
+        .isEqualTo(state);
+  }
+
+  @JsonIgnoreType
+  record Connection() {}
+
+  static class Session {
+    public String user = "ada";
+    public Connection connection;
+  }
+
+  @JsonIncludeProperties("id")
+  static class Lease {
+    @JsonProperty("id")
+    public int number;
+
+    public long lastSeenNanos;
+  }
+
+  @Test
+  void ignoredTypesAndExcludedPropertiesAreNotState() throws Exception {
+    Session session = new Session();
+    session.connection = new Connection();
+    Lease lease = new Lease();
+    lease.number = 7;
+    lease.lastSeenNanos = 1;
+
+    assertThat(roundTrip(JacksonCodec.of(Session.class), session).user).isEqualTo("ada");
+    assertThat(roundTrip(JacksonCodec.of(Lease.class), lease).number).isEqualTo(7);
+  }
+
+  static class Huge {
+    public int getSize() {
+      return 1;
+    }
+
+    public void setSize(int size) {
+      throw new OutOfMemoryError("no room for a second copy");
+    }
+  }
+
+  @Test
+  void stateThatDoesNotFitTwiceIsWrittenUnverified() throws Exception {
+    assertThat(write(JacksonCodec.of(Huge.class).snapshotOf(new Huge())))
+        .hasContent("{\"size\":1}");
   }
 
   @Test
