@@ -11,6 +11,8 @@ public interface Authorizer {
   /**
    * Returns whether the caller may use the group. Called on a transport thread when a stream first
    * uses the group, so it must be thread-safe and must not block. If it throws, access is denied.
+   *
+   * <p>A name from a DNS label is spelled as in the certificate, so compare it in any case.
    */
   boolean allows(Caller caller, GroupId group);
 }

@@ -126,16 +126,10 @@ class TlsBuilderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "APP.apps.example.org, app, true",
-    "APP.apps.example.org, APP, true",
-    "APP.apps.example.org, other, false",
-    "bowline://test/client/APP, app, false"
-  })
-  void authorizerMayKnowADnsLabelInLowerCase(String name, String allowed, boolean isAllowed)
-      throws Exception {
+  @CsvSource({"APP, false", "other, true"})
+  void denialOfAnUpperCaseDnsLabelIsFinal(String denied, boolean isAllowed) throws Exception {
     X509Certificate[] chain;
-    try (InputStream in = Files.newInputStream(issue(ca, name).certificate())) {
+    try (InputStream in = Files.newInputStream(issue(ca, "APP.apps.example.org").certificate())) {
       chain = CertificateUtils.getX509Certificates(in);
     }
     Object session =
@@ -147,7 +141,7 @@ class TlsBuilderTest {
         new AccessControl(
             byDns("n1.raft.example.org").context(),
             null,
-            (caller, group) -> caller.name().equals(allowed));
+            (caller, group) -> !caller.name().equals(denied));
     Caller caller =
         access.authenticate(
             AccessControl.Endpoint.CLIENT,

@@ -295,21 +295,12 @@ public final class AccessControl {
     return name == null ? null : name.caller();
   }
 
-  /** The authorizer may know a DNS label in lower case, or as the certificate spells it. */
-  private boolean isAllowed(Caller caller, GroupId group) {
-    if (authorizer.allows(caller, group)) {
-      return true;
-    }
-    Caller lowerCase = new Caller(caller.role(), Ascii.toLowerCase(caller.name()));
-    return !lowerCase.equals(caller)
-        && callersIgnoringCase.contains(caller)
-        && authorizer.allows(lowerCase, group);
-  }
-
   /** Returns why the caller may not use the group, or null if it may. */
   public @Nullable String denialReason(Caller caller, GroupId group) {
     try {
-      return isAllowed(caller, group) ? null : caller + " may not use group '" + group + "'";
+      return authorizer.allows(caller, group)
+          ? null
+          : caller + " may not use group '" + group + "'";
     } catch (RuntimeException | Error e) {
       return caller
           + " may not use group '"
