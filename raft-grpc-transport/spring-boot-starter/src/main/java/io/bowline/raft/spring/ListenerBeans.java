@@ -73,7 +73,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
     for (RaftListener bean : beans) {
       try {
         event.accept(bean);
-      } catch (RuntimeException | AssertionError | LinkageError e) {
+      } catch (Throwable e) { // the thread for early events must survive, or all later ones wait
         LoggerFactory.getLogger(ListenerBeans.class)
             .warn("a RaftListener threw an exception; the node keeps running", e);
       }

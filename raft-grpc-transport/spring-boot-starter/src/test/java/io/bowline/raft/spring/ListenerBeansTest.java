@@ -1,0 +1,39 @@
+package io.bowline.raft.spring;
+
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.RaftListener;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+
+class ListenerBeansTest {
+  @Test
+  void errorInAnEarlyEventDoesNotStopLaterEvents() {
+    AtomicLong lostTerm = new AtomicLong();
+    RaftListener bean =
+        new RaftListener() {
+          @Override
+          public void leadershipGained(long term) {
+            throw new StackOverflowError();
+          }
+
+          @Override
+          public void leadershipLost(long term) {
+            lostTerm.set(term);
+          }
+        };
+    ListenerBeans listeners =
+        new ListenerBeans(
+            new StaticListableBeanFactory(Map.of("bean", bean))
+                .getBeanProvider(RaftListener.class));
+
+    listeners.publish(listener -> listener.leadershipGained(1));
+    listeners.afterSingletonsInstantiated();
+    listeners.publish(listener -> listener.leadershipLost(1));
+
+    await().atMost(Duration.ofSeconds(10)).until(() -> lostTerm.get() == 1);
+  }
+}
