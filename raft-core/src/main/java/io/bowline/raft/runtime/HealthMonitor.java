@@ -111,7 +111,7 @@ final class HealthMonitor {
   }
 
   private void recordApplyProgress(long nowNanos) {
-    health.recordApplyProgress(!apply.isIdle(), apply.iterations(), nowNanos);
+    apply.reportProgress(health, nowNanos);
   }
 
   /** Returns the input that tells the core of a change in the state machine's load, or null. */

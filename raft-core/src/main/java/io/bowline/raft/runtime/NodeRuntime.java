@@ -514,14 +514,14 @@ public final class NodeRuntime {
 
   // ---- actions that involve more than one stage
 
-  /**
-   * Called by the apply stage after progress. Wakes the Raft stage only if it is waiting for the
-   * applied index to advance.
-   */
   public UserCodeGuard guard() {
     return environment.guard();
   }
 
+  /**
+   * Called by the apply stage after progress. Wakes the Raft stage only if it is waiting for the
+   * applied index to advance.
+   */
   private void onApplied() {
     if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
       loop.wake();

@@ -15,6 +15,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CommittedEntryReader;
 import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.request.AdmissionControl;
 import io.bowline.raft.runtime.request.ApplyDelayEstimator;
@@ -185,6 +186,16 @@ public final class ApplyPipeline extends Actor {
   public void stop() {
     stopped = true;
     state.stop();
+  }
+
+  /** Records whether this stage has work and advances. Called by the Raft stage. */
+  public void reportProgress(HealthState health, long nowNanos) {
+    if (state.isRestoreBlocked()) {
+      // The stage looks idle and its iterations do nothing, but it waits for the user's writeTo.
+      health.recordApplyProgress(true, -1, nowNanos);
+    } else {
+      health.recordApplyProgress(!isIdle(), iterations(), nowNanos);
+    }
   }
 
   /** Whether no snapshot is being written. */

@@ -11,6 +11,7 @@ import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
 import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.request.AdmissionControl;
 import io.bowline.raft.runtime.request.PendingProposals;
 import io.bowline.raft.storage.RaftStorage;
@@ -99,6 +100,31 @@ class RestoreDuringSnapshotTest {
     environment.run();
 
     assertAbandonedAndRestored();
+  }
+
+  @Test
+  void nodeIsStuckWhileABlockedWriteHoldsUpTheRestore() {
+    HealthState health = new HealthState(ManualEnvironment.SECOND);
+    List<Boolean> stuck = new ArrayList<>();
+    Runnable checkHealth =
+        () -> {
+          pipeline.reportProgress(health, environment.nanoTime());
+          stuck.add(health.isApplyStuck(environment.nanoTime()));
+        };
+    machine.inWrite =
+        () -> {
+          for (int second = 0; second < 2; second++) {
+            pipeline.applyTo(9 + second, false);
+            environment.advance(ManualEnvironment.SECOND);
+            checkHealth.run();
+          }
+        };
+
+    pipeline.requestSnapshot(outcomes::add);
+    environment.run();
+    checkHealth.run();
+
+    assertThat(stuck).containsExactly(false, true, false);
   }
 
   @Test
