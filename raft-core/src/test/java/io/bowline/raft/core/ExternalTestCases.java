@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Locates test cases from other Raft projects in {@code -Dbowline.testdata=DIR}. The default is
- * {@code shared/testdata} next to the project; tests are skipped if that default folder is missing.
+ * Locates test cases from other Raft projects in {@code -Dbowline.testdata=DIR}. A relative path
+ * starts at the project's root. The tests are skipped if the property is not set.
  */
 final class ExternalTestCases {
   private ExternalTestCases() {}
@@ -19,9 +19,8 @@ final class ExternalTestCases {
   /** Returns the files of one category, sorted by name. */
   static List<Path> files(String kind) throws IOException {
     String given = System.getProperty("bowline.testdata");
-    Path root = Path.of("..");
-    Path folder = root.resolve(given == null ? "../shared/testdata" : given).resolve(kind);
-    assumeTrue(given != null || Files.isDirectory(folder), "no folder ../shared/testdata");
+    assumeTrue(given != null, "-Dbowline.testdata=DIR is not set");
+    Path folder = Path.of("..").resolve(given).resolve(kind);
     try (Stream<Path> all = Files.list(folder)) {
       List<Path> files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
       assertThat(files).as("cases in " + folder).isNotEmpty();

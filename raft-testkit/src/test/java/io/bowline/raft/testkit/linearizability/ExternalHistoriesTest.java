@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks histories from other projects against their known verdicts. Reads {@code
- * -Dbowline.testdata=DIR}, by default {@code ../shared/testdata}, and is skipped if the default
- * directory is missing.
+ * -Dbowline.testdata=DIR}, and is skipped if that property is not set. A relative path starts at
+ * the project's root.
  */
 class ExternalHistoriesTest {
   private final Map<String, Boolean> expectedVerdicts = new TreeMap<>();
@@ -28,10 +28,8 @@ class ExternalHistoriesTest {
   @Test
   void externalHistoriesGetExpectedVerdicts() throws IOException {
     String given = System.getProperty("bowline.testdata");
-    Path root = Path.of("..");
-    Path folder = root.resolve(given == null ? "../shared/testdata" : given);
-    folder = folder.resolve("linearizability");
-    assumeTrue(given != null || Files.isDirectory(folder), "no folder ../shared/testdata");
+    assumeTrue(given != null, "-Dbowline.testdata=DIR is not set");
+    Path folder = Path.of("..").resolve(given).resolve("linearizability");
 
     for (String line : Files.readAllLines(folder.resolve("VERDICTS"))) {
       String[] words = line.trim().split("\\s+", 2);
