@@ -21,7 +21,7 @@ import java.util.zip.CRC32;
  *     minute, or only one block was requested
  * @param message the first failure's message
  */
-record BugDetectionResult(
+public record BugDetectionResult(
     String id,
     String edit,
     String check,
@@ -30,7 +30,7 @@ record BugDetectionResult(
     boolean slow,
     String message) {
 
-  boolean found() {
+  public boolean found() {
     return !check.isEmpty();
   }
 
@@ -40,7 +40,7 @@ record BugDetectionResult(
     return sorted.isEmpty() ? 0 : sorted.get(sorted.size() / 2);
   }
 
-  double medianSeconds() {
+  public double medianSeconds() {
     List<Double> sorted = new ArrayList<>(seconds);
     Collections.sort(sorted);
     return sorted.isEmpty() ? 0 : sorted.get(sorted.size() / 2);

@@ -8,11 +8,11 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine;
 
 /** Creates the progress bars of the testkit commands. */
-final class ProgressBars {
+public final class ProgressBars {
   private ProgressBars() {}
 
   /** Creates a bar on standard error. Without a terminal, it prints a few plain lines. */
-  static ProgressBar bar(String name, long total, String unit) {
+  public static ProgressBar bar(String name, long total, String unit) {
     ProgressBarBuilder builder =
         new ProgressBarBuilder()
             .setTaskName(name)

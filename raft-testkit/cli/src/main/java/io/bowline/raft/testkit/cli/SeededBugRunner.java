@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cli;
 
 import io.bowline.raft.testkit.campaign.MutantCompiler;
 import io.bowline.raft.testkit.campaign.SeededBug;
+import io.bowline.raft.testkit.cli.mutation.MutantSimulationProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Measures how quickly the simulator detects a deliberately injected bug. Compiles the bug into a
  * copy of its module, then runs random simulations on that copy in a child JVM until a check fails.
  */
-final class SeededBugRunner {
+public final class SeededBugRunner {
   private static final double SLOW_BLOCK_SECONDS = 60;
 
   /** Reported in place of a check name when a run hangs or the child JVM exits early. */
-  static final String HANGS = "HANGS";
+  public static final String HANGS = "HANGS";
 
   /**
    * Matches source text that declares a member or a constant. If a bug's patch edits such text, the
@@ -37,7 +38,7 @@ final class SeededBugRunner {
   private final long limitSeconds;
   private final Consumer<String> progress;
 
-  SeededBugRunner(
+  public SeededBugRunner(
       Path root, Path workDirectory, int blocks, long limitSeconds, Consumer<String> progress) {
     this.root = root;
     this.workDirectory = workDirectory;
@@ -46,7 +47,7 @@ final class SeededBugRunner {
     this.progress = progress;
   }
 
-  BugDetectionResult hunt(SeededBug bug) throws IOException, InterruptedException {
+  public BugDetectionResult hunt(SeededBug bug) throws IOException, InterruptedException {
     Path classes = workDirectory.resolve(bug.id());
     try {
       compile(bug, classes);
@@ -60,7 +61,7 @@ final class SeededBugRunner {
    * Runs simulations on compiled classes that contain a bug, and returns whether and how quickly it
    * was detected.
    */
-  BugDetectionResult hunt(String id, String edit, Path classes)
+  public BugDetectionResult hunt(String id, String edit, Path classes)
       throws IOException, InterruptedException {
     try (ChildJvm child = start(classes)) {
       return collectResult(id, edit, child);
@@ -70,7 +71,7 @@ final class SeededBugRunner {
   /**
    * Starts a child JVM that runs simulations with {@code classes} in place of the original classes.
    */
-  ChildJvm start(Path classes) throws IOException {
+  public ChildJvm start(Path classes) throws IOException {
     List<String> main = new ArrayList<>();
     main.add(SeededBugSimulationProcess.class.getName());
     main.add(Long.toString(limitSeconds));
@@ -118,12 +119,12 @@ final class SeededBugRunner {
    * Returns the first seed of a block (a range of consecutive seeds). Blocks are disjoint and
    * fixed, so measurements are repeatable.
    */
-  static long firstSeedOf(int block) {
+  public static long firstSeedOf(int block) {
     return (long) block << 32;
   }
 
   /** Starts a {@link MutantSimulationProcess} JVM with all mutants disabled. */
-  ChildJvm startMutantProbe(Path classes) throws IOException {
+  public ChildJvm startMutantProbe(Path classes) throws IOException {
     List<String> main =
         List.of(MutantSimulationProcess.class.getName(), Long.toString(limitSeconds));
     Path here = Path.of("").toAbsolutePath();
@@ -131,7 +132,7 @@ final class SeededBugRunner {
   }
 
   /** Reads the child's reports for one bug or mutant until the result is known. */
-  BugDetectionResult collectResult(String id, String edit, ChildJvm child)
+  public BugDetectionResult collectResult(String id, String edit, ChildJvm child)
       throws InterruptedException {
     String check = "";
     String message = "";
@@ -171,7 +172,7 @@ final class SeededBugRunner {
     return new BugDetectionResult(id, edit, check, seeds, seconds, slow, message);
   }
 
-  static void delete(Path directory) throws IOException {
+  public static void delete(Path directory) throws IOException {
     if (Files.exists(directory)) {
       try (Stream<Path> all = Files.walk(directory)) {
         all.sorted(Comparator.reverseOrder()).forEach(SeededBugRunner::deleteOne);
@@ -188,7 +189,7 @@ final class SeededBugRunner {
   }
 
   /** Returns an error message if {@code root} is not a source checkout, otherwise null. */
-  static @Nullable String validateRoot(Path root) {
+  public static @Nullable String validateRoot(Path root) {
     Path sources = root.resolve("raft-core/src/main/java");
     return Files.isDirectory(sources)
         ? null

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cli;
 
 import io.bowline.raft.testkit.campaign.Campaign;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.cli.mutation.MutantSwitch;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 import java.util.PrimitiveIterator;
@@ -12,10 +13,10 @@ import java.util.stream.LongStream;
  * seeds, it runs simulations until one fails, and reports to the parent process. Time limits are in
  * CPU time, so machine load does not affect the result.
  */
-final class SeededBugSimulationProcess {
+public final class SeededBugSimulationProcess {
   static final String ALIVE = "alive";
-  static final String FOUND = "found";
-  static final String NOTHING = "nothing";
+  public static final String FOUND = "found";
+  public static final String NOTHING = "nothing";
 
   private SeededBugSimulationProcess() {}
 
@@ -36,7 +37,7 @@ final class SeededBugSimulationProcess {
    * Runs one simulation per seed until a check fails or the time limit passes. For mutation
    * testing, it also tells the parent process which mutants' code each run executed.
    */
-  static void hunt(LongStream seeds, double limitSeconds) {
+  public static void hunt(LongStream seeds, double limitSeconds) {
     double began = cpuSeconds();
     long runs = 0;
     for (PrimitiveIterator.OfLong all = seeds.iterator();

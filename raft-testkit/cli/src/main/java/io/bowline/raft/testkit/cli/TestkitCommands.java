@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cli;
 
+import io.bowline.raft.testkit.cli.mutation.MutantsCommand;
 import picocli.CommandLine.Command;
 
 /** A picocli mixin that adds the testkit subcommands to a launcher. */

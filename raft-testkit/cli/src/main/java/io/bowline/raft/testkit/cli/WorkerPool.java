@@ -9,20 +9,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Runs a command's tasks in parallel. Not thread-safe. */
-final class WorkerPool implements AutoCloseable {
+public final class WorkerPool implements AutoCloseable {
   private final ExecutorService threads;
   private final List<Future<?>> started = new ArrayList<>();
 
-  WorkerPool(int count) {
+  public WorkerPool(int count) {
     this.threads = Executors.newFixedThreadPool(count);
   }
 
-  void start(Callable<?> task) {
+  public void start(Callable<?> task) {
     started.add(threads.submit(task));
   }
 
   /** Waits for the tasks in submission order, and throws at the first failed task. */
-  void await() throws InterruptedException, ExecutionException {
+  public void await() throws InterruptedException, ExecutionException {
     for (Future<?> task : started) {
       task.get();
     }

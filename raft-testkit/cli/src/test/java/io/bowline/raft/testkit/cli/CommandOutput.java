@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 
 /** The exit code and captured output of a command. */
-record CommandOutput(int exit, String out, String err) {
-  static CommandOutput of(String... args) {
+public record CommandOutput(int exit, String out, String err) {
+  public static CommandOutput of(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     StringWriter err = new StringWriter();
     PrintStream before = System.out;

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import com.sun.source.tree.AssignmentTree;
 import com.sun.source.tree.BinaryTree;
@@ -25,7 +25,7 @@ import com.sun.source.util.JavacTask;
 import com.sun.source.util.SourcePositions;
 import com.sun.source.util.TreeScanner;
 import com.sun.source.util.Trees;
-import io.bowline.raft.testkit.cli.Mutant.Operator;
+import io.bowline.raft.testkit.cli.mutation.Mutant.Operator;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import com.google.gson.Gson;
 import java.io.IOException;

@@ -1,6 +1,8 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import io.bowline.raft.testkit.campaign.MutantCompiler;
+import io.bowline.raft.testkit.cli.ChildJvm;
+import io.bowline.raft.testkit.cli.SeededBugRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

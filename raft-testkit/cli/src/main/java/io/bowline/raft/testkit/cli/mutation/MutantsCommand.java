@@ -1,6 +1,9 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import io.bowline.raft.testkit.campaign.Campaign;
+import io.bowline.raft.testkit.cli.ProgressBars;
+import io.bowline.raft.testkit.cli.SeededBugRunner;
+import io.bowline.raft.testkit.cli.WorkerPool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +32,7 @@ import picocli.CommandLine.Spec;
           + "tests. Results are saved, so an interrupted run resumes.",
       "Exit code: 0 all mutants killed or declared equivalent, 1 otherwise, 2 wrong" + " usage."
     })
-final class MutantsCommand implements Callable<Integer> {
+public final class MutantsCommand implements Callable<Integer> {
   @Option(
       names = "--packages",
       split = "\\s*,\\s*",

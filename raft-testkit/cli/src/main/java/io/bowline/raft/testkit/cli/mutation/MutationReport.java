@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import java.util.ArrayList;
 import java.util.List;

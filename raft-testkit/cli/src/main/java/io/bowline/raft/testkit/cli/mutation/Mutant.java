@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

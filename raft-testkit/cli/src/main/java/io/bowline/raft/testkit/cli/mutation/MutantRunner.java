@@ -1,7 +1,10 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import io.bowline.raft.testkit.campaign.MutantCompiler;
-import io.bowline.raft.testkit.cli.MutantResult.Verdict;
+import io.bowline.raft.testkit.cli.BugDetectionResult;
+import io.bowline.raft.testkit.cli.ChildJvm;
+import io.bowline.raft.testkit.cli.SeededBugRunner;
+import io.bowline.raft.testkit.cli.mutation.MutantResult.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

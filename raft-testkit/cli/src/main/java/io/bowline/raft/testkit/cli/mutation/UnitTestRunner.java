@@ -1,5 +1,6 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
+import io.bowline.raft.testkit.cli.ChildJvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,8 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
+import io.bowline.raft.testkit.cli.ChildJvm;
+import io.bowline.raft.testkit.cli.SeededBugRunner;
+import io.bowline.raft.testkit.cli.SeededBugSimulationProcess;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class MutantSwitch {
   }
 
   /** Returns the numbers of the mutants reached since the last call. */
-  static List<String> takeReached() {
+  public static List<String> takeReached() {
     List<String> numbers = new ArrayList<>();
     for (int number = 1; number < NUMBER_LIMIT; number++) {
       if (reached[number]) {

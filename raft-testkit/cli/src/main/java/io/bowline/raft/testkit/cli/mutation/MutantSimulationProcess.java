@@ -1,5 +1,7 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
+import io.bowline.raft.testkit.cli.ChildJvm;
+import io.bowline.raft.testkit.cli.SeededBugSimulationProcess;
 import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
@@ -7,7 +9,7 @@ import java.util.concurrent.BlockingQueue;
  * Main class of a child JVM whose classes contain many mutants, all disabled at first. It enables
  * the mutant that the parent process requests and runs simulations on it.
  */
-final class MutantSimulationProcess {
+public final class MutantSimulationProcess {
   private MutantSimulationProcess() {}
 
   /**

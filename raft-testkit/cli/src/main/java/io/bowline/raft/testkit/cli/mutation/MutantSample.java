@@ -1,6 +1,6 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
-import io.bowline.raft.testkit.cli.MutantResult.Verdict;
+import io.bowline.raft.testkit.cli.mutation.MutantResult.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

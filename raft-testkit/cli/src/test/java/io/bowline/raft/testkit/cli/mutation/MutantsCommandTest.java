@@ -1,7 +1,8 @@
-package io.bowline.raft.testkit.cli;
+package io.bowline.raft.testkit.cli.mutation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.testkit.cli.CommandOutput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
