@@ -33,7 +33,9 @@ class_path() { # checkout: builds its bench; the program prints what it was star
 echo "building all" >&2
 for commit in $commits; do
   git -C "$root" worktree add --quiet --detach "$work/$commit" "$commit"
-  cp "$root/$source" "$work/$commit/$source"
+  # A commit from before InTurn gets a copy. Its benchmark classes are all in one package.
+  [ -e "$work/$commit/$source" ] ||
+    grep -v '^import io.bowline.raft.examples.bench' "$root/$source" >"$work/$commit/$source"
   class_path "$work/$commit" >"$work/$commit.cp"
 done
 class_path "$root" >"$work/this.cp"

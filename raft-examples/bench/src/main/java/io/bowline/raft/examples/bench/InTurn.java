@@ -1,5 +1,8 @@
 package io.bowline.raft.examples.bench;
 
+import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.load.ClosedLoop;
+import io.bowline.raft.examples.bench.measure.Cell;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -16,7 +19,8 @@ import java.util.concurrent.locks.LockSupport;
  * bytes, outstanding calls, seconds) and prints operations per second for each. Without a directory
  * it prints its class path.
  *
- * <p>The script also compiles this file into the older commit, so the classes and members that it
+ * <p>The script runs each commit's own version of this class, so these lines must keep their
+ * format. It compiles this file into a commit that has none, so the classes and members that it
  * uses must keep their names.
  */
 final class InTurn {

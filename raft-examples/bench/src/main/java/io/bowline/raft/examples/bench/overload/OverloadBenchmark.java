@@ -1,0 +1,189 @@
+package io.bowline.raft.examples.bench.overload;
+
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.bench.cluster.BenchNode;
+import io.bowline.raft.examples.bench.cluster.CommandCounter;
+import io.bowline.raft.examples.bench.measure.GcStats;
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures a node's memory use when one component can handle only a tenth of the offered load. */
+@Command(
+    name = "overload",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = "Overloads one component of a node tenfold and charts heap use and queued bytes.")
+public final class OverloadBenchmark implements Callable<Integer> {
+  /**
+   * The component to slow down. {@code READER} is the application's callback that receives the
+   * outcome of each proposal.
+   */
+  enum Bottleneck {
+    APPLY,
+    DISK,
+    READER
+  }
+
+  private static final long TICK_NANOS = 5_000_000L;
+  private static final int SECONDS_BETWEEN_COLLECTIONS = 5;
+
+  @Option(
+      names = "--directory",
+      defaultValue = "target/overload",
+      description = "Directory for data and charts.")
+  Path directory = Path.of("target", "overload");
+
+  @Option(names = "--slow", defaultValue = "APPLY", description = "${COMPLETION-CANDIDATES}")
+  Bottleneck slow = Bottleneck.APPLY;
+
+  @Option(names = "--minutes", defaultValue = "10", description = "Duration of the load.")
+  double minutes;
+
+  @Option(names = "--payload", defaultValue = "1024", description = "Command size in bytes.")
+  int payloadBytes;
+
+  @Option(
+      names = "--capacity",
+      defaultValue = "500",
+      description = "Calls per second that the slow component handles.")
+  int capacity;
+
+  private volatile @Nullable Refusal lastRefusal;
+  private long heapBytes;
+  private final LongAdder committed = new LongAdder();
+  private final LongAdder refused = new LongAdder();
+  private final LongAdder unknown = new LongAdder();
+
+  @Override
+  public Integer call() throws Exception {
+    LocalCluster.wipe(directory);
+    Files.createDirectories(directory);
+    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    BacklogGauges waiting = new BacklogGauges();
+    try (RaftHost host = host(address, waiting);
+        RaftNode<byte[], Long> node = node(host, address)) {
+      while (!node.isLeader()) {
+        LockSupport.parkNanos(TICK_NANOS);
+      }
+      System.out.printf(
+          "%s does %,d calls/s of %,d B, %,d/s are offered; %s%n%s%n",
+          slow, capacity, payloadBytes, 10L * capacity, config(), OverloadSample.HEADER);
+      List<OverloadSample> samples = load(node, waiting);
+      OverloadChart.save(directory, slow.name(), samples);
+    }
+    System.out.println("charts: " + directory.toAbsolutePath());
+    return 0;
+  }
+
+  private RaftHost host(String address, BacklogGauges waiting) throws Exception {
+    Disk disk = new FileDisk();
+    return RaftHost.builder()
+        .cluster(ClusterId.of("bench"))
+        .node(NodeId.of("n1"))
+        .metrics((group, node) -> waiting)
+        .disk(slow == Bottleneck.DISK ? new SlowDisk(disk, (long) capacity * payloadBytes) : disk)
+        .transport(GrpcTransport.builder().plaintext().listen(address).build())
+        .open();
+  }
+
+  private RaftNode<byte[], Long> node(RaftHost host, String address) throws Exception {
+    return host.group(
+            BenchNode.GROUP, new SlowCommandCounter(slow == Bottleneck.APPLY ? delayNanos() : 0))
+        .commands(CommandCounter.OPAQUE)
+        .replies(Codec.int64())
+        .directory(directory.resolve("n1"))
+        .config(config())
+        .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), address)));
+  }
+
+  /**
+   * Returns the node's configuration. When the disk is slowed down, the election timeout is raised,
+   * because a leader steps down if a disk write takes longer than that timeout.
+   */
+  private RaftConfig config() {
+    RaftConfig.Builder defaults = RaftConfig.builder();
+    return slow == Bottleneck.DISK
+        ? defaults.electionTimeout(Duration.ofSeconds(20)).build()
+        : defaults.build();
+  }
+
+  private long delayNanos() {
+    return 1_000_000_000L / capacity;
+  }
+
+  /** Proposes at a fixed rate, without waiting for outcomes or retrying refused calls. */
+  private List<OverloadSample> load(RaftNode<byte[], Long> node, BacklogGauges waiting) {
+    byte[] payload = new byte[payloadBytes];
+    List<OverloadSample> samples = new ArrayList<>();
+    long begun = System.nanoTime();
+    long end = begun + (long) (minutes * 60e9);
+    long offered = 0;
+    long nextSample = begun + 1_000_000_000L;
+    for (long now = begun; now - end < 0; now = System.nanoTime()) {
+      long due = (long) ((now - begun) / 1e9 * 10 * capacity);
+      for (; offered < due; offered++) {
+        CompletableFuture<?> unused = node.propose(payload).thenAccept(this::onCompletion);
+      }
+      if (now - nextSample >= 0) {
+        nextSample += 1_000_000_000L;
+        if (samples.size() % SECONDS_BETWEEN_COLLECTIONS == 0) {
+          heapBytes = GcStats.liveHeapBytes();
+        }
+        samples.add(sample((now - begun) / 1e9, waiting));
+        if (samples.size() % 10 == 0) {
+          System.out.println(samples.get(samples.size() - 1).row());
+        }
+      }
+      LockSupport.parkNanos(TICK_NANOS);
+    }
+    return samples;
+  }
+
+  private void onCompletion(Outcome<Long> outcome) {
+    if (outcome instanceof Outcome.NotCommitted<Long> not) {
+      refused.increment();
+      lastRefusal = not.refusal();
+      return;
+    }
+    (outcome instanceof Outcome.Committed ? committed : unknown).increment();
+    if (slow == Bottleneck.READER) {
+      LockSupport.parkNanos(delayNanos());
+    }
+  }
+
+  private OverloadSample sample(double seconds, BacklogGauges waiting) {
+    return new OverloadSample(
+        seconds,
+        heapBytes,
+        waiting.bytes(),
+        waiting.proposals(),
+        committed.sumThenReset(),
+        refused.sumThenReset(),
+        unknown.sumThenReset(),
+        String.valueOf(lastRefusal));
+  }
+}
