@@ -23,11 +23,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The client subcommands. Each sends a request to the cluster and prints the reply. */
-abstract class ClientCommands {
-  static final GroupId GROUP = GroupId.of("counters");
+public abstract class ClientCommands {
+  public static final GroupId GROUP = GroupId.of("counters");
 
   /** Shared by all clients in this process and never closed. */
-  static final GrpcClientTransport TRANSPORT = GrpcClientTransport.plaintext();
+  public static final GrpcClientTransport TRANSPORT = GrpcClientTransport.plaintext();
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
@@ -66,7 +66,7 @@ abstract class ClientCommands {
   }
 
   /** Opens a counter client. The caller must close it. */
-  static RaftClient<Command, List<Count>> client(Collection<String> addresses) {
+  public static RaftClient<Command, List<Count>> client(Collection<String> addresses) {
     return RaftClient.builder()
         .group(GROUP)
         .commands(Counters.COMMANDS)

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description = "Replicated named counters.",
     subcommands = Demo.class)
-final class CounterMain extends ClientCommands {
+public final class CounterMain extends ClientCommands {
   public static void main(String[] args) {
     System.exit(new CommandLine(new CounterMain()).execute(args));
   }

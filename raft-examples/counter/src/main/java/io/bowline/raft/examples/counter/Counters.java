@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The replicated state machine: a map of named counters. */
-final class Counters
+public final class Counters
     implements StateMachine<Counters.Command, List<Counters.Count>>, Snapshottable {
-  static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
-  static final Codec<List<Count>> COUNTS =
+  public static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
+  public static final Codec<List<Count>> COUNTS =
       Codec.of(c -> CountCodec.encode(c.stream()), CountCodec::decode);
   private volatile PersistentMap<Count> counts = PersistentMap.empty(); // also read for status
 
   /** Adds to a counter. As a query, reads it; an empty name reads the top {@code number}. */
-  record Command(String name, long number) {
+  public record Command(String name, long number) {
     byte[] encode() {
       byte[] utf8 = name.getBytes(UTF_8);
       return ByteBuffer.allocate(Long.BYTES + utf8.length).putLong(number).put(utf8).array();
@@ -35,7 +35,7 @@ final class Counters
   }
 
   /** A counter's value. */
-  record Count(String name, long value) {}
+  public record Count(String name, long value) {}
 
   @Override
   public void apply(CommittedBatch<Command, List<Count>> batch) {

@@ -12,7 +12,7 @@ import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 
 /** Serves status and admin commands on a node's stdin, for an operator or a parent process. */
-final class NodeTerminal {
+public final class NodeTerminal {
   private NodeTerminal() {}
 
   /** Blocks until the process is terminated or, in child mode, until the parent closes stdin. */
@@ -51,7 +51,7 @@ final class NodeTerminal {
   }
 
   /** Returns the node's status as one line of {@code name=value} pairs for the parent process. */
-  static String report(RaftNode<?, ?> node, Counters counters) {
+  public static String report(RaftNode<?, ?> node, Counters counters) {
     NodeStatus status = node.status().join();
     SnapshotStatus.Newest snapshot = status.snapshots().newest();
     List<Counters.Count> all = counters.query(new Counters.Command("", Long.MAX_VALUE));

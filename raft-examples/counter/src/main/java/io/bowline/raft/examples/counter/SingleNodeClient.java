@@ -23,7 +23,7 @@ import java.util.function.LongFunction;
  * A client for exactly one node, which neither follows redirects nor retries requests. Requests
  * that are pending when the connection closes complete as {@code Unknown}.
  */
-final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable {
+public final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable {
   private static final long RETRY_NANOS = 20_000_000;
 
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
@@ -37,7 +37,7 @@ final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable 
   }
 
   /** Connects and completes the handshake, retrying until the timeout expires. */
-  static SingleNodeClient connect(String address, Duration timeout)
+  public static SingleNodeClient connect(String address, Duration timeout)
       throws TimeoutException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
@@ -65,16 +65,16 @@ final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable 
     return send(id -> new ClientRequest.Greet(id, CounterMain.GROUP, RETRY_NANOS, null));
   }
 
-  CompletableFuture<ClientReply> query(String counter, Duration timeout) {
+  public CompletableFuture<ClientReply> query(String counter, Duration timeout) {
     Payload query = Payload.of(Counters.COMMANDS.encode(new Counters.Command(counter, 0)));
     return send(id -> new ClientRequest.Query(id, CounterMain.GROUP, timeout.toNanos(), query));
   }
 
-  CompletableFuture<ClientReply> openSession(SessionKey key, Duration timeout) {
+  public CompletableFuture<ClientReply> openSession(SessionKey key, Duration timeout) {
     return send(id -> new ClientRequest.OpenSession(id, CounterMain.GROUP, timeout.toNanos(), key));
   }
 
-  CompletableFuture<ClientReply> add(
+  public CompletableFuture<ClientReply> add(
       SessionHeader session, String counter, long amount, Duration timeout) {
     Payload add = Payload.of(Counters.COMMANDS.encode(new Counters.Command(counter, amount)));
     return send(
@@ -82,7 +82,7 @@ final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable 
   }
 
   /** Extracts the counter's value from a reply to {@link #query} or {@link #add}. */
-  static long value(ClientReply.Done done) {
+  public static long value(ClientReply.Done done) {
     return Counters.COUNTS.decode(done.reply().view()).get(0).value();
   }
 

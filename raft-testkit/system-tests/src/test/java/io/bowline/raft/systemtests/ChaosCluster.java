@@ -1,0 +1,175 @@
+package io.bowline.raft.systemtests;
+
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Report;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/** Three {@link ChaosNode} processes on a network that tests can partition. */
+final class ChaosCluster implements AutoCloseable {
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /** The default election timeout of {@code RaftConfig}. Failover limits are multiples of it. */
+  static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  static final int SIZE = 3;
+
+  private static final List<String> FLAGS =
+      List.of(
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-Xshare:auto",
+          "-Xmx512m",
+          "-Dbowline.log=WARN");
+
+  final LocalCluster nodes;
+  final Network network;
+
+  /** Extra or overriding options by node number, evaluated each time a node starts. */
+  private final IntFunction<List<String>> options;
+
+  /**
+   * Starts a fresh cluster on loopback, in which nodes connect to each other through
+   * fault-injecting proxies.
+   */
+  ChaosCluster(String name, String disk) throws IOException {
+    this(name, disk, new ProxyNetwork(SIZE));
+  }
+
+  /**
+   * Starts a fresh cluster and waits for it to converge.
+   *
+   * @param name the test's directory under {@code target/chaos}
+   * @param disk {@code real}, {@code recording} ({@link FsyncRecordingDisk}) or {@code losing}
+   *     ({@link PowerLossDisk})
+   * @param network the network, which is closed with the cluster
+   */
+  ChaosCluster(String name, String disk, Network network) throws IOException {
+    this(name, disk, network, node -> List.of());
+    nodes.startAll();
+    awaitConverged();
+  }
+
+  /**
+   * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
+   * argument.
+   */
+  ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
+      throws IOException {
+    Path directory = Path.of("target", "chaos", name);
+    LocalCluster.wipe(directory);
+    this.network = network;
+    this.options = options;
+    this.nodes =
+        new LocalCluster(
+            directory,
+            network.addresses(),
+            (cluster, number) -> network.wrapCommand(number, command(cluster, number, disk)));
+  }
+
+  private List<String> command(LocalCluster cluster, int number, String disk) {
+    List<String> all = new ArrayList<>();
+    for (int peer = 0; peer < SIZE; peer++) {
+      all.add(cluster.name(peer) + "=" + network.addresses().get(peer));
+    }
+    List<String> routes = new ArrayList<>();
+    network.routes(number).forEach((peer, to) -> routes.add(cluster.name(peer) + "=" + to));
+    List<String> flags = new ArrayList<>(FLAGS);
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "node=" + cluster.name(number),
+                "data=" + cluster.data(number),
+                "nodes=" + String.join(",", all),
+                "routes=" + String.join(",", routes),
+                "start=" + (cluster.wasStarted(number) ? "later" : "first"),
+                "disk=" + disk));
+    for (String option : options.apply(number)) {
+      (option.startsWith("-") ? flags : arguments).add(option);
+    }
+    return LocalCluster.java(flags, ChaosNode.class.getName(), arguments);
+  }
+
+  /**
+   * Waits until the cluster can tolerate the loss of any node. All nodes must have the same term
+   * and applied index. The membership must also record the ID of every node's data directory (its
+   * incarnation), because a node does not count towards a quorum before that.
+   */
+  void awaitConverged() {
+    nodes.awaitLeader(TIMEOUT);
+    await().atMost(TIMEOUT).until(this::isConverged);
+  }
+
+  private boolean isConverged() {
+    Set<String> states = new HashSet<>();
+    for (int node = 0; node < SIZE; node++) {
+      Optional<Report> report = nodes.report(node);
+      if (report.isEmpty() || report.get().number("named") < SIZE) {
+        return false;
+      }
+      states.add(report.get().text("term") + " " + report.get().text("applied"));
+    }
+    return states.size() == 1;
+  }
+
+  /** Waits until the node is a follower with the leader's applied index. Returns the time taken. */
+  Duration awaitCaughtUp(int node, Duration timeout) {
+    long begin = System.nanoTime();
+    await()
+        .atMost(timeout)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> isCaughtUpFollower(node));
+    return Duration.ofNanos(System.nanoTime() - begin);
+  }
+
+  boolean isCaughtUpFollower(int node) {
+    int leader = nodes.leader().orElse(node);
+    Optional<Report> nodeReport = nodes.report(node);
+    Optional<Report> leaderReport = nodes.report(leader);
+    return leader != node
+        && nodeReport.isPresent()
+        && leaderReport.isPresent()
+        && nodeReport.get().text("leader").equals(nodes.name(leader))
+        && nodeReport.get().number("term") == leaderReport.get().number("term")
+        && nodeReport.get().number("applied") == leaderReport.get().number("applied");
+  }
+
+  /** Returns a follower other than the given node. Pass -1 for any follower. */
+  int followerOtherThan(int other) {
+    int leader = awaitLeader();
+    return IntStream.range(0, SIZE)
+        .filter(n -> n != leader && n != other)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  int awaitLeader() {
+    return nodes.awaitLeader(TIMEOUT);
+  }
+
+  /** Sends a control command to the node and returns its status. */
+  Report send(int node, String request) {
+    return Report.parse(nodes.process(node).ask(request, TIMEOUT).orElseThrow());
+  }
+
+  long term(int node) {
+    return nodes.report(node).orElseThrow().number("term");
+  }
+
+  @Override
+  public void close() throws IOException {
+    network.heal();
+    nodes.close();
+    network.close();
+  }
+}

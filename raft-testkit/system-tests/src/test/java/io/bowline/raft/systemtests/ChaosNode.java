@@ -1,0 +1,186 @@
+package io.bowline.raft.systemtests;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.counter.CounterMain;
+import io.bowline.raft.examples.counter.Counters;
+import io.bowline.raft.examples.counter.Counters.Command;
+import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.counter.NodeTerminal;
+import io.bowline.raft.examples.lab.ParentLink;
+import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StorageOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Main class of a counter node whose disk and transport are wrapped for fault injection.
+ *
+ * <p>Arguments have the form {@code name=value}: node, data, nodes, disk, routes and start ({@code
+ * first} or {@code later}). Optional arguments are listen, heartbeat and election (milliseconds),
+ * snapshots (log bytes between snapshots), speed (snapshot bytes per second) and padding (bytes
+ * added to each snapshot).
+ */
+final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable {
+  /**
+   * The name of a special counter. The first time that it is incremented in a cluster, the leader
+   * crashes after applying the command and before replying.
+   */
+  static final String CRASH_TRIGGER = "last-word";
+
+  private final Counters counters = new Counters();
+  private final CountersWithPaddedSnapshots snapshots;
+  private final Path crashMarker;
+  private volatile @Nullable RaftNode<Command, List<Count>> node;
+
+  private ChaosNode(Path crashMarker, long paddingBytes) {
+    this.crashMarker = crashMarker;
+    this.snapshots = new CountersWithPaddedSnapshots(counters, paddingBytes);
+  }
+
+  public static void main(String[] args) throws Exception {
+    Report options = Report.of(List.of(args));
+    Map<NodeId, String> nodes = addresses(options.text("nodes"));
+    NodeId self = NodeId.of(options.text("node"));
+    Path data = Path.of(options.text("data"));
+    Member[] members =
+        nodes.entrySet().stream()
+            .map(node -> Member.voter(node.getKey(), node.getValue()))
+            .toArray(Member[]::new);
+    ChaosNode chaos = new ChaosNode(data.resolveSibling("died"), options.number("padding"));
+    String address = Objects.requireNonNull(nodes.get(self));
+    GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().advertise(address);
+    GrpcTransport transport =
+        builder.listen(options.values().getOrDefault("listen", address)).build();
+    ProxyRoutingTransport routed =
+        new ProxyRoutingTransport(transport, addresses(options.text("routes")));
+    try (RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("counter"))
+            .node(self)
+            .transport(routed)
+            .disk(disk(options.text("disk"), data))
+            .open()) {
+      GroupBuilder<Command, List<Count>> group =
+          host.group(CounterMain.GROUP, chaos)
+              .commands(Counters.COMMANDS)
+              .replies(Counters.COUNTS)
+              .config(config(options))
+              .directory(data);
+      if (options.number("snapshots") > 0) {
+        group
+            .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
+            .snapshots(snapshots(options));
+      }
+      RaftNode<Command, List<Count>> node =
+          options.text("start").equals("first")
+              ? group.bootstrap(Membership.of(members))
+              : group.resume();
+      chaos.node = node;
+      ParentLink.serve(request -> handleRequest(request, node, chaos.counters, routed.monitor));
+    }
+  }
+
+  private static SnapshotConfig snapshots(Report options) {
+    SnapshotConfig config =
+        SnapshotConfig.defaults().withEveryLogBytes(options.number("snapshots"));
+    long speed = options.number("speed");
+    return speed == 0 ? config : config.withBytesPerSecond(speed);
+  }
+
+  private static RaftConfig config(Report options) {
+    RaftConfig.Builder config = RaftConfig.builder();
+    if (options.number("heartbeat") > 0) {
+      config.heartbeatInterval(Duration.ofMillis(options.number("heartbeat")));
+      config.electionTimeout(Duration.ofMillis(options.number("election")));
+    }
+    return config.build();
+  }
+
+  private static String handleRequest(
+      String request, RaftNode<?, ?> node, Counters counters, InboundTrafficMonitor monitor) {
+    switch (request) {
+      case "clear" -> monitor.clear();
+      case "damage" -> monitor.setCorrupting(true);
+      case "repair" -> monitor.setCorrupting(false);
+      case "snapshot" -> {
+        // Do not wait for the snapshot. The test process polls this node's status to see when it
+        // is complete.
+        var unused = node.snapshot();
+      }
+      default -> {} // any other request only returns the status
+    }
+    return NodeTerminal.report(node, counters) + monitor.report();
+  }
+
+  @Override
+  public void apply(CommittedBatch<Command, List<Count>> batch) throws IOException {
+    counters.apply(batch);
+    RaftNode<Command, List<Count>> self = node;
+    if (self != null
+        && self.isLeader()
+        && counters.query(new Command(CRASH_TRIGGER, 0)).get(0).value() > 0
+        && !Files.exists(crashMarker)) {
+      Files.createFile(crashMarker);
+      Runtime.getRuntime().halt(137); // crash after applying, before the reply is sent
+    }
+  }
+
+  @Override
+  public List<Count> query(Command query) {
+    return counters.query(query);
+  }
+
+  @Override
+  public StateSnapshot snapshot() {
+    return snapshots.snapshot();
+  }
+
+  @Override
+  public void restore(InputStream state) throws IOException {
+    snapshots.restore(state);
+  }
+
+  private static Disk disk(String kind, Path data) throws IOException {
+    Disk real = new FileDisk();
+    return switch (kind) {
+      case "recording" -> {
+        real.createDirectories(data);
+        yield new FsyncRecordingDisk(real, data.resolveSibling(data.getFileName() + ".syncs"));
+      }
+      case "losing" -> new PowerLossDisk(real, data.resolveSibling(data.getFileName() + ".attic"));
+      default -> real;
+    };
+  }
+
+  /** Parses {@code n1=host:port,n2=host:port}. */
+  private static Map<NodeId, String> addresses(String text) {
+    Map<NodeId, String> addresses = new TreeMap<>();
+    Report.of(List.of(text.split(",", -1)))
+        .values()
+        .forEach((id, address) -> addresses.put(NodeId.of(id), address));
+    return addresses;
+  }
+}

@@ -1,0 +1,96 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Counts fdatasync system calls with strace, independently of Bowline's own metrics. */
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Tag("slow")
+class FdatasyncCountTest {
+  private static final int CALLS = 200;
+
+  @Test
+  void eachSequentialWriteCausesAtLeastTwoFdatasyncs() throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/strace")), "needs strace");
+    try (ChaosCluster cluster = new ChaosCluster("strace", "real");
+        IncrementWorkload load =
+            new IncrementWorkload(
+                cluster.nodes.addresses(), Duration.ofSeconds(20), new CounterHistory())) {
+      List<Process> tracers = new ArrayList<>();
+      List<Path> counts = new ArrayList<>();
+      for (int node = 0; node < cluster.nodes.size(); node++) {
+        Path count = cluster.nodes.log(node).resolveSibling("strace." + node);
+        counts.add(count);
+        tracers.add(attach(cluster.nodes.process(node).pid(), count));
+      }
+
+      load.start(1);
+      while (load.acks.count() < CALLS) {
+        LockSupport.parkNanos(1_000_000);
+      }
+      load.stop();
+      int calls = load.acks.count();
+      for (Process tracer : tracers) {
+        detach(tracer);
+      }
+
+      long syncs = 0;
+      for (Path count : counts) {
+        syncs += fdatasyncs(count);
+      }
+      System.out.println(calls + " calls at 1 outstanding, " + syncs + " fdatasyncs on all nodes");
+      assertThat(syncs).isGreaterThanOrEqualTo(2L * calls);
+    }
+  }
+
+  private static Process attach(long pid, Path count) throws IOException {
+    Process tracer =
+        new ProcessBuilder(
+                "strace",
+                "-f",
+                "-c",
+                "-e",
+                "trace=fdatasync",
+                "-o",
+                count.toString(),
+                "-p",
+                Long.toString(pid))
+            .redirectErrorStream(true)
+            .start();
+    // Wait for strace's first line, which reports that it has attached.
+    String attached = tracer.inputReader().readLine();
+    assumeTrue(
+        attached != null && attached.contains("attached"),
+        "needs permission to trace: " + attached);
+    return tracer;
+  }
+
+  /** Stops strace with SIGINT, which makes it write its summary. */
+  private static void detach(Process tracer) throws Exception {
+    new ProcessBuilder("kill", "-INT", Long.toString(tracer.pid())).start().waitFor();
+    assertThat(tracer.waitFor(10, TimeUnit.SECONDS)).isTrue();
+  }
+
+  /** Reads the number of fdatasync calls from an strace summary. */
+  private static long fdatasyncs(Path count) throws IOException {
+    for (String line : Files.readAllLines(count)) {
+      List<String> columns = List.of(line.trim().split(" +", -1));
+      if (columns.get(columns.size() - 1).equals("fdatasync")) {
+        return Long.parseLong(columns.get(3));
+      }
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,180 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.Report;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests logs that are larger than the heap or have more segments than the open file limit. */
+@Tag("long")
+@Timeout(400)
+class LongLogTest {
+  private static final String FULL_LOAD = "callers=256 bytes=1024";
+  // Each command is 1 KiB, so the log grows to about 100 MB.
+  private static final long COMMANDS = 100_000;
+  private static final int MAX_OPEN_FILES = 256;
+
+  @Test
+  void callsEndByTheirDeadlineDuringLogReplayAndSucceedAfterwards() throws Exception {
+    Duration timeout = Duration.ofSeconds(3);
+    try (StressCluster cluster =
+        new StressCluster("long-log", "-Xmx96m").withOptions("timeout=" + timeout.toMillis())) {
+      long committed = fill(cluster, cluster.startAll());
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        cluster.awaitApplied(node, committed);
+      }
+      cluster.nodes.close();
+
+      cluster.withOptions(
+          // Applying takes 200,000 ns per command, so replaying the log takes 20 s.
+          "timeout=" + timeout.toMillis(), "apply=200000");
+      long started = System.nanoTime();
+      int leader = cluster.startAll();
+      long elected = millisSince(started);
+      long refused = 0;
+      long unknown = 0;
+      long longest = 0;
+      long firstRead = 0;
+      long firstWrite = 0;
+      while (firstRead == 0 || firstWrite == 0) {
+        Report write = cluster.send(leader, "propose=1");
+        Report read = cluster.send(leader, "read=1");
+        assertThat(write.text("role")).isEqualTo("LEADER");
+        unknown += write.text("outcome").startsWith("Unknown") ? 1 : 0;
+        longest = Math.max(longest, Math.max(write.number("took"), read.number("took")));
+        if (isCommitted(read) && firstRead == 0) {
+          firstRead = millisSince(started);
+          assertThat(read.number("value"))
+              .as("the first successful read sees every committed command")
+              .isEqualTo(committed);
+        }
+        if (isCommitted(write) && firstWrite == 0) {
+          firstWrite = millisSince(started);
+        }
+        refused += write.text("outcome").startsWith("NotCommitted") ? 1 : 0;
+      }
+      await().atMost(StressCluster.TIMEOUT).until(() -> allNodesServe(cluster));
+      System.out.printf(
+          "restart with %d commands: elected after %d ms, serving after %d, first "
+              + "read %d, first write"
+              + " %d; %d writes refused, %d unknown, the longest call took %d ms%n",
+          committed,
+          elected,
+          cluster.report(leader).number("servingMillis"),
+          firstRead,
+          firstWrite,
+          refused,
+          unknown,
+          longest);
+
+      assertThat(unknown).as("writes admitted during replay that timed out").isLessThanOrEqualTo(8);
+      assertThat(longest).isLessThan(timeout.plusSeconds(1).toMillis());
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        Report report = cluster.report(node);
+        assertThat(report.number("appliedWhenServing"))
+            .as("commands applied when the node first reported healthy")
+            .isGreaterThanOrEqualTo(committed);
+        assertThat(cluster.liveHeapBytes(node)).as("live heap bytes").isLessThan(60 << 20);
+        assertThat(report.text("halted")).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void openFileCountStaysBoundedWithManySegments() throws Exception {
+    assumeThat(Files.isDirectory(Path.of("/proc/self/fd"))).isTrue();
+    try (StressCluster cluster =
+        new StressCluster("few-descriptors", "-Xmx128m")
+            .withOptions("segment=65536")
+            .withMaxOpenFiles(MAX_OPEN_FILES)) {
+      int leader = cluster.startAll();
+      int lagging = (leader + 1) % StressCluster.SIZE;
+      long atFirst = openFiles(cluster, leader);
+      cluster.nodes.process(lagging).kill();
+      long committed = fill(cluster, leader);
+      long segments = segments(cluster, leader);
+      long atLast = openFiles(cluster, leader);
+      cluster.nodes.start(lagging);
+      cluster.awaitApplied(lagging, committed);
+      long caughtUp = openFiles(cluster, lagging);
+      cluster.nodes.close();
+      int again = cluster.startAll();
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        cluster.awaitApplied(node, committed);
+      }
+      System.out.printf(
+          "%d segments; open files: %d initially, %d after the load, %d on the "
+              + "caught-up follower,"
+              + " %d after restart%n",
+          segments, atFirst, atLast, caughtUp, openFiles(cluster, again));
+
+      assertThat(segments).isGreaterThan(3 * MAX_OPEN_FILES);
+      assertThat(atLast).isLessThan(atFirst + 60);
+      assertThat(openFiles(cluster, again)).isLessThan(atFirst + 60);
+      await().atMost(StressCluster.TIMEOUT).until(() -> acceptsWrite(cluster));
+    }
+  }
+
+  /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
+  private static long fill(StressCluster cluster, int first) {
+    int loaded = first;
+    cluster.send(loaded, FULL_LOAD);
+    while (cluster.report(loaded).number("applied") < COMMANDS) {
+      StressCluster.runFor(Duration.ofMillis(200));
+      if (!cluster.report(loaded).isLeader()) {
+        cluster.send(loaded, "rest=1");
+        loaded = cluster.nodes.awaitLeader(StressCluster.TIMEOUT);
+        cluster.send(loaded, FULL_LOAD);
+      }
+    }
+    int last = loaded;
+    cluster.send(last, "rest=1");
+    await().atMost(StressCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);
+    return cluster.report(last).number("applied");
+  }
+
+  private static boolean acceptsWrite(StressCluster cluster) {
+    return isCommitted(cluster.send(cluster.nodes.awaitLeader(StressCluster.TIMEOUT), "propose=1"));
+  }
+
+  private static boolean isCommitted(Report call) {
+    return call.text("outcome").startsWith("Committed");
+  }
+
+  private static boolean allNodesServe(StressCluster cluster) {
+    for (int node = 0; node < StressCluster.SIZE; node++) {
+      if (!cluster.report(node).text("serves").equals("true")) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static long millisSince(long started) {
+    return (System.nanoTime() - started) / 1_000_000;
+  }
+
+  private static long openFiles(StressCluster cluster, int node) throws IOException {
+    Path open = Path.of("/proc", Long.toString(cluster.nodes.process(node).pid()), "fd");
+    try (Stream<Path> all = Files.list(open)) {
+      return all.count();
+    }
+  }
+
+  private static long segments(StressCluster cluster, int node) throws IOException {
+    LocalCluster nodes = cluster.nodes;
+    try (Stream<Path> all = Files.walk(nodes.data(node))) {
+      return all.filter(file -> file.toString().endsWith(".log")).count();
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.Report;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Restarts two of three nodes with empty data directories, as when volumes fail to mount after a
+ * reboot. They must not bootstrap a second group, must log the cause, and must lose no acknowledged
+ * write.
+ */
+@Tag("long")
+@Timeout(200)
+class MajorityWithEmptyDirectoriesTest {
+  private static final long COMMANDS = 1_000;
+  private static final Duration OBSERVATION_TIME = Duration.ofSeconds(6);
+  private static final List<Integer> EMPTIED = List.of(1, 2);
+
+  @Test
+  void majorityRestartedWithEmptyDirectoriesDoesNotBootstrapOrOverwriteData() throws Exception {
+    try (StressCluster cluster =
+        new StressCluster("emptied-majority").withOptions("timeout=1000")) {
+      long written = writeAndStop(cluster);
+      for (int node : EMPTIED) {
+        hideDataDirectory(cluster.nodes.data(node));
+        cluster.nodes.start(node);
+      }
+      StressCluster.runFor(OBSERVATION_TIME);
+      for (int node : EMPTIED) {
+        assertServesNothing(cluster.send(node, "propose=1"));
+      }
+      cluster.nodes.start(0);
+      for (int node : EMPTIED) {
+        await()
+            .alias("the emptied node logs that n1 does not recognize its incarnation")
+            .atMost(StressCluster.TIMEOUT)
+            .until(() -> Files.readString(cluster.nodes.log(node)).contains("stays out"));
+      }
+      StressCluster.runFor(OBSERVATION_TIME);
+      System.out.println(Files.readString(cluster.nodes.log(0)));
+
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        Report report = cluster.send(node, "propose=1");
+        assertServesNothing(report);
+        assertServesNothing(cluster.send(node, "read=1"));
+      }
+      assertThat(cluster.report(0).text("halted")).isEmpty();
+      // Put the original directories back, as if the volumes were mounted again.
+      for (int node : EMPTIED) {
+        cluster.nodes.process(node).close();
+        restoreDataDirectory(cluster.nodes.data(node));
+        cluster.nodes.start(node);
+      }
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        cluster.awaitApplied(node, written);
+      }
+      int leader = cluster.nodes.awaitLeader(StressCluster.TIMEOUT);
+      await()
+          .atMost(StressCluster.TIMEOUT)
+          .until(() -> cluster.send(leader, "read=1").number("value") == written);
+    }
+  }
+
+  @Test
+  void resumeFailsWhenDataDirectoryIsMissing() throws Exception {
+    try (StressCluster cluster = new StressCluster("resumed-majority")) {
+      long written = writeAndStop(cluster);
+      cluster.withOptions("resume=true");
+      for (int node : EMPTIED) {
+        hideDataDirectory(cluster.nodes.data(node));
+        cluster.nodes.start(node);
+        assertThat(cluster.nodes.process(node).awaitExit(30)).isTrue();
+        assertThat(Files.readString(cluster.nodes.log(node)))
+            .contains(cluster.nodes.data(node).toString());
+        assertThat(cluster.nodes.data(node)).doesNotExist();
+        restoreDataDirectory(cluster.nodes.data(node));
+      }
+      int leader = cluster.startAll();
+      await()
+          .atMost(StressCluster.TIMEOUT)
+          .until(() -> cluster.send(leader, "read=1").number("value") == written);
+    }
+  }
+
+  private static long writeAndStop(StressCluster cluster) throws IOException {
+    int leader = cluster.startAll();
+    cluster.send(leader, "callers=16 bytes=64");
+    await()
+        .atMost(StressCluster.TIMEOUT)
+        .until(() -> cluster.report(leader).number("committed") >= COMMANDS);
+    cluster.send(leader, "rest=1");
+    await()
+        .atMost(StressCluster.TIMEOUT)
+        .until(() -> cluster.report(leader).number("pending") == 0);
+    long written = cluster.report(leader).number("applied");
+    for (int node = 0; node < StressCluster.SIZE; node++) {
+      cluster.awaitApplied(node, written);
+    }
+    cluster.nodes.close();
+    return written;
+  }
+
+  private static void assertServesNothing(Report report) {
+    assertThat(report.text("serves")).isEqualTo("false");
+    assertThat(report.text("outcome")).startsWith("NotCommitted");
+    assertThat(report.text("role")).isNotEqualTo("LEADER");
+  }
+
+  private static void hideDataDirectory(Path data) throws IOException {
+    Files.move(data, data.resolveSibling(data.getFileName() + ".aside"));
+  }
+
+  private static void restoreDataDirectory(Path data) throws IOException {
+    if (Files.exists(data)) {
+      Files.move(data, data.resolveSibling(data.getFileName() + ".empty"));
+    }
+    Files.move(data.resolveSibling(data.getFileName() + ".aside"), data);
+  }
+}

@@ -1,0 +1,145 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.counter.ClientCommands;
+import io.bowline.raft.examples.counter.Counters;
+import io.bowline.raft.examples.counter.Counters.Command;
+import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.AckGapTracker;
+import io.bowline.raft.examples.lab.OpenLoopDriver;
+import io.bowline.raft.model.Outcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open-loop workload in which sixteen clients each increment their own counter with 32-byte
+ * commands. A reply carries the new count, so each client must receive every number exactly once.
+ */
+final class OpenLoopWorkload implements AutoCloseable {
+  private static final int CLIENTS = 16;
+
+  /**
+   * Maximum calls in flight per client, equal to the number of replies that the servers cache per
+   * session. At 30,000 calls per second in total, one client sends this many in about two seconds.
+   */
+  private static final int IN_FLIGHT = 4_096;
+
+  private final OpenLoopDriver driver = new OpenLoopDriver(ClientCommands.TRANSPORT);
+  private final List<Caller> callers = new ArrayList<>();
+
+  private final LongAdder acknowledged = new LongAdder();
+  private final LongAdder failed = new LongAdder();
+  private final AckGapTracker gaps = new AckGapTracker();
+  private volatile String lastFailure = "none";
+
+  OpenLoopWorkload(List<String> addresses) {
+    for (int i = 0; i < CLIENTS; i++) {
+      callers.add(new Caller("client-%017d".formatted(i), addresses));
+    }
+    driver.start(callers);
+  }
+
+  /** Returns when each client has found the leader. */
+  void connect() {
+    for (Caller caller : callers) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> caller.client.queryAndWait(new Command("any", 0)) instanceof Outcome.Committed);
+    }
+  }
+
+  void rate(int value) {
+    driver.rate(value);
+  }
+
+  /** Returns the longest gap between acknowledgements since the previous call. */
+  Duration takeGap() {
+    return gaps.getAndReset();
+  }
+
+  long acknowledged() {
+    return acknowledged.sum();
+  }
+
+  long failed() {
+    return failed.sum();
+  }
+
+  /** Stops the load and asserts that every call was committed and applied exactly once. */
+  void stopAndVerify() throws InterruptedException {
+    driver.close();
+    long sent = callers.stream().mapToLong(caller -> caller.sent).sum();
+    await().atMost(Duration.ofSeconds(20)).until(() -> acknowledged() + failed() == sent);
+    assertThat(failed()).as("failed calls (last failure: %s)", lastFailure).isZero();
+    for (Caller caller : callers) {
+      caller.check();
+    }
+  }
+
+  @Override
+  public void close() {
+    driver.close();
+    callers.forEach(caller -> caller.client.close());
+  }
+
+  private final class Caller implements Runnable {
+    private final Command add;
+    private final RaftClient<Command, List<Count>> client;
+    private final BitSet receivedCounts = new BitSet();
+    private int sent;
+
+    Caller(String name, List<String> addresses) {
+      add = new Command(name, 1);
+      client =
+          RaftClient.builder()
+              .group(ClientCommands.GROUP)
+              .commands(Counters.COMMANDS)
+              .replies(Counters.COUNTS)
+              .addresses(addresses)
+              .transport(driver.transport())
+              .callbackExecutor(Runnable::run)
+              .timeout(Duration.ofSeconds(10))
+              .maxInFlight(IN_FLIGHT)
+              .open();
+    }
+
+    @Override
+    public void run() {
+      sent++;
+      var unused = client.submit(add).whenComplete(this::onOutcome);
+    }
+
+    private void onOutcome(@Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
+      if (outcome instanceof Outcome.Committed<List<Count>> done) {
+        gaps.acknowledged(System.nanoTime());
+        synchronized (receivedCounts) {
+          receivedCounts.set(Math.toIntExact(done.reply().get(0).value()));
+        }
+        acknowledged.increment();
+      } else {
+        lastFailure = String.valueOf(thrown == null ? outcome : thrown);
+        failed.increment();
+      }
+    }
+
+    void check() throws InterruptedException {
+      synchronized (receivedCounts) {
+        assertThat(receivedCounts.nextClearBit(1) - 1)
+            .as("consecutive counts received by %s", add.name())
+            .isEqualTo(sent);
+      }
+      assertThat(client.queryAndWait(new Command(add.name(), 0)))
+          .isInstanceOfSatisfying(
+              Outcome.Committed.class,
+              done -> assertThat(done.reply()).isEqualTo(List.of(new Count(add.name(), sent))));
+    }
+  }
+}

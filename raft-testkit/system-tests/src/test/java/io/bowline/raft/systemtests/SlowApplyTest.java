@@ -1,0 +1,190 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.examples.lab.Report;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests backpressure and memory use with slow or blocked state machines on small heaps. */
+@Tag("long")
+@Timeout(300)
+class SlowApplyTest {
+  private static final long MIB = 1 << 20;
+  private static final String FULL_LOAD = "callers=256 bytes=1024";
+
+  /**
+   * How much the live heap may vary between samples. It needs no room for the node's caches to
+   * grow, because they are already full at the first sample.
+   */
+  private static final long MAX_HEAP_VARIATION = 12 * MIB;
+
+  @Test
+  void blockedFollowerDoesNotReduceThroughputAndCatchesUp() throws Exception {
+    try (StressCluster cluster = new StressCluster("stuck-follower", "-Xmx128m")) {
+      int leader = cluster.startAll();
+      int stuck = (leader + 1) % StressCluster.SIZE;
+      cluster.send(leader, FULL_LOAD);
+      StressCluster.runFor(Duration.ofSeconds(8));
+      List<Double> ratios = new ArrayList<>();
+      List<Long> heapSamples = new ArrayList<>();
+      long behind = 0;
+      for (int round = 0; round < 5; round++) {
+        double before = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
+        cluster.send(stuck, "apply=block");
+        double during = cluster.measureCommitRate(leader, Duration.ofSeconds(6));
+        heapSamples.add(cluster.liveHeapBytes(stuck));
+        during = (during + cluster.measureCommitRate(leader, Duration.ofSeconds(3))) / 2;
+        heapSamples.add(cluster.liveHeapBytes(stuck));
+        Report report = cluster.send(stuck, "apply=go");
+        behind = Math.max(behind, report.number("commit") - report.number("lastApplied"));
+        cluster.awaitApplied(stuck, cluster.report(leader).number("applied"));
+        double after = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
+        ratios.add(2 * during / (before + after));
+      }
+      cluster.send(leader, "rest=1");
+      double ratio = DoubleStream.of(sorted(ratios)).skip(2).findFirst().orElseThrow();
+      System.out.printf(
+          "stuck follower: %.0f %% of baseline throughput (%s), %d commands behind,"
+              + " live heap %s MiB%n",
+          100 * ratio, ratios, behind, mib(heapSamples));
+
+      assertThat(behind).as("apply backlog in commands of 1 KiB").isGreaterThan(32_000);
+      assertThat(ratio).isGreaterThanOrEqualTo(0.95);
+      assertHeapStable(heapSamples);
+      awaitConverged(cluster);
+    }
+  }
+
+  @Test
+  void slowLeaderShedsLoadAndRecoversQuickly() throws Exception {
+    try (StressCluster cluster = new StressCluster("slow-leader", "-Xmx128m")) {
+      int leader = cluster.startAll();
+      cluster.send(leader, "apply=20000000");
+      cluster.send(leader, "rate=10000 bytes=1024");
+      StressCluster.runFor(Duration.ofSeconds(6));
+      List<Long> heapSamples = sampleHeap(cluster, leader, 3);
+      Report settled = cluster.report(leader);
+      heapSamples.addAll(sampleHeap(cluster, leader, 3));
+      Report slow = cluster.report(leader);
+      cluster.send(leader, "apply=go");
+      long unblockedNanos = System.nanoTime();
+      await()
+          .atMost(Duration.ofSeconds(5))
+          .pollInterval(Duration.ofMillis(10))
+          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
+      long millis = (System.nanoTime() - unblockedNanos) / 1_000_000;
+      cluster.send(leader, "rest=1");
+      System.out.println(
+          "slow leader: live heap "
+              + mib(heapSamples)
+              + " MiB, recovered after "
+              + millis
+              + " ms; "
+              + slow);
+
+      assertHeapStable(heapSamples);
+      assertThat(slow.text("limit")).isEqualTo("applyBacklogMillis");
+      assertThat(slow.number("overloaded")).isEqualTo(slow.number("refused")).isGreaterThan(50_000);
+      assertThat(slow.number("committed")).isGreaterThan(100);
+      // The node accepts about one second's worth of calls before it has measured how slow the
+      // state machine is. Only those calls time out; later excess calls are refused at once.
+      assertThat(slow.number("mostPending")).isLessThan(12_000);
+      assertThat(slow.number("unknown")).isLessThan(12_000).isEqualTo(settled.number("unknown"));
+      assertThat(slow.number("pending")).isLessThan(600);
+      assertThat(slow.number("late")).isZero();
+      awaitConverged(cluster);
+    }
+  }
+
+  @Test
+  void callsCompleteAndHeapStaysBoundedWhenAllNodesBlock() throws Exception {
+    try (StressCluster cluster =
+        new StressCluster("all-stuck", "-Xmx128m").withOptions("timeout=3000")) {
+      int leader = cluster.startAll();
+      cluster.send(leader, "rate=10000 bytes=1024");
+      StressCluster.runFor(Duration.ofSeconds(3));
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        cluster.send(node, "apply=block");
+      }
+      StressCluster.runFor(Duration.ofSeconds(4));
+      List<List<Long>> heapSamples = new ArrayList<>();
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        heapSamples.add(sampleHeap(cluster, node, 2));
+      }
+      Report stuck = cluster.report(leader);
+      for (int node = 0; node < StressCluster.SIZE; node++) {
+        heapSamples.get(node).addAll(sampleHeap(cluster, node, 1));
+        cluster.send(node, "apply=go");
+      }
+      await()
+          .atMost(Duration.ofSeconds(5))
+          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
+      cluster.send(leader, "rest=1");
+      System.out.println(
+          "all nodes stuck: live heap MiB "
+              + heapSamples.stream().map(SlowApplyTest::mib).toList());
+      System.out.println(stuck);
+
+      heapSamples.forEach(SlowApplyTest::assertHeapStable);
+      assertThat(stuck.number("overloaded")).isEqualTo(stuck.number("refused")).isPositive();
+      assertThat(stuck.number("pending")).isLessThan(100);
+      assertThat(stuck.number("late")).isZero();
+      awaitConverged(cluster);
+    }
+  }
+
+  private static List<Long> sampleHeap(StressCluster cluster, int node, int samples) {
+    List<Long> heapSamples = new ArrayList<>();
+    for (int sample = 0; sample < samples; sample++) {
+      StressCluster.runFor(Duration.ofSeconds(4));
+      heapSamples.add(cluster.liveHeapBytes(node));
+    }
+    return heapSamples;
+  }
+
+  private static boolean isCommitted(Report call) {
+    return call.text("outcome").startsWith("Committed");
+  }
+
+  private static void assertHeapStable(List<Long> heapSamples) {
+    long min = heapSamples.stream().mapToLong(Long::longValue).min().orElseThrow();
+    long max = heapSamples.stream().mapToLong(Long::longValue).max().orElseThrow();
+    assertThat(max - min)
+        .as("variation in live heap bytes: %s", heapSamples)
+        .isLessThan(MAX_HEAP_VARIATION);
+  }
+
+  /** Waits until all nodes have applied the same commands, asserting that none has halted. */
+  private static void awaitConverged(StressCluster cluster) {
+    await()
+        .atMost(StressCluster.TIMEOUT)
+        .until(
+            () -> {
+              Report first = cluster.report(0);
+              for (int node = 0; node < StressCluster.SIZE; node++) {
+                Report report = cluster.report(node);
+                assertThat(report.text("halted")).isEmpty();
+                if (report.number("applied") != first.number("applied")
+                    || report.number("lastApplied") != report.number("commit")) {
+                  return false;
+                }
+              }
+              return true;
+            });
+  }
+
+  private static double[] sorted(List<Double> values) {
+    return values.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+  }
+
+  private static List<Long> mib(List<Long> bytes) {
+    return bytes.stream().map(b -> b / MIB).toList();
+  }
+}

@@ -1,0 +1,36 @@
+package io.bowline.raft.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.examples.lab.NodeProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that the counter server shuts down gracefully on SIGTERM. */
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+class TerminatedLeaderTest {
+  private static final List<String> FLAGS =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=INFO");
+
+  @Test
+  void leaderTransfersLeadershipOnSigterm() throws IOException {
+    try (ReconfigurableCluster cluster = new ReconfigurableCluster("terminated-leader", FLAGS)) {
+      cluster.bootstrap();
+      // Commit any entry, so that at least one follower is up to date and can take over.
+      cluster.runAdminCommand("set sessions 77");
+      int old = cluster.leader();
+      NodeProcess process = cluster.nodes.process(old);
+
+      process.terminate();
+
+      assertThat(process.awaitExit(30)).isTrue();
+      String next = cluster.nodes.name(cluster.leader());
+      assertThat(Files.readString(cluster.nodes.log(old)))
+          .containsSubsequence("starting leadership transfer", "role=FOLLOWER, leader=" + next);
+    }
+  }
+}
