@@ -112,13 +112,11 @@ public final class NodeRuntime {
   private final StateChangeHandler stateChanges;
   private final EffectRunner runner;
   private final NodeLoop loop;
+  private final StateLossHandler stateLoss;
   private final DirectoryState ownReplica;
 
   /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
   private final @Nullable SnapshotMeta committedAtStart;
-
-  /** The index just before the first log entry at startup. */
-  private final long compactedAtStart;
 
   /** The last request ID given to a batch of proposals or reads. Owned by the Raft stage. */
   private long lastTicket;
@@ -139,18 +137,9 @@ public final class NodeRuntime {
     RuntimeConfig config = setup.config();
     Transport transport = setup.transport();
     Membership initial = initialMembership(storage.identity());
-    boolean tracing = setup.tracer() != null;
 
     // Create the components that report events and status.
-    this.observer =
-        new NodeObserver(
-            group,
-            transport,
-            storage,
-            environment,
-            setup.events(),
-            metrics,
-            setup.applicationLevel());
+    this.observer = newObserver();
     this.refusals = new RefusalCounters(observer.events(), environment::nanoTime);
     this.tracer = new ProposalTracer(setup.tracer(), group, self, environment);
     this.snapshots = new SnapshotProgress(environment, setup.events(), observer.events()::publish);
@@ -163,72 +152,21 @@ public final class NodeRuntime {
     }
     PendingProposals pending = new PendingProposals();
     this.admission = new AdmissionControl(config, setup.requestBudget(), environment::nanoTime);
-    this.mailbox =
-        new Mailbox(
-            config,
-            admission,
-            setup.receiveBudget(),
-            tail::undurableBytes,
-            () -> loop().wake(),
-            () -> loop().wakeInline());
+    this.mailbox = newMailbox(tail);
     this.levels = new CompatibilityLevels(setup.applicationLevel());
     this.peers =
         new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
     this.snapshotThrottle = new SnapshotThrottle(environment, config.snapshotBytesPerSecond());
 
     // Create the log stage, which writes to disk.
-    this.writer =
-        new LogWriter(
-            storage,
-            environment,
-            environment.executor(NodeEnvironment.Stage.LOG),
-            config.idleNanos(),
-            metrics,
-            mailbox,
-            this::halt);
+    this.writer = newLogStage();
 
     // Create the apply stage, which runs the state machine.
-    this.state =
-        new ReplicatedState(
-            environment,
-            storage,
-            setup.applier(),
-            config,
-            initial,
-            levels,
-            snapshotThrottle,
-            snapshots,
-            metrics,
-            observer::setSessionCount,
-            this::compactLog);
-    this.apply =
-        new ApplyPipeline(
-            environment,
-            state,
-            storage,
-            config.maxApplyBytes(),
-            levels,
-            tail,
-            pending,
-            admission,
-            metrics,
-            new ApplyMonitor(metrics, environment, tracing),
-            this::onApplied,
-            this::onStateLost,
-            this::halt);
-    this.compactedAtStart = storage.log().before().index();
+    this.state = newReplicatedState(initial);
+    this.apply = newApplyStage(tail, pending);
+    long compactedAtStart = storage.log().before().index();
     this.committedAtStart = state.committedAtStartup(storage);
-    this.repairer =
-        new ReplicaRepairer(
-            group,
-            storage,
-            apply,
-            writer,
-            state.canRestore(),
-            () -> removedAt().isPresent(),
-            environment,
-            metrics,
-            observer.events());
+    this.repairer = newRepairer();
 
     // Create the request trackers. The core refuses proposals and reads with the same effect, so
     // both draw their tickets (request IDs) from one sequence.
@@ -248,99 +186,227 @@ public final class NodeRuntime {
         new AdminRequests(environment, request -> mailbox.put(new Mailbox.Admin(request)));
 
     // Create the components for health, lifecycle and handshakes.
-    this.health =
-        new HealthMonitor(
-            setup.core().electionTimeoutNanos(),
-            environment,
-            apply,
-            admission.delayEstimator(),
-            writer,
-            mailbox::execute,
-            observer,
-            peers,
-            () -> diagnostics.describeVoters(self, peers.membership()));
-    this.lifecycle =
-        new NodeLifecycle(
-            group,
-            setup.core(),
-            environment,
-            mailbox,
-            proposals,
-            peers,
-            membershipPublisher,
-            health,
-            observer,
-            metrics,
-            reason -> loop().requestShutdown(() -> stopStages(reason)));
+    this.health = newHealthMonitor();
+    this.lifecycle = newLifecycle(proposals);
     BootstrapProtocol bootstrap = setup.newBootstrapProtocol();
     this.ownReplica = bootstrap.state();
-    this.handshake =
-        new HandshakeStage(
-            group,
-            setup.core(),
-            storage,
-            environment,
-            bootstrap,
-            peers,
-            diagnostics,
-            levels,
-            metrics,
-            mailbox::post,
-            this::onBootstrapped,
-            lifecycle::onRemoved,
-            this::halt);
-    this.stateChanges =
-        new StateChangeHandler(
-            ownReplica.incarnation(),
-            peers,
-            handshake,
-            membershipPublisher,
-            adminRequests,
-            health,
-            lifecycle,
-            observer);
+    this.handshake = newHandshakeStage(bootstrap);
+    this.stateChanges = newStateChangeHandler();
 
     // Create the components that execute the core's effects, and the event loop.
-    this.transfer =
-        new SnapshotTransfer(
-            self,
-            state.canRestore() ? storage.snapshots() : null,
-            environment,
-            config,
-            snapshotThrottle,
-            snapshots,
-            () -> apply.requestSnapshot(outcome -> {}),
-            apply::onSnapshotReceived,
-            mailbox::postResult);
-    this.runner =
-        new EffectRunner(
-            new Outbox(group, self, transport, storage, environment, tail, mailbox::postResult),
-            transfer,
-            writer,
-            tail,
-            new LogProgressPublisher(writer, apply, tail, metrics),
-            new CommitLatencyTracker(observer, environment::nanoTime, tracing),
-            proposals,
-            reads,
-            new DeadlineTimer(environment, mailbox::execute, () -> loop().onCoreTimer()),
-            new QuiescenceHandler(setup, tail, observer, mailbox::post),
-            stateChanges,
-            repairer,
-            this::halt);
-    this.loop =
-        new NodeLoop(
-            environment,
-            CoreStatus.beforeBootstrap(self, storage.ballot(), initial),
-            mailbox,
-            proposals,
-            reads,
-            adminRequests,
-            outcomes,
-            deadlines,
-            health,
-            lifecycle,
-            this::publishRequestMetrics);
+    this.transfer = newSnapshotTransfer();
+    this.runner = newEffectRunner(tail, proposals);
+    this.loop = newRaftStage(initial, proposals, outcomes, deadlines);
+    this.stateLoss = newStateLossHandler(compactedAtStart);
     environment.guard().onFatal(this::onOutOfMemory);
+  }
+
+  // ---- construction
+  //
+  // These methods run in the constructor, so each may read only the fields that are assigned before
+  // its call. A later field must be read inside a lambda, not through a method reference.
+
+  private NodeObserver newObserver() {
+    return new NodeObserver(
+        setup.group(),
+        setup.transport(),
+        storage,
+        environment,
+        setup.events(),
+        metrics,
+        setup.applicationLevel());
+  }
+
+  private Mailbox newMailbox(TailCache tail) {
+    return new Mailbox(
+        setup.config(),
+        admission,
+        setup.receiveBudget(),
+        tail::undurableBytes,
+        () -> loop.wake(),
+        () -> loop.wakeInline());
+  }
+
+  private LogWriter newLogStage() {
+    return new LogWriter(
+        storage,
+        environment,
+        environment.executor(NodeEnvironment.Stage.LOG),
+        setup.config().idleNanos(),
+        metrics,
+        mailbox,
+        this::halt);
+  }
+
+  private ReplicatedState newReplicatedState(Membership initial) throws StorageException {
+    return new ReplicatedState(
+        environment,
+        storage,
+        setup.applier(),
+        setup.config(),
+        initial,
+        levels,
+        snapshotThrottle,
+        snapshots,
+        metrics,
+        observer::setSessionCount,
+        this::compactLog);
+  }
+
+  private ApplyPipeline newApplyStage(TailCache tail, PendingProposals pending) {
+    return new ApplyPipeline(
+        environment,
+        state,
+        storage,
+        setup.config().maxApplyBytes(),
+        levels,
+        tail,
+        pending,
+        admission,
+        metrics,
+        new ApplyMonitor(metrics, environment, setup.tracer() != null),
+        this::onApplied,
+        lost -> stateLoss.onStateLost(lost),
+        this::halt);
+  }
+
+  private ReplicaRepairer newRepairer() {
+    return new ReplicaRepairer(
+        setup.group(),
+        storage,
+        apply,
+        writer,
+        state.canRestore(),
+        () -> removedAt().isPresent(),
+        environment,
+        metrics,
+        observer.events());
+  }
+
+  private HealthMonitor newHealthMonitor() {
+    return new HealthMonitor(
+        setup.core().electionTimeoutNanos(),
+        environment,
+        apply,
+        admission.delayEstimator(),
+        writer,
+        mailbox::execute,
+        observer,
+        peers,
+        () -> diagnostics.describeVoters(setup.core().self(), peers.membership()));
+  }
+
+  private NodeLifecycle newLifecycle(ProposalTracker proposals) {
+    return new NodeLifecycle(
+        setup.group(),
+        setup.core(),
+        environment,
+        mailbox,
+        proposals,
+        peers,
+        membershipPublisher,
+        health,
+        observer,
+        metrics,
+        reason -> loop.requestShutdown(() -> stopStages(reason)));
+  }
+
+  private HandshakeStage newHandshakeStage(BootstrapProtocol bootstrap) {
+    return new HandshakeStage(
+        setup.group(),
+        setup.core(),
+        storage,
+        environment,
+        bootstrap,
+        peers,
+        diagnostics,
+        levels,
+        metrics,
+        mailbox::post,
+        this::onBootstrapped,
+        lifecycle::onRemoved,
+        this::halt);
+  }
+
+  private StateChangeHandler newStateChangeHandler() {
+    return new StateChangeHandler(
+        ownReplica.incarnation(),
+        peers,
+        handshake,
+        membershipPublisher,
+        adminRequests,
+        health,
+        lifecycle,
+        observer);
+  }
+
+  private SnapshotTransfer newSnapshotTransfer() {
+    return new SnapshotTransfer(
+        setup.core().self(),
+        state.canRestore() ? storage.snapshots() : null,
+        environment,
+        setup.config(),
+        snapshotThrottle,
+        snapshots,
+        () -> apply.requestSnapshot(outcome -> {}),
+        apply::onSnapshotReceived,
+        mailbox::postResult);
+  }
+
+  private EffectRunner newEffectRunner(TailCache tail, ProposalTracker proposals) {
+    return new EffectRunner(
+        new Outbox(
+            setup.group(),
+            setup.core().self(),
+            setup.transport(),
+            storage,
+            environment,
+            tail,
+            mailbox::postResult),
+        transfer,
+        writer,
+        tail,
+        new LogProgressPublisher(writer, apply, tail, metrics),
+        new CommitLatencyTracker(observer, environment::nanoTime, setup.tracer() != null),
+        proposals,
+        reads,
+        new DeadlineTimer(environment, mailbox::execute, () -> loop.onCoreTimer()),
+        new QuiescenceHandler(setup, tail, observer, mailbox::post),
+        stateChanges,
+        repairer,
+        this::halt);
+  }
+
+  private NodeLoop newRaftStage(
+      Membership initial,
+      ProposalTracker proposals,
+      CompletionBatch outcomes,
+      DeadlineTimer deadlines) {
+    return new NodeLoop(
+        environment,
+        CoreStatus.beforeBootstrap(setup.core().self(), storage.ballot(), initial),
+        mailbox,
+        proposals,
+        reads,
+        adminRequests,
+        outcomes,
+        deadlines,
+        health,
+        lifecycle,
+        this::publishRequestMetrics);
+  }
+
+  private StateLossHandler newStateLossHandler(long compactedAtStart) {
+    return new StateLossHandler(
+        ownReplica.incarnation(),
+        compactedAtStart,
+        committedAtStart,
+        storage,
+        mailbox,
+        loop::status,
+        apply::lastApplied,
+        observer,
+        this::halt);
   }
 
   /** The bootstrap membership if bootstrap has completed, otherwise the configured members. */
@@ -526,50 +592,6 @@ public final class NodeRuntime {
     if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
       loop.wake();
     }
-  }
-
-  /**
-   * Called by the apply stage with true when the local snapshots and log no longer suffice to
-   * rebuild the state machine, and with false once it is restored. Only a peer can supply the
-   * missing state, so the node halts if it is the only voter (durability.md rule P6).
-   */
-  private void onStateLost(boolean lost) {
-    mailbox.post(new Input.StateLost(lost));
-    if (lost) {
-      mailbox.execute(this::haltOrAwaitSnapshot);
-    }
-  }
-
-  private void haltOrAwaitSnapshot() {
-    if (isSoleVoter(loop.status())) {
-      String reason =
-          "no snapshot is intact that reaches the start of the log (the state is at index "
-              + lastApplied()
-              + ", and the log found at startup begins after index "
-              + compactedAtStart
-              + "), and the group has no other voter to restore from: "
-              + "see docs/operations/damaged-log.md";
-      halt(reason, new StorageException(reason));
-    } else {
-      observer.onStateLost();
-    }
-  }
-
-  /**
-   * Whether this replica is the only voter in its latest membership. That membership need not be
-   * known as committed: a node without state never leads, so it would never learn that.
-   */
-  private boolean isSoleVoter(CoreStatus status) {
-    // The lost entries may have added voters, unless a later membership is known or this node has
-    // never met a peer.
-    long knownAt =
-        Math.max(
-            status.membershipIndex(),
-            committedAtStart == null ? 0 : committedAtStart.last().index());
-    return (knownAt >= compactedAtStart || storage.remembered().isEmpty())
-        && status.effective().members().stream()
-            .filter(member -> member.role().votes())
-            .allMatch(member -> ownReplica.incarnation().equals(member.incarnation()));
   }
 
   /** Discards the log prefix that neither a retained snapshot nor a snapshot transfer needs. */

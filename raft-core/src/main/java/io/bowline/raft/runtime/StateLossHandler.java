@@ -1,0 +1,98 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.Input;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.runtime.exec.HaltHandler;
+import io.bowline.raft.runtime.observe.NodeObserver;
+import io.bowline.raft.storage.RaftStorage;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reacts when the local snapshots and log no longer suffice to rebuild the state machine. Only a
+ * peer can supply the missing state, so the node waits for a snapshot, or halts if it is the only
+ * voter (durability.md rule P6).
+ *
+ * <p>Called by the apply stage; decides on the Raft stage.
+ */
+final class StateLossHandler {
+  private final Incarnation self;
+
+  /** The index just before the first log entry at startup. */
+  private final long compactedAtStart;
+
+  /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
+  private final @Nullable SnapshotMeta committedAtStart;
+
+  private final RaftStorage storage;
+  private final Mailbox mailbox;
+  private final Supplier<CoreStatus> coreStatus;
+  private final LongSupplier lastApplied;
+  private final NodeObserver observer;
+  private final HaltHandler haltHandler;
+
+  StateLossHandler(
+      Incarnation self,
+      long compactedAtStart,
+      @Nullable SnapshotMeta committedAtStart,
+      RaftStorage storage,
+      Mailbox mailbox,
+      Supplier<CoreStatus> coreStatus,
+      LongSupplier lastApplied,
+      NodeObserver observer,
+      HaltHandler haltHandler) {
+    this.self = self;
+    this.compactedAtStart = compactedAtStart;
+    this.committedAtStart = committedAtStart;
+    this.storage = storage;
+    this.mailbox = mailbox;
+    this.coreStatus = coreStatus;
+    this.lastApplied = lastApplied;
+    this.observer = observer;
+    this.haltHandler = haltHandler;
+  }
+
+  /** Called with true when the state is lost, and with false once it is restored. */
+  void onStateLost(boolean lost) {
+    mailbox.post(new Input.StateLost(lost));
+    if (lost) {
+      mailbox.execute(this::haltOrAwaitSnapshot);
+    }
+  }
+
+  private void haltOrAwaitSnapshot() {
+    if (isSoleVoter(coreStatus.get())) {
+      String reason =
+          "no snapshot is intact that reaches the start of the log (the state is at index "
+              + lastApplied.getAsLong()
+              + ", and the log found at startup begins after index "
+              + compactedAtStart
+              + "), and the group has no other voter to restore from: "
+              + "see docs/operations/damaged-log.md";
+      haltHandler.halt(reason, new StorageException(reason));
+    } else {
+      observer.onStateLost();
+    }
+  }
+
+  /**
+   * Whether this replica is the only voter in its latest membership. That membership need not be
+   * known as committed: a node without state never leads, so it would never learn that.
+   */
+  private boolean isSoleVoter(CoreStatus status) {
+    // The lost entries may have added voters, unless a later membership is known or this node has
+    // never met a peer.
+    long knownAt =
+        Math.max(
+            status.membershipIndex(),
+            committedAtStart == null ? 0 : committedAtStart.last().index());
+    return (knownAt >= compactedAtStart || storage.remembered().isEmpty())
+        && status.effective().members().stream()
+            .filter(member -> member.role().votes())
+            .allMatch(member -> self.equals(member.incarnation()));
+  }
+}
