@@ -49,7 +49,7 @@ final class FollowerProgress {
 
   private final Peer peer;
 
-  private int replication;
+  private int streamId;
   private boolean hasReplied;
   private State state = State.PROBE;
   private long nextIndex;
@@ -128,22 +128,14 @@ final class FollowerProgress {
   private boolean declinesLeadership;
   private long sentBytes;
 
-  /** The time since which the follower has been able to serve without interruption. */
-  private long ableSince;
+  private final ServingHistory serving;
 
-  /** When the follower was last seen without an apply backlog. */
-  private long noApplyLagAt;
-
-  /** How long the follower's most recent apply backlog lasted. */
-  private long lastApplyLagNanos;
-
-  FollowerProgress(Peer peer, int replication, long nextIndex, long now) {
+  FollowerProgress(Peer peer, int streamId, long nextIndex, long now) {
     this.peer = peer;
-    this.replication = replication;
+    this.streamId = streamId;
     this.nextIndex = nextIndex;
     this.lastContact = now;
-    this.ableSince = now;
-    this.noApplyLagAt = now;
+    this.serving = new ServingHistory(now);
     this.streamStartIndex = nextIndex - 1;
     this.silentSince = now;
   }
@@ -154,13 +146,13 @@ final class FollowerProgress {
    * (durability.md rule P2).
    */
   void startStream(int number, long leaderNextIndex, long now) {
-    Invariant.REPLICATION_NUMBERS_GROW.require(number > replication, number, replication);
-    replication = number;
+    Invariant.REPLICATION_NUMBERS_GROW.require(number > streamId, number, streamId);
+    streamId = number;
     acknowledgedEarlier = Math.max(acknowledgedEarlier, matchIndex);
     hasReplied = false;
     backoff.reset();
     round = 0;
-    ableSince = now;
+    serving.onStreamStarted(now);
     streamStartIndex = leaderNextIndex - 1;
     window = new SendWindow();
     silentSince = now;
@@ -174,8 +166,8 @@ final class FollowerProgress {
     return peer;
   }
 
-  int replication() {
-    return replication;
+  int streamId() {
+    return streamId;
   }
 
   State state() {
@@ -451,24 +443,8 @@ final class FollowerProgress {
     return declinesLeadership;
   }
 
-  /** Records the periodic verdict of {@link ServingMonitor}; null means able to serve. */
-  void recordProblem(@Nullable ServingProblem problem, long now) {
-    if (problem != null) {
-      ableSince = now;
-    }
-    if (problem == ServingProblem.APPLY_LAGGING) {
-      lastApplyLagNanos = now - noApplyLagAt;
-    } else {
-      noApplyLagAt = now;
-    }
-  }
-
-  long ableSince() {
-    return ableSince;
-  }
-
-  long lastApplyLagNanos() {
-    return lastApplyLagNanos;
+  ServingHistory serving() {
+    return serving;
   }
 
   /** Returns whether the follower was known to be alive in the last {@code within} nanoseconds. */
@@ -497,7 +473,7 @@ final class FollowerProgress {
     lastContact = Math.max(lastContact, sentAt);
     lastSeenAt = Math.max(lastSeenAt, sentAt);
     silentSince = now;
-    if (replyStreamId == replication) {
+    if (replyStreamId == streamId) {
       round = Math.max(round, number);
     }
   }

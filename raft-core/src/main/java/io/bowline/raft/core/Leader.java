@@ -225,7 +225,7 @@ final class Leader implements Role {
   @Override
   public void onSent(Input.Sent sent) {
     FollowerProgress peer = replicator.peer(sent.to());
-    if (peer != null && peer.replication() == sent.replication()) {
+    if (peer != null && peer.streamId() == sent.replication()) {
       replicator.onSent(peer, sent);
     }
   }
@@ -233,7 +233,7 @@ final class Leader implements Role {
   @Override
   public void onChunkSent(Input.ChunkSent part) {
     FollowerProgress peer = replicator.peer(part.to());
-    if (peer != null && peer.replication() == part.replication()) {
+    if (peer != null && peer.streamId() == part.replication()) {
       replicator.onChunkSent(peer, part.sent());
     }
   }
@@ -241,7 +241,7 @@ final class Leader implements Role {
   @Override
   public void onSendFailed(Input.SendFailed failed) {
     FollowerProgress peer = replicator.peer(failed.to());
-    if (peer != null && peer.replication() == failed.replication()) {
+    if (peer != null && peer.streamId() == failed.replication()) {
       peer.onSendFailed(state.now() + state.config.heartbeatNanos());
     }
   }

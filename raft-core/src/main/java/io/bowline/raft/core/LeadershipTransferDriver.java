@@ -230,7 +230,8 @@ final class LeadershipTransferDriver {
       if (peer.declinesLeadership()) {
         continue;
       }
-      if (state.now() - peer.ableSince() >= probation() && priority(peer.peer()) > highest) {
+      if (state.now() - peer.serving().ableSince() >= probation()
+          && priority(peer.peer()) > highest) {
         preferred = peer.peer();
         highest = priority(preferred);
       }
@@ -255,8 +256,9 @@ final class LeadershipTransferDriver {
   private boolean hasFasterVoter() {
     long timeout = state.config.electionTimeoutNanos();
     for (FollowerProgress peer : voters(null)) {
-      long required = MIN_RELIEF_TIMEOUTS * timeout + 2 * peer.lastApplyLagNanos();
-      if (state.now() - peer.ableSince() >= Math.min(required, MAX_RELIEF_TIMEOUTS * timeout)
+      long required = MIN_RELIEF_TIMEOUTS * timeout + 2 * peer.serving().lastApplyLagNanos();
+      if (state.now() - peer.serving().ableSince()
+              >= Math.min(required, MAX_RELIEF_TIMEOUTS * timeout)
           && (serving.hasApplyBacklog() || !peer.declinesLeadership())) {
         return true;
       }

@@ -146,8 +146,7 @@ final class Quiescence {
     state.emit(new Effect.Quiesced(state.selfPeer(), state.term(), round, participants));
     for (FollowerProgress peer : reachable) {
       state.sendAfterTermAndVote(
-          peer.peer(),
-          new Message.Rest(state.self(), state.term(), peer.replication(), round, last));
+          peer.peer(), new Message.Rest(state.self(), state.term(), peer.streamId(), round, last));
     }
     return true;
   }
@@ -195,7 +194,7 @@ final class Quiescence {
   void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
       if (round != 0 && peer != null && peer.peer().id().equals(heard.member())) {
-        peer.onHeartbeatReply(0, peer.replication(), heard.atNanos(), heard.atNanos());
+        peer.onHeartbeatReply(0, peer.streamId(), heard.atNanos(), heard.atNanos());
       }
     }
   }

@@ -51,7 +51,7 @@ final class Replicator {
    */
   void membersChanged() {
     List<Member> members = state.members.effective().members();
-    int replication = state.replicationIds.next();
+    int streamId = state.replicationIds.next();
     ownSlot = state.members.slot(state.selfPeer());
     @Nullable FollowerProgress[] next = new FollowerProgress[members.size()];
     for (int i = 0; i < next.length; i++) {
@@ -60,7 +60,7 @@ final class Replicator {
         FollowerProgress known = peer(peer);
         next[i] =
             known == null
-                ? new FollowerProgress(peer, replication, state.log.lastIndex() + 1, state.now())
+                ? new FollowerProgress(peer, streamId, state.log.lastIndex() + 1, state.now())
                 : known;
       }
     }
@@ -124,7 +124,7 @@ final class Replicator {
         state.sendAfterTermAndVote(
             peer.peer(),
             new Message.Heartbeat(
-                state.self(), state.term(), peer.replication(), round, commit, requestedLease));
+                state.self(), state.term(), peer.streamId(), round, commit, requestedLease));
       }
     }
   }
@@ -178,7 +178,7 @@ final class Replicator {
           new Effect.SendSnapshot(
               peer.peer(),
               state.term(),
-              peer.replication(),
+              peer.streamId(),
               snapshot.id(),
               snapshot.offset(),
               snapshot.isRequestedByFollower(state.now())
@@ -200,7 +200,7 @@ final class Replicator {
           new Effect.SendEntries(
               peer.peer(),
               state.term(),
-              peer.replication(),
+              peer.streamId(),
               prev,
               first,
               peer.nextBatchLimit(state.config),
@@ -213,7 +213,7 @@ final class Replicator {
         new Message.AppendEntries(
             state.self(),
             state.term(),
-            peer.replication(),
+            peer.streamId(),
             prev,
             EntryBatch.EMPTY,
             state.commitIndex());
@@ -238,7 +238,7 @@ final class Replicator {
   }
 
   void onSnapshotReply(FollowerProgress peer, Message.SnapshotReply reply) {
-    if (reply.replication() == peer.replication()) {
+    if (reply.replication() == peer.streamId()) {
       peer.snapshot().onReply(reply.id(), reply.offset());
     }
   }
@@ -253,7 +253,7 @@ final class Replicator {
   }
 
   void onAppendReply(FollowerProgress peer, Message.AppendReply reply) {
-    if (reply.replication() != peer.replication() || reply.matchIndex() > state.log.lastIndex()) {
+    if (reply.replication() != peer.streamId() || reply.matchIndex() > state.log.lastIndex()) {
       return;
     }
     if (reply.matched()) {
@@ -391,7 +391,7 @@ final class Replicator {
             new CoreStatus.Replication(
                 peer.peer(),
                 peer.state().toString(),
-                peer.replication(),
+                peer.streamId(),
                 peer.nextIndex(),
                 peer.matchIndex(),
                 peer.inflightBytes(),

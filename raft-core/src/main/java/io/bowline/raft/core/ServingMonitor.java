@@ -63,7 +63,7 @@ final class ServingMonitor {
             : NOT_LAGGING;
     for (FollowerProgress peer : replicator.bySlot()) {
       if (peer != null) {
-        peer.recordProblem(followerProblem(peer), state.now());
+        peer.serving().record(followerProblem(peer), state.now());
       }
     }
   }

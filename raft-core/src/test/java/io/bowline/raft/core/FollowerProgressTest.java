@@ -85,7 +85,7 @@ class FollowerProgressTest {
             () -> part.onSendFailed(5_000))) {
       waits.run();
       assertThat(part.maySend(1_000)).isFalse();
-      peer.startStream(peer.replication() + 1, 1, 1_000);
+      peer.startStream(peer.streamId() + 1, 1, 1_000);
       assertThat(part.maySend(1_000)).isTrue();
     }
   }
