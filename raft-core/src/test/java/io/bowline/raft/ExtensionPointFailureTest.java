@@ -86,6 +86,7 @@ class ExtensionPointFailureTest {
     ROWS.put("Sink.set", ExpectedEffect.SERVES);
     ROWS.put("Sink.add", ExpectedEffect.SERVES);
     ROWS.put("Sink.time", ExpectedEffect.SERVES);
+    ROWS.put("Sink.remove", ExpectedEffect.SERVES);
     ROWS.put("Sink.close", ExpectedEffect.SERVES);
     ROWS.put("Executor.execute", ExpectedEffect.SERVES); // the callback executor
     ROWS.put("Callback.run", ExpectedEffect.SERVES); // a callback attached to an outcome's future
