@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  *   <li>A fenced or renewed replica needs the group's name or the lost hosts.
  *   <li>A replica that was leaving its group needs both. Its log ends where the group went on
  *       without it, so even the lost hosts prove little.
+ *   <li>A group with a member that is neither lost nor given must be the only selected group.
  * </ul>
  */
 final class SurvivorCheck {
@@ -85,6 +86,7 @@ final class SurvivorCheck {
     if (isNeeded) {
       requireNoMajority(warnings);
       requireNotOutdated(warnings);
+      requireAllSurvivorsGiven(warnings);
     }
     for (Survivor other : rivals) {
       requireNotBetter(other, isNeeded && selection != Selection.ONE);
@@ -224,6 +226,38 @@ final class SurvivorCheck {
     if (staleness != null && !isNamed && lost.isEmpty()) {
       throw mayBeRunning(staleness, "name the group, or the lost hosts with --lost");
     }
+  }
+
+  /**
+   * A member that is neither lost nor given may have a better log, and the same command on its host
+   * would select the group too. A voter may disregard learners, because they in turn are refused.
+   */
+  private void requireAllSurvivorsGiven(List<String> warnings) throws DirectoryRefusedException {
+    List<Member> unchecked =
+        self.membership().members().stream()
+            .filter(member -> !lost.contains(member.id()))
+            .filter(
+                member -> survivors().noneMatch(one -> one.identity().node().equals(member.id())))
+            .toList();
+    if (lost.isEmpty() || unchecked.isEmpty()) {
+      return;
+    }
+    String risk =
+        "has not been compared with the surviving members "
+            + unchecked.stream().map(Member::id).toList();
+    Member own = self.membership().member(self.identity().node());
+    boolean outranksThem =
+        own != null
+            && own.role() != Member.Role.LEARNER
+            && unchecked.stream().allMatch(member -> member.role() == Member.Role.LEARNER);
+    if (selection != Selection.ONE && !outranksThem) {
+      throw refused(
+          Reason.MAY_BE_RUNNING,
+          risk
+              + ", which could be recovered as a second group. Give their directories with"
+              + " --other, or recover only this group, on one host");
+    }
+    warnings.add("this replica " + risk + "; recover only one of them");
   }
 
   private DirectoryRefusedException mayBeRunning(String why, String remedy) {

@@ -125,6 +125,34 @@ class SurvivorCheckTest {
   }
 
   @Test
+  void survivorsThatAreNotComparedDoNotBothAcceptAGroup() throws IOException {
+    hosts.create("a", 5);
+
+    for (int node = 1; node <= 2; node++) {
+      GroupResult result = attempt(node, options(NONE, 3, 4, 5)).get(0);
+      assertThat(result.refusal()).isEqualTo(Reason.MAY_BE_RUNNING);
+      assertThat(result.text()).contains("[" + id(3 - node) + "]", "--other");
+    }
+    assertThat(attempt(2, options(NONE, 3, 4, 5), "a").get(0).text())
+        .contains("warning", "[" + id(1) + "]", "appends");
+  }
+
+  @Test
+  void voterNeedsNoComparisonWithALearnerButALearnerDoes() throws IOException {
+    Membership record = hosts.create("a", 3);
+    change(record, Role.VOTER, Role.VOTER, Role.LEARNER);
+    assertThat(attempt(1, options(NONE, 2)).get(0).text()).contains("warning", "appends");
+
+    HostFixture learners = new HostFixture();
+    List<Member> members = new ArrayList<>(learners.create("a", 3).members());
+    members.replaceAll(one -> one.id().equals(id(3)) ? one : one.as(Role.LEARNER));
+    learners.append("a", 1, Entries.membership(2, 3, new Membership(members, record.settings())));
+    learners.stop();
+    assertThat(learners.recover(learners.disk, directory(1), options(NONE, 3)).get(0).refusal())
+        .isEqualTo(Reason.MAY_BE_RUNNING);
+  }
+
+  @Test
   void survivorsThatFormAMajorityAreNotRecoveredInBulk() throws IOException {
     hosts.create("a", 3);
 
@@ -140,7 +168,8 @@ class SurvivorCheckTest {
     HostRecovery.renew(disk, directory(1), List.of(), hosts.random, result -> {});
 
     assertThat(refusal(1, options(NONE))).isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 3))).isNull();
+    assertThat(refusal(1, options(NONE, 3))).isEqualTo(Reason.MAY_BE_RUNNING);
+    assertThat(refusal(1, options(NONE, 2, 3))).isNull();
     assertThat(refusal(2, options(NONE, 3))).isEqualTo(Reason.HAS_MAJORITY);
     assertThat(refusal(2, options(List.of(directory(1)), 3))).isNull();
   }
