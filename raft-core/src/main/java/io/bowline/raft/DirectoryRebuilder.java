@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *       changes.
  *   <li>The old files are set aside, and joining replicas are created ({@link RebuildJournal}).
  *   <li>The leaders replace the old incarnations ({@link ReplicaReplacer}).
- *   <li>The old files are deleted.
+ *   <li>The old files are deleted, unless they may hold a replica that no peer has accounted for.
  * </ol>
  *
  * <p>The first three steps block the opening thread. After a crash, the next start continues from
@@ -169,10 +169,20 @@ final class DirectoryRebuilder {
                   + String.valueOf(damage.getMessage())
                       .replace(StorageException.WAYS_OUT, "")
                       .strip());
-      RebuildDecision decision =
-          awaitDecision(target, target.layout().inspect().including(journal.replicas()));
+      RebuildDecision.Contents contents = target.layout().inspect().including(journal.replicas());
+      RebuildDecision decision = awaitDecision(target, contents);
       if (decision.obstacle() != null) {
         throw notRebuilt(RaftException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
+      }
+      if (!contents.isComplete()) {
+        log(target)
+            .warn(
+                null,
+                "the damage may hide a group that no peer knows, because the directory's list of"
+                    + " replicas is out of date, as after an older release has run. The old files"
+                    + " will be kept; delete them once you have checked that no group is missing",
+                "in",
+                journal.keepNextOldFiles());
       }
       journal.begin(decision.replicas());
       log(target).info("the leaders agreed; setting the corrupt files aside", "in", journal.root());

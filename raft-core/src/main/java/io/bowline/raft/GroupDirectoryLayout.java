@@ -17,7 +17,7 @@ record GroupDirectoryLayout(RaftHost host, GroupId group, Path path, SegmentedSt
     implements DirectoryRebuilder.Layout {
   @Override
   public RebuildDecision.Contents inspect() throws IOException {
-    return new RebuildDecision.Contents(storage.incarnation()::equals, Map.of());
+    return new RebuildDecision.Contents(storage.incarnation()::equals, Map.of(), true);
   }
 
   @Override

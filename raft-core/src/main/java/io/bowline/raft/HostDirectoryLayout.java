@@ -27,7 +27,8 @@ record HostDirectoryLayout(RaftHost host, Path path, StorageOptions options)
   public RebuildDecision.Contents inspect() throws IOException {
     DamagedLogInventory inventory =
         DamagedLogInventory.read(host.environment().disk(), path, host.cluster(), host.node());
-    return new RebuildDecision.Contents(inventory::owns, inventory.replicas());
+    return new RebuildDecision.Contents(
+        inventory::owns, inventory.replicas(), inventory.isComplete());
   }
 
   @Override

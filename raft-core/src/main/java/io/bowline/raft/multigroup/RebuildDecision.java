@@ -31,8 +31,10 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
    *
    * @param owns recognizes the directory's incarnations, even those that its files no longer show
    * @param replicas the replicas that peers must account for, each with a name for messages
+   * @param isComplete false if the damage may hide a replica, so that the old files must be kept
    */
-  public record Contents(Predicate<Incarnation> owns, Map<Incarnation, String> replicas) {
+  public record Contents(
+      Predicate<Incarnation> owns, Map<Incarnation, String> replicas, boolean isComplete) {
     /**
      * Adds the replicas that an unfinished earlier rebuild of the directory was replacing. They
      * stand in for their successors, which hold nothing unless the same peers list them as members.
@@ -43,7 +45,7 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
       earlier.forEach(lost -> replaced.put(lost.incarnation(), "group '" + lost.group() + "'"));
       all.values().removeAll(Set.copyOf(replaced.values()));
       all.putAll(replaced);
-      return new Contents(owns.or(all::containsKey), all);
+      return new Contents(owns.or(all::containsKey), all, isComplete);
     }
   }
 

@@ -170,6 +170,31 @@ class CrashPairTest {
   }
 
   @Test
+  void rebuildJournalNeverDeletesFilesThatItWasToldToKeep() throws IOException {
+    List<Path> files = List.of(Path.of("identity"), Path.of("log", "1.log"));
+    CrashDisk initial = new CrashDisk();
+    initial.createDirectories(DIRECTORY.resolve("log"));
+    files.forEach(file -> initial.overwrite(DIRECTORY.resolve(file), new byte[1]));
+    RebuildJournal journal = new RebuildJournal(initial, DIRECTORY);
+    Path kept = journal.keepNextOldFiles();
+    journal.begin(List.of());
+    journal.moveFiles();
+    journal.markReplaced();
+    CrashPairSweep.Step finish = disk -> new RebuildJournal(disk, DIRECTORY).deleteReplacedFiles();
+    CrashPairSweep.run(
+        initial,
+        finish,
+        finish,
+        disk -> {
+          finish.run(disk);
+          assertThat(disk.exists(DIRECTORY.resolve("set-aside/1"))).isFalse();
+          for (Path file : files) {
+            assertThat(disk.exists(kept.resolve(file))).isTrue();
+          }
+        });
+  }
+
+  @Test
   void rebuildJournalSetsEveryFileAside() throws IOException {
     Path snapshot = Path.of("snapshots", new Incarnation(1, 1).toString(), "1.snapshot");
     List<Path> files = List.of(Path.of("identity"), Path.of("log", "1.log"), snapshot);

@@ -19,17 +19,19 @@ import java.util.Map;
  * The replicas in a corrupt host directory. A rebuild needs all of them, because peers cannot
  * report a group that exists only on this host, or whose other hosts are down.
  *
- * <p>A damaged part of the log may have held every record of a replica. The inventory therefore
- * needs a complete {@link ReplicaList}, or a log that is intact apart from its manifest. It also
- * counts every snapshot directory.
+ * <p>A damaged part of the log may have held every record of a replica. The inventory is therefore
+ * complete only with a complete {@link ReplicaList}, or a log that is intact apart from its
+ * manifest. It also counts every snapshot directory.
  *
  * @param replicas a name for messages, by incarnation
+ * @param isComplete false if the damage may hide further replicas
  */
-public record DamagedLogInventory(long directoryId, Map<Incarnation, String> replicas) {
+public record DamagedLogInventory(
+    long directoryId, Map<Incarnation, String> replicas, boolean isComplete) {
   /**
    * Reads the directory without changing it.
    *
-   * @throws StorageException if the files cannot prove which replicas it holds
+   * @throws StorageException if no intact file identifies the directory
    */
   public static DamagedLogInventory read(Disk disk, Path directory, ClusterId cluster, NodeId node)
       throws IOException {
@@ -48,12 +50,24 @@ public record DamagedLogInventory(long directoryId, Map<Incarnation, String> rep
       isComplete =
           list.isCompleteForDamaged(SharedLogManifest.readUnverifiedNonce(disk, directory));
     }
-    if (!isComplete) {
-      readLog(new SegmentFiles(disk, directory, manifest))
-          .groups()
-          .forEach((group, log) -> groups.put(log.owner, group));
-    }
     Map<Incarnation, String> replicas = new LinkedHashMap<>();
+    if (!isComplete) {
+      try {
+        new SharedLogRecovery(new SegmentFiles(disk, directory, manifest))
+            .readInPlace()
+            .groups()
+            .forEach((group, log) -> groups.put(log.owner, group));
+        isComplete = true;
+      } catch (StorageException corrupt) {
+        SalvagedLog remains = SalvagedLog.read(disk, directory, cluster, node, segment -> {});
+        remains.unverifiedReplicas().forEach(one -> replicas.put(one, "replica " + one));
+        for (SalvagedReplica replica : remains.replicas()) {
+          GroupId group = replica.group();
+          replicas.put(
+              replica.incarnation(), group == null ? replica.name() : "group '" + group + "'");
+        }
+      }
+    }
     groups.forEach((replica, group) -> replicas.put(replica, "group '" + group + "'"));
     Path snapshots = directory.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(snapshots)) {
@@ -61,18 +75,7 @@ public record DamagedLogInventory(long directoryId, Map<Incarnation, String> rep
         replicas.putIfAbsent(Incarnation.parse(name), "the replica in " + snapshots.resolve(name));
       }
     }
-    return new DamagedLogInventory(manifest.id(), replicas);
-  }
-
-  private static LiveRecordIndex readLog(SegmentFiles segments) throws IOException {
-    try {
-      return new SharedLogRecovery(segments).readInPlace();
-    } catch (StorageException e) {
-      throw new StorageException(
-          "its list of replicas is missing or out of date, as after an older release has run. The"
-              + " damaged part of the log may therefore hold the only copy of a group",
-          e);
-    }
+    return new DamagedLogInventory(manifest.id(), replicas, isComplete);
   }
 
   /** Stands in for a corrupt manifest, and lists all segment files except the spare. */

@@ -139,12 +139,27 @@ public final class RebuildJournal {
         .toList();
   }
 
-  /** Durably records the decision to rebuild. The caller must hold the directory's lock. */
-  public void begin(List<LostReplica> replicas) throws IOException {
+  /**
+   * Durably exempts the old files of the next rebuild from deletion, and returns the directory to
+   * which they move when it ends. Older releases do not delete that directory either.
+   */
+  public Path keepNextOldFiles() throws IOException {
+    Path kept = keptFiles(nextNumber());
+    disk.createDirectories(kept);
+    return kept;
+  }
+
+  private int nextNumber() throws IOException {
     int number = rebuilds.isEmpty() ? 1 : rebuilds.lastKey() + 1;
     while (disk.exists(oldFiles(number))) {
       number++;
     }
+    return number;
+  }
+
+  /** Durably records the decision to rebuild. The caller must hold the directory's lock. */
+  public void begin(List<LostReplica> replicas) throws IOException {
+    int number = nextNumber();
     String body =
         replicas.stream()
             .map(replica -> replica.group() + " " + replica.incarnation() + "\n")
@@ -168,18 +183,21 @@ public final class RebuildJournal {
     if (phase() != Phase.MOVING) {
       return;
     }
-    Path target = oldFiles(rebuilds.lastKey());
+    moveAll(directory, oldFiles(rebuilds.lastKey()));
+    advance(rebuilds.lastKey(), Phase.CREATING);
+  }
+
+  private void moveAll(Path source, Path target) throws IOException {
     // Move the identity durably before anything else. Otherwise a release that ignores the journal
     // could start the old incarnation with only a part of its log.
-    move(directory, target, List.of(IDENTITY));
-    move(directory, target, METADATA);
+    move(source, target, List.of(IDENTITY));
+    move(source, target, METADATA);
     for (String name : SUBDIRECTORIES) {
-      Path from = directory.resolve(name);
+      Path from = source.resolve(name);
       if (disk.exists(from)) {
         move(from, target.resolve(name), disk.list(from));
       }
     }
-    advance(rebuilds.lastKey(), Phase.CREATING);
   }
 
   private void move(Path from, Path to, List<String> names) throws IOException {
@@ -227,10 +245,16 @@ public final class RebuildJournal {
     }
   }
 
-  /** Deletes the old files of finished rebuilds. Their journals stay, so that they are counted. */
+  /**
+   * Deletes the old files of finished rebuilds, except those to be kept. The journals stay, so that
+   * they are counted.
+   */
   public void deleteReplacedFiles() throws IOException {
     for (Map.Entry<Integer, Phase> rebuild : rebuilds.entrySet()) {
       if (rebuild.getValue() == Phase.DONE && disk.exists(oldFiles(rebuild.getKey()))) {
+        if (disk.exists(keptFiles(rebuild.getKey()))) {
+          moveAll(oldFiles(rebuild.getKey()), keptFiles(rebuild.getKey()));
+        }
         deleteTree(oldFiles(rebuild.getKey()));
       }
     }
@@ -262,6 +286,10 @@ public final class RebuildJournal {
 
   private Path oldFiles(int number) {
     return root.resolve(Integer.toString(number));
+  }
+
+  private Path keptFiles(int number) {
+    return root.resolve(number + ".kept");
   }
 
   private Path journal(int number, Phase phase) {

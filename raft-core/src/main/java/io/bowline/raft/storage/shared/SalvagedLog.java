@@ -26,9 +26,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of a corrupt host directory, as far as its intact blocks show them. Only offline
- * commands use it, because a skipped block may have held a vote or acknowledged entries. Writes
- * nothing. Not thread-safe; calls block on disk I/O.
+ * The replicas of a corrupt host directory, as far as its intact blocks show them. No node serves
+ * from it, because a skipped block may have held a vote or acknowledged entries. Writes nothing.
+ * Not thread-safe; calls block on disk I/O.
  */
 public final class SalvagedLog {
   /** Two random IDs differ in so few bits with a probability of less than 10^-13. */
@@ -159,10 +159,28 @@ public final class SalvagedLog {
         .toList();
   }
 
+  /** Returns the replicas of which only an identity record in a corrupt block remains. */
+  List<Incarnation> unverifiedReplicas() {
+    return unverifiedIdentities.keySet().stream()
+        .filter(this::isOwn)
+        .filter(named -> replicas.keySet().stream().noneMatch(owner -> mayName(named, owner)))
+        .filter(named -> destroyed.stream().noneMatch(owner -> mayName(named, owner)))
+        .toList();
+  }
+
+  private boolean isOwn(Incarnation owner) {
+    return owner.high() >>> Integer.SIZE == segments.manifest().id() >>> Integer.SIZE;
+  }
+
+  private static boolean mayName(Incarnation unverified, Incarnation owner) {
+    return Long.bitCount(unverified.high() ^ owner.high())
+            + Long.bitCount(unverified.low() ^ owner.low())
+        <= MAX_FLIPPED_BITS;
+  }
+
   /** Returns null for a destroyed replica, and for a peer or another directory's replica. */
   private @Nullable SalvagedReplica replica(Incarnation owner) {
-    boolean isOwn = owner.high() >>> Integer.SIZE == segments.manifest().id() >>> Integer.SIZE;
-    return !isOwn || destroyed.contains(owner)
+    return !isOwn(owner) || destroyed.contains(owner)
         ? null
         : replicas.computeIfAbsent(owner, id -> new SalvagedReplica(id, segments, gapPositions));
   }
@@ -170,9 +188,7 @@ public final class SalvagedLog {
   /** Finds a replica's identity from a corrupt block, even if the record's owner is corrupt. */
   private @Nullable Identity unverifiedIdentity(Incarnation owner) {
     for (Map.Entry<Incarnation, byte[]> record : unverifiedIdentities.entrySet()) {
-      Incarnation named = record.getKey();
-      if (Long.bitCount(named.high() ^ owner.high()) + Long.bitCount(named.low() ^ owner.low())
-          <= MAX_FLIPPED_BITS) {
+      if (mayName(record.getKey(), owner)) {
         try {
           return MetadataCodec.identity(record.getValue(), segments.manifest(), owner);
         } catch (RuntimeException expected) {

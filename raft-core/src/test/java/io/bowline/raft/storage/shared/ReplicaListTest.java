@@ -12,12 +12,15 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the list of replicas is trusted exactly while it is complete. */
@@ -27,10 +30,10 @@ class ReplicaListTest extends SharedLogTestBase {
   private final CrashDisk disk = new CrashDisk();
 
   /** Returns the inventory after a power cut and the loss of the first segment's contents. */
-  private Collection<String> inventoryAfterDamage() throws IOException {
+  private DamagedLogInventory inventoryAfterDamage() throws IOException {
     CrashDisk damaged = disk.afterPowerCut(false);
     damaged.overwrite(segment(1), new byte[0]);
-    return DamagedLogInventory.read(damaged, DIRECTORY, CLUSTER, NODE).replicas().values();
+    return DamagedLogInventory.read(damaged, DIRECTORY, CLUSTER, NODE);
   }
 
   /** Returns a disk on which the list stays as it is, as it does under an older release. */
@@ -64,7 +67,8 @@ class ReplicaListTest extends SharedLogTestBase {
     assertThat(disk.list(LIST))
         .containsExactlyInAnyOrder(
             kept.identity().incarnation() + "-a.replica", String.format("1-%016x.complete", nonce));
-    assertThat(inventoryAfterDamage()).containsExactly("group 'a'");
+    assertThat(inventoryAfterDamage().isComplete()).isTrue();
+    assertThat(inventoryAfterDamage().replicas().values()).containsExactly("group 'a'");
   }
 
   @Test
@@ -76,11 +80,30 @@ class ReplicaListTest extends SharedLogTestBase {
       older.destroy(A);
       createReplica(older, B);
     }
-    assertThatThrownBy(this::inventoryAfterDamage).hasMessageContaining("out of date");
+    assertThat(inventoryAfterDamage().isComplete()).isFalse();
 
     open(disk, DIRECTORY);
 
-    assertThat(inventoryAfterDamage()).containsExactly("group 'b'");
+    assertThat(inventoryAfterDamage().isComplete()).isTrue();
+    assertThat(inventoryAfterDamage().replicas().values()).containsExactly("group 'b'");
+  }
+
+  @Test
+  void inventoryWithoutAListCountsAReplicaWhoseOnlyBlockIsCorrupt() throws IOException {
+    Incarnation hidden;
+    try (SharedLog older = open(ignoringTheList(), DIRECTORY)) {
+      Membership self = Membership.of(Member.voter(NODE, "host:1"));
+      RaftStorage joining = older.storageProvider(A).join(CLUSTER, A, NODE, self, new Random(1));
+      hidden = joining.identity().incarnation();
+      createReplica(older, B);
+    }
+    byte[] bytes = disk.content(segment(1));
+    bytes[BlockHeader.PAGE + BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES] ^= 1;
+    disk.overwrite(segment(1), bytes);
+
+    DamagedLogInventory inventory = DamagedLogInventory.read(disk, DIRECTORY, CLUSTER, NODE);
+
+    assertThat(inventory.replicas().values()).containsExactly("replica " + hidden, "group 'b'");
   }
 
   @Test
@@ -116,7 +139,7 @@ class ReplicaListTest extends SharedLogTestBase {
 
     append(createReplica(open(full, DIRECTORY), A), 1, 1, 1, 10);
 
-    assertThatThrownBy(this::inventoryAfterDamage).hasMessageContaining("out of date");
+    assertThat(inventoryAfterDamage().isComplete()).isFalse();
   }
 
   @Test

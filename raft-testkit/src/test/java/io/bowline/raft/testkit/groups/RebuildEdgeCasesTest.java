@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Corrupts the bytes from which a start decides whether it may rebuild. */
@@ -173,22 +174,34 @@ class RebuildEdgeCasesTest {
     assertRefused(cluster, machine, "no peer knows the replica in " + snapshots);
   }
 
-  @Test
-  void withoutAListOfReplicasRebuildsOnlyIfTheLogIsIntact() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"ENTRY, true", "IDENTITY, false"})
+  void withoutAListOfReplicasKeepsTheOldFilesUnlessTheLogIsIntact(ByteKind damage, boolean isKept)
+      throws IOException {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
     Machine machine = cluster.machines.get(0);
     machine.crash();
     deleteReplicaList(cluster, machine);
-    ByteKind.Location entry = machine.flip(ByteKind.ENTRY).get(0);
-    assertRefused(cluster, machine, "list of replicas is missing or out of date");
+    machine.flip(damage);
+    Path setAside = cluster.directory(GROUP).resolve("set-aside");
+    List<String> segments = machine.disk.list(cluster.directory(GROUP).resolve("log"));
 
-    machine.crash();
-    machine.flip(ByteKind.IDENTITY);
-    assertRefused(cluster, machine, "list of replicas is missing or out of date");
-
-    machine.crash();
-    flip(machine, entry.file(), entry.offset());
     assertRebuilds(cluster, machine);
+    cluster.await("the rebuild ends", () -> !machine.disk.list(setAside).contains("1"));
+
+    assertThat(machine.disk.list(setAside.resolve("1.kept/log")))
+        .isEqualTo(isKept ? segments : List.of());
+  }
+
+  @Test
+  void withoutAListOfReplicasKeepsAGroupThatOnlyTheLogNames() throws IOException {
+    DamageCluster cluster = start(Layout.HOST_DIRECTORY);
+    Machine machine = stopWithUnknownGroup(cluster, List.of(0));
+    deleteReplicaList(cluster, machine);
+
+    machine.flip(ByteKind.ENTRY);
+
+    assertRefused(cluster, machine, "no peer knows group 'unknown'");
   }
 
   @Test
