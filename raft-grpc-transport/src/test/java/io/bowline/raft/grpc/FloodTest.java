@@ -345,7 +345,7 @@ class FloodTest {
   }
 
   @Test
-  void addressIsBannedForTooManyHandshakesForUnknownGroups() throws IOException {
+  void tooManyHandshakesForUnknownGroupsEndTheStreamWithoutABan() throws IOException {
     RawHttp2Connection flood = floodConnection();
     int stream = flood.open(RpcMethods.PEER + "/Control");
     send(
@@ -363,7 +363,10 @@ class FloodTest {
               i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.replicaState("n9", 1))));
     }
 
-    awaitWarning("groups that are not served here", "banned");
+    awaitWarning("groups that are not served here");
+    floodConnection().openClientStream();
+    await().until(() -> node.transport.admission().clients.streams() == 1);
+    assertThat(warnings.containing("banned")).isEmpty();
   }
 
   private static void send(RawHttp2Connection on, int stream, Packet packet) {

@@ -72,10 +72,12 @@ public final class FrameRateLimiter {
 
   /**
    * Takes tokens from the connection's bucket as a penalty for a malformed message. Returns false
-   * if the connection has now exceeded its rate limit.
+   * if the bucket cannot pay for another one. If a penalty could empty the bucket, the next
+   * ordinary frame would close the connection instead, and the address would escape its ban.
    */
   boolean allowMalformedMessage() {
-    return take(MALFORMED_PENALTY_TOKENS);
+    return take(MALFORMED_PENALTY_TOKENS)
+        && bucket.refill(TOKENS_PER_SECOND, clock.getAsLong()) >= MALFORMED_PENALTY_TOKENS;
   }
 
   private boolean take(int tokens) {

@@ -162,12 +162,13 @@ public final class InboundPeerStream extends PeerStream {
                 + " groups on one stream");
       }
       if (bindings.size() >= MAX_UNSERVED_GROUPS + context.groups.size() && isUnknownPeer()) {
-        String flood =
+        // The peer may be a member of groups that this host has yet to open. It must be able to
+        // reconnect, so its address is neither banned nor charged for a malformed message.
+        reset(
             "the peer started handshakes for over "
                 + MAX_UNSERVED_GROUPS
-                + " groups that are not served here";
-        inbound.connection.ban(flood);
-        throw new IOException(flood);
+                + " groups that are not served here");
+        return;
       }
       GroupStreamBinding link = bindingFor(group);
       chargeRetainedBytes();

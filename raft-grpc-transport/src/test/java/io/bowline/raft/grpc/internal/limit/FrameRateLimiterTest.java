@@ -29,4 +29,12 @@ class FrameRateLimiterTest {
                 .count())
         .isEqualTo(256);
   }
+
+  @Test
+  void malformedMessagesReachTheirLimitBeforeAnOrdinaryFrameIsRefused() {
+    while (limiter.allowMalformedMessage()) {
+      assertThat(limiter.allowFrame(FrameRateLimiter.HEADERS, 0)).isTrue();
+      limiter.refund();
+    }
+  }
 }
