@@ -80,7 +80,8 @@ public final class PendingProposals {
         }
       }
       minDeadlineNanos = next;
-      if (!hasWaiters && !isClaimed) {
+      // The retry of a large command that timed out must still find the attempt to replace.
+      if (!hasWaiters && !isClaimed && !hasLargeCommand) {
         discardProposals();
       }
     }

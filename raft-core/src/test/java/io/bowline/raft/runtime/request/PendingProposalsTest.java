@@ -36,11 +36,15 @@ class PendingProposalsTest {
 
     /** Creates an attempt of a large command in a session. */
     RecordingProposal(long session, long sequence) {
+      this(session, sequence, Long.MAX_VALUE);
+    }
+
+    RecordingProposal(long session, long sequence, long deadlineNanos) {
       super(
           EntryType.SESSION_COMMAND,
           new SessionHeader(session, new SessionKey(1, 2), sequence, 1),
           Payload.of(new byte[1 << 17]),
-          Long.MAX_VALUE,
+          deadlineNanos,
           null);
       this.name = "large";
     }
@@ -81,6 +85,20 @@ class PendingProposalsTest {
     assertThat(pending.replaceAttempt(retry, 2)).isSameAs(attempt);
 
     assertThat(pending.claim(TailCacheTest.batch(6, 1, 2), outcomes)).containsExactly(retry);
+  }
+
+  @Test
+  void retryOfALargeCommandTakesThePlaceOfAnAttemptThatTimedOut() {
+    RecordingProposal attempt = new RecordingProposal(1, 7, 100);
+    RecordingProposal retry = new RecordingProposal(1, 7, 300);
+    pending.add(new EntryId(5, 2), List.of(attempt));
+    pending.expire(100, outcomes);
+    pending.expire(200, outcomes);
+
+    assertThat(pending.replaceAttempt(retry, 2)).isSameAs(attempt);
+
+    assertThat(pending.expire(200, outcomes)).isEqualTo(300);
+    assertThat(pending.claim(TailCacheTest.batch(5, 1, 2), outcomes)).containsExactly(retry);
   }
 
   @Test
