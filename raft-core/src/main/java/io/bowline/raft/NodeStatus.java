@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param self the node's ID
  * @param role its Raft role
  * @param term its current term
- * @param leader the leader, or {@code null} if none is known
+ * @param leader the leader, or {@code null} if none is known or it has fallen silent
  * @param lastIndex the index of the last entry in its log
  * @param durableIndex the highest index that is durable on this node
  * @param commitIndex the highest index known to be committed

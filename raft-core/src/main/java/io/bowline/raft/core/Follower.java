@@ -101,6 +101,16 @@ final class Follower implements Role {
     return leader != null && state.now() - lastLeaderContact < state.config.electionTimeoutNanos();
   }
 
+  /**
+   * Returns from when a status must no longer name the leader. A voter forgets a silent leader when
+   * its election timer expires, but a learner has no such timer.
+   */
+  long leaderOutdatedAt() {
+    return isQuiescent || state.members.selfMayCampaign()
+        ? NEVER
+        : lastLeaderContact + electionTimeout;
+  }
+
   // ---- messages from the leader
 
   /** Records a message from the current leader, which resets the election timer. */

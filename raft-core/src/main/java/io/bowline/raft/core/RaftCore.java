@@ -217,7 +217,8 @@ public final class RaftCore {
         state.members.effective(),
         state.members.committed(),
         role instanceof Leader leader ? leader.peers() : List.of(),
-        role instanceof Leader leader ? leader.serving.problem(state.selfPeer()) : null);
+        role instanceof Leader leader ? leader.serving.problem(state.selfPeer()) : null,
+        role instanceof Follower follower ? follower.leaderOutdatedAt() : Long.MAX_VALUE);
   }
 
   /**

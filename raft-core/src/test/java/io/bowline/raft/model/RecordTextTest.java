@@ -107,7 +107,8 @@ class RecordTextTest {
             members,
             new EntryBatch.MembershipAt(EntryId.ZERO, members),
             List.of(),
-            null);
+            null,
+            Long.MAX_VALUE);
 
     String line = RecordText.write(status);
 

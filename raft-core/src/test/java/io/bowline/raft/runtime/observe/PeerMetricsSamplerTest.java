@@ -74,7 +74,8 @@ class PeerMetricsSamplerTest {
         members,
         new EntryBatch.MembershipAt(EntryId.ZERO, members),
         peers,
-        null);
+        null,
+        Long.MAX_VALUE);
   }
 
   private static CoreStatus leaderStatus(String state, long matchIndex) {
