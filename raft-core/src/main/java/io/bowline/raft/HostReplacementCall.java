@@ -5,6 +5,7 @@ import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.multigroup.ReplicaReplacer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,6 +15,9 @@ import java.util.function.Predicate;
 
 /** Validates and starts {@link RaftHost#replaceLostReplicas}, and calls back the application. */
 final class HostReplacementCall {
+  /** Lets the replacer end the call itself, with an up-to-date result. */
+  private static final long TIMEOUT_GRACE_NANOS = 500_000_000L;
+
   private HostReplacementCall() {}
 
   static CompletableFuture<HostReplacement> start(
@@ -50,6 +54,16 @@ final class HostReplacementCall {
             new StoredReplicas(host.groups, host.directories),
             timeout.toNanos(),
             now -> callbacks.run(() -> progress.accept(now)));
-    return callbacks.deliver(replacer.result(), replacer::stop);
+    // The replacer checks the timeout between its calls of the selection, which may block.
+    NodeEnvironment environment = host.environment();
+    Runnable cancelTimer =
+        environment.schedule(
+            environment.nanoTime() + timeout.toNanos() + TIMEOUT_GRACE_NANOS, replacer::stop);
+    return callbacks.deliver(
+        replacer.result(),
+        () -> {
+          cancelTimer.run();
+          replacer.stop();
+        });
   }
 }

@@ -117,6 +117,9 @@ public final class ReplicaReplacer {
     boolean foundAll = known != null || poll.isComplete();
     Map<GroupId, GroupReport> reports = poll.reports();
     List<LostReplica> candidates = known != null ? known : ownMembers(reports);
+    if (poll.isStopped()) {
+      return; // The call ended while the selection was blocked.
+    }
     Map<GroupId, LostReplica> pending = new TreeMap<>();
     for (LostReplica replica : candidates) {
       if (needsReplacement(replica, reports.get(replica.group()))) {

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.exec;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -32,6 +33,7 @@ final class CallbackExecutor extends Actor implements Executor {
    */
   private final AtomicLong begun = new AtomicLong();
 
+  private final AtomicInteger busySpares = new AtomicInteger();
   private final AtomicBoolean watchdogArmed = new AtomicBoolean();
   private volatile long startedAtLastCheck;
 
@@ -104,7 +106,8 @@ final class CallbackExecutor extends Actor implements Executor {
   }
 
   /**
-   * Starts a spare thread if callbacks are queued and none has started since the last check. Runs
+   * Starts spare threads if callbacks are queued and none has started since the last check. Their
+   * number doubles each time, so that a burst of blocking callbacks takes only a few checks. Runs
    * on the timer thread.
    */
   private void checkForStall() {
@@ -118,7 +121,10 @@ final class CallbackExecutor extends Actor implements Executor {
     long started = begun.get();
     if (started == startedAtLastCheck) {
       try {
-        environment.spareCallbackExecutor().execute(this::drainNewestFirst);
+        int threads = Math.max(1, busySpares.get());
+        for (int i = 0; i < threads && !waiting.isEmpty(); i++) {
+          environment.spareCallbackExecutor().execute(this::drainNewestFirst);
+        }
       } catch (Throwable e) { // all spare threads are busy; the next check retries
         guard.reportFailure("no thread is available for a callback; will retry", e);
       }
@@ -128,10 +134,13 @@ final class CallbackExecutor extends Actor implements Executor {
   }
 
   private void drainNewestFirst() {
-    Runnable newest = waiting.pollLast();
-    while (newest != null) {
-      call(newest);
-      newest = waiting.pollLast();
+    busySpares.incrementAndGet();
+    try {
+      for (Runnable newest = waiting.pollLast(); newest != null; newest = waiting.pollLast()) {
+        call(newest);
+      }
+    } finally {
+      busySpares.decrementAndGet();
     }
   }
 

@@ -29,7 +29,7 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final int APPLY_THREADS = 8;
   private static final int BACKGROUND_THREADS = 4;
   private static final int CALLBACK_THREADS = 8;
-  private static final int SPARE_CALLBACK_THREADS = 256;
+  private static final int SPARE_CALLBACK_THREADS = 2_048;
   private static final long SPARE_KEEP_ALIVE_SECONDS = 5;
 
   /** How long tasks submitted in one burst share a thread before another thread is added. */

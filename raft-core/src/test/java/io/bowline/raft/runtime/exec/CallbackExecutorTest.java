@@ -9,6 +9,7 @@ import io.bowline.raft.model.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +87,25 @@ class CallbackExecutorTest {
     for (CompletableFuture<String> result : outer) {
       assertThat(result.orTimeout(20, SECONDS).join()).isEqualTo("inner");
     }
+  }
+
+  @Test
+  void burstOfCallbacksStartsAlthoughEachOneBlocks() throws InterruptedException {
+    Executor callbacks = callbacks(newEnvironment(null));
+    CountDownLatch started = new CountDownLatch(300);
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+
+    for (long i = started.getCount(); i > 0; i--) {
+      callbacks.execute(
+          () -> {
+            started.countDown();
+            released.join();
+          });
+    }
+
+    boolean allStarted = started.await(20, SECONDS);
+    released.complete(true);
+    assertThat(allStarted).isTrue();
   }
 
   @Test

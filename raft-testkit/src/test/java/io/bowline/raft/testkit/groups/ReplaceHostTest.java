@@ -22,7 +22,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code RaftHost.replaceLostReplicas} on a host that has lost its disk. */
@@ -74,6 +76,28 @@ class ReplaceHostTest {
     long index = cluster.get(wiped.node(GROUP)::status).membershipIndex();
     assertThat(replace(cluster, wiped)).isEqualTo(result);
     assertThat(cluster.get(wiped.node(GROUP)::status).membershipIndex()).isEqualTo(index);
+  }
+
+  @Test
+  void endsAtItsTimeoutWhileTheSelectionBlocks() {
+    DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
+    Machine wiped = wipeFirstHost(cluster);
+    AtomicBoolean ended = new AtomicBoolean();
+    AtomicBoolean endedWhileBlocked = new AtomicBoolean();
+    Predicate<GroupId> blocking =
+        group -> {
+          cluster.await("the call ends", ended::get);
+          endedWhileBlocked.set(true);
+          return true;
+        };
+
+    var call =
+        wiped.host().replaceLostReplicas(ONE_PEER, blocking, Duration.ofSeconds(5), now -> {});
+
+    assertThat(cluster.get(() -> call.whenComplete((last, failure) -> ended.set(true))).isDone())
+        .isFalse();
+    assertThat(endedWhileBlocked).isTrue();
+    assertThat(wiped.host().groups()).isEmpty();
   }
 
   @Test
