@@ -6,12 +6,14 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** Captures the library's log messages, formatted as {@code %level %msg}, until it is closed. */
-final class LogCapture implements AutoCloseable {
+public final class LogCapture implements AutoCloseable {
   static {
     readLogback();
   }
@@ -20,7 +22,7 @@ final class LogCapture implements AutoCloseable {
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
   final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
 
-  LogCapture() {
+  public LogCapture() {
     appender.list = events;
     appender.start();
     logger.addAppender(appender);
@@ -39,6 +41,15 @@ final class LogCapture implements AutoCloseable {
         .map(event -> event.getLevel() + " " + event.getFormattedMessage())
         .filter(line -> line.contains(text))
         .toList();
+  }
+
+  /** Returns whether a captured stack has a method whose name contains the text. */
+  public boolean hasStackThrough(String method) {
+    return events.stream()
+        .map(ILoggingEvent::getThrowableProxy)
+        .filter(Objects::nonNull)
+        .flatMap(thrown -> Arrays.stream(thrown.getStackTraceElementProxyArray()))
+        .anyMatch(frame -> frame.getStackTraceElement().getMethodName().contains(method));
   }
 
   /** Waits for a line that contains the text, and returns the first one. */

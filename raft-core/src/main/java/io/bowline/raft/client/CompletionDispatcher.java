@@ -1,6 +1,7 @@
 package io.bowline.raft.client;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -80,6 +82,7 @@ final class CompletionDispatcher {
    */
   private long seenCompleted;
 
+  private final LogThrottle stackThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
   private long seenAtNanos;
   private long checkedDeadlinesAtNanos;
   private boolean watching;
@@ -183,7 +186,7 @@ final class CompletionDispatcher {
       seenAtNanos = nowNanos;
     } else if (nowNanos - seenAtNanos >= BLOCKED_CALLBACK_NANOS) {
       seenAtNanos = nowNanos;
-      takeOver();
+      takeOver(nowNanos);
     }
     if (nowNanos - checkedDeadlinesAtNanos >= BLOCKED_CALLBACK_NANOS) {
       checkedDeadlinesAtNanos = nowNanos;
@@ -193,7 +196,7 @@ final class CompletionDispatcher {
         - Math.max(nowNanos - seenAtNanos, nowNanos - checkedDeadlinesAtNanos);
   }
 
-  private void takeOver() {
+  private void takeOver(long nowNanos) {
     Thread slow;
     synchronized (this) {
       slow = deliverer;
@@ -208,10 +211,20 @@ final class CompletionDispatcher {
       unstarted.set(owner);
     }
     LOG.warn(
-        null,
+        stackOf(slow, nowNanos),
         "callback on thread "
             + slow.getName()
             + " has not returned; continuing on another thread. Do not block in callbacks");
+  }
+
+  /** Returns the stack of a blocked thread for the log, or null if one was logged recently. */
+  private @Nullable Throwable stackOf(@Nullable Thread blocked, long nowNanos) {
+    if (blocked == null || stackThrottle.acquire(nowNanos) == LogThrottle.SUPPRESSED) {
+      return null;
+    }
+    Throwable stack = new Throwable("the stack of thread " + blocked.getName());
+    stack.setStackTrace(blocked.getStackTrace());
+    return stack;
   }
 
   private void deliverLateOutcomes(long nowNanos) {
@@ -223,20 +236,32 @@ final class CompletionDispatcher {
     if (!latenessLogged) {
       latenessLogged = true;
       LOG.warn(
-          null,
+          stackOf(deliverer, nowNanos),
           "outcomes are past their deadline: running callbacks concurrently on spare threads. Check"
               + " for a blocked callback, reply codec or callback executor");
+    }
+    if (!owner.begun.get()) {
+      // The executor may have dropped the task. No other is created until it has run, so every
+      // later outcome would wait for its deadline too.
+      tryExecuteOnSpareThread(owner);
     }
     int busy = extraTasks.size();
     for (int i = Math.min(Math.max(1, busy), MAX_THREADS - busy); i > 0; i--) {
       DeliveryTask task = new DeliveryTask(true);
       extraTasks.add(task);
-      try {
-        spareThreads.execute(task);
-      } catch (RuntimeException | Error refused) { // the next check retries
+      if (!tryExecuteOnSpareThread(task)) {
         extraTasks.remove(task);
         return;
       }
+    }
+  }
+
+  private boolean tryExecuteOnSpareThread(DeliveryTask task) {
+    try {
+      spareThreads.execute(task);
+      return true;
+    } catch (RuntimeException | Error refused) { // the next check retries
+      return false;
     }
   }
 

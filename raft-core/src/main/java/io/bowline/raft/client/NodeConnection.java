@@ -3,6 +3,7 @@ package io.bowline.raft.client;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Refusal;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -188,7 +189,11 @@ final class NodeConnection implements ClientTransport.Listener {
   /** Records a sign of life. Only the reply to a call shows that the node also makes progress. */
   void onReplyReceived(ClientReply reply, long nowNanos) {
     if (reply.id() == probeId || reply instanceof ClientReply.Members) {
-      aliveAtNanos = reply instanceof ClientReply.Founded ? nowNanos : aliveAtNanos;
+      // A node that sheds waiting requests refuses the probe too, but still runs the query.
+      boolean isShed =
+          reply instanceof ClientReply.Refused refused
+              && refused.refusal() instanceof Refusal.Overloaded;
+      aliveAtNanos = isShed || reply instanceof ClientReply.Founded ? nowNanos : aliveAtNanos;
     } else {
       aliveAtNanos = nowNanos;
       silentSinceNanos = nowNanos;

@@ -26,13 +26,6 @@ import org.jspecify.annotations.Nullable;
  * connection even if other calls move to another node.
  */
 final class RequestDispatcher {
-  /**
-   * The reason in an {@code Unknown} reply starts with one of these if the request was executed but
-   * its reply is too large or cannot be encoded. They are part of the wire protocol.
-   */
-  private static final List<String> UNDELIVERABLE_REPLY_PREFIXES =
-      List.of("completed at index ", "the command was applied at index ");
-
   private final ClientLimits limits;
   private final ConnectionRouter router;
 
@@ -261,7 +254,8 @@ final class RequestDispatcher {
 
   private static boolean isFinal(PendingCall call, ClientReply.Unknown unknown) {
     return !call.isInternal()
-        && UNDELIVERABLE_REPLY_PREFIXES.stream().anyMatch(unknown.reason()::startsWith);
+        && (unknown.reason().startsWith(ClientReply.Unknown.OVERSIZED_REPLY_PREFIX)
+            || unknown.reason().startsWith(ClientReply.Unknown.UNENCODABLE_REPLY_PREFIX));
   }
 
   /** Ends a call that was executed, because every retry would lose its reply in the same way. */

@@ -48,5 +48,14 @@ public sealed interface ClientReply {
       implements ClientReply {}
 
   /** The request may have been executed, or may still be executed later. */
-  record Unknown(long id, String reason) implements ClientReply {}
+  record Unknown(long id, String reason) implements ClientReply {
+    /**
+     * Starts the reason if the request was executed, but its reply is too large for the client. The
+     * client then does not retry. The text is part of the wire protocol.
+     */
+    public static final String OVERSIZED_REPLY_PREFIX = "completed at index ";
+
+    /** Like {@link #OVERSIZED_REPLY_PREFIX}, for a reply that the node's codec cannot encode. */
+    public static final String UNENCODABLE_REPLY_PREFIX = "the command was applied at index ";
+  }
 }

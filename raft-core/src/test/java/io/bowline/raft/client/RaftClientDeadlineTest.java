@@ -1,7 +1,9 @@
 package io.bowline.raft.client;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.LogCapture;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -101,6 +104,36 @@ class RaftClientDeadlineTest {
     }
 
     assertAllEnd(calls);
+  }
+
+  @Test
+  void executorIsUsedAgainAfterItDroppedOneTask() {
+    AtomicInteger tasks = new AtomicInteger();
+    Executor dropsFirst =
+        task -> {
+          if (tasks.incrementAndGet() > 1) {
+            task.run();
+          }
+        };
+    RaftClient<String, String> client = open(builder -> builder.callbackExecutor(dropsFirst));
+
+    await().atMost(PATIENCE).until(() -> client.submit("x").join() != null && tasks.get() > 1);
+  }
+
+  @Test
+  void blockedCallbackIsLoggedWithItsStack() {
+    try (LogCapture log = new LogCapture()) {
+      // A client logs one stack a minute, which on a busy machine may be that of a paused thread.
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () -> {
+                RaftClient<String, String> client = open(builder -> builder);
+                submitAndBlock(client).join();
+                submitAndBlock(client).join();
+                return log.hasStackThrough("submitAndBlock");
+              });
+    }
   }
 
   @Test

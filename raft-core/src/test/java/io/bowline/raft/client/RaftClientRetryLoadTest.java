@@ -53,6 +53,20 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
   }
 
   @Test
+  void slowQueryIsNotResentWhileItsOverloadedNodeRefusesProbes() {
+    ScriptedConnection leader = connected();
+    outcomes.add(client.query("scan"));
+
+    for (int i = 0; i < 6; i++) {
+      advanceAndAccept(ATTEMPT.dividedBy(2));
+      ClientRequest probe = leader.handshakes.get(leader.handshakes.size() - 1);
+      leader.refuse(probe, new Refusal.Overloaded("waiting bytes of all clients", 1, 2));
+    }
+
+    assertThat(queriesSent()).isEqualTo(1);
+  }
+
+  @Test
   void slowQueryIsNotResentWhileItsNodeServesOtherCalls() {
     ScriptedConnection leader = connected();
     outcomes.add(client.query("scan"));
@@ -115,6 +129,7 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
   @Test
   void undeliverableReplyEndsAQueryAsRefusedAndACommandAsUnknown() {
     ScriptedConnection leader = connected();
+    // Released nodes send these prefixes, so the test does not use the constants.
     String tooLarge = "completed at index 9, but the reply is too large: raise maxReplyBytes";
     String unencodable = "the command was applied at index 9, but the codec failed";
 

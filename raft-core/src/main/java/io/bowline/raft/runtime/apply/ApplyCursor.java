@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.apply;
 
+import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
@@ -211,7 +212,9 @@ final class ApplyCursor implements Applier.Commands {
   private void completeWithoutReply(Proposal proposal, long index) {
     outcomes.unknown(
         proposal,
-        "the command was applied at index " + index + ", but the codec failed to encode its reply");
+        ClientReply.Unknown.UNENCODABLE_REPLY_PREFIX
+            + index
+            + ", but the codec failed to encode its reply");
   }
 
   private @Nullable Proposal currentProposal() {

@@ -259,8 +259,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     return reply instanceof ClientReply.Done done && done.reply().length() > limit
         ? new ClientReply.Unknown(
             reply.id(),
-            // RaftClient recognizes this prefix, and does not retry.
-            "completed at index "
+            ClientReply.Unknown.OVERSIZED_REPLY_PREFIX
                 + done.index()
                 + ", but "
                 + describeOversized(done.reply().length(), limit))
