@@ -82,21 +82,22 @@ final class AdminRefusalScenarios {
     tour.assertRefused("transfer n2 --group side", "OVERTAKEN");
     tour.sendControl(1, "off side wrong-successor");
     tour.makeN1Leader("side");
-    lostEntries();
     tour.sendControlToAll("close side");
+    lostEntries();
   }
 
   private void lostEntries() {
-    tour.note("no entries arrive");
+    tour.bootstrap("stuck", 3);
+    tour.note("no entries arrive in group stuck");
     tour.awaitStatus(
-        "side",
+        "stuck",
         view ->
             view.getMembersList().stream()
                 .allMatch(member -> member.getReplication().getLagEntries() == 0));
-    tour.sendControlToAll("on side no-entries");
-    tour.assertSucceeds("transfer n2 --group side");
-    tour.assertRefused("demote n3 --group side --within 1", "NOT_READY");
-    String transfer = "transfer n3 --group side --only --nodes " + tour.address(2);
+    tour.sendControlToAll("on stuck no-entries");
+    tour.assertSucceeds("transfer n2 --group stuck");
+    tour.assertRefused("demote n3 --group stuck --within 1", "NOT_READY");
+    String transfer = "transfer n3 --group stuck --only --nodes " + tour.address(2);
     List<CommandOutput> both =
         Stream.of(tour.runAsync("admin " + transfer), tour.runAsync("admin " + transfer))
             .map(CompletableFuture::join)
@@ -105,11 +106,12 @@ final class AdminRefusalScenarios {
     tour.assertRefused(transfer, both.get(0), "NOT_CAUGHT_UP");
     tour.note("and meanwhile, in another terminal");
     tour.assertRefused(transfer, both.get(1), "RUNNING");
-    tour.sendControlToAll("off side no-entries");
-    tour.makeN1Leader("side");
-    tour.sendControlToAll("on side no-entries");
-    tour.run("admin demote n3 --group side --within 1", 3, "unknown");
-    tour.sendControlToAll("off side no-entries");
+    tour.sendControlToAll("off stuck no-entries");
+    tour.makeN1Leader("stuck");
+    tour.sendControlToAll("on stuck no-entries");
+    tour.run("admin demote n3 --group stuck --within 1", 3, "unknown");
+    tour.sendControlToAll("off stuck no-entries");
+    tour.sendControlToAll("close stuck");
   }
 
   void snapshotFailures() {

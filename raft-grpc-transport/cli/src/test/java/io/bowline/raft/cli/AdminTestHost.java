@@ -1,6 +1,7 @@
 package io.bowline.raft.cli;
 
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +39,13 @@ import java.util.stream.Stream;
  * Process arguments: {@code DIRECTORY CLUSTER ID ADDRESS}.
  */
 final class AdminTestHost implements AutoCloseable {
+  /**
+   * The configuration of the group "stuck", whose leader must stay for several commands although it
+   * cannot commit. Such a leader steps down after five election timeouts.
+   */
+  private static final RaftConfig PATIENT =
+      RaftConfig.builder().electionTimeout(Duration.ofSeconds(5)).build();
+
   final RaftHost host;
   private final Path data;
 
@@ -134,6 +143,7 @@ final class AdminTestHost implements AutoCloseable {
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .applicationLevel(2)
+        .config(id.equals("stuck") ? PATIENT : RaftConfig.builder().build())
         .storageOptions(
             StorageOptions.defaults().withSegmentBytes(id.equals("orders") ? 16 << 20 : 64 << 10))
         .directory(data.resolve(id));
