@@ -4,13 +4,11 @@ import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -29,7 +27,8 @@ class CatchUpReadFailureTest {
   @BeforeEach
   void setUp() throws Exception {
     members = new RestartableClusterFixture(root);
-    members.disk = id -> new ThrowingDisk();
+    members.disk =
+        id -> new InterceptingDisk(new FileDisk()).before(Operation.READ, call -> failOnce());
     members.config =
         id ->
             RaftConfig.builder()
@@ -45,30 +44,17 @@ class CatchUpReadFailureTest {
     members.close();
   }
 
-  /** A disk that fails one read on a background thread. */
-  private final class ThrowingDisk extends ForwardingDisk {
-    ThrowingDisk() {
-      super(new FileDisk());
-    }
-
-    @Override
-    protected DiskFile wrap(DiskFile file) {
-      return new ForwardingDiskFile(file) {
-        @Override
-        public int read(ByteBuffer target, long position) throws IOException {
-          if (Thread.currentThread().getName().contains("-background-")) {
-            Throwable failure = thrown.getAndSet(null);
-            if (failure instanceof Error error) {
-              throw error;
-            } else if (failure instanceof RuntimeException exception) {
-              throw exception;
-            } else if (failure instanceof IOException exception) {
-              throw exception;
-            }
-          }
-          return super.read(target, position);
-        }
-      };
+  /** Fails one read on a background thread. */
+  private void failOnce() throws IOException {
+    if (Thread.currentThread().getName().contains("-background-")) {
+      Throwable failure = thrown.getAndSet(null);
+      if (failure instanceof Error error) {
+        throw error;
+      } else if (failure instanceof RuntimeException exception) {
+        throw exception;
+      } else if (failure instanceof IOException exception) {
+        throw exception;
+      }
     }
   }
 

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.transport.Transport;
@@ -256,7 +259,15 @@ class NodeAndHostShutdownTest {
   @Test
   void hungFsyncKeepsDirectoryLocked() throws Exception {
     AtomicBoolean hangs = new AtomicBoolean();
-    Disk disk = new StallingDisk(hangs::get, this::blockUntilReleased);
+    Disk disk =
+        new InterceptingDisk(new FileDisk())
+            .before(
+                Operation.FORCE,
+                call -> {
+                  if (hangs.get()) {
+                    blockUntilReleased();
+                  }
+                });
     RaftHost host = groups.host(h -> h.disk(disk));
     RaftNode<String, Long> node =
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));

@@ -9,6 +9,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.nio.file.Path;
@@ -119,7 +122,15 @@ class OverloadTest {
   @Test
   void bytesCountAgainstLimitUntilDurable(@TempDir Path directory) throws Exception {
     AtomicBoolean stalls = new AtomicBoolean();
-    Disk disk = new StallingDisk(stalls::get, this::block);
+    Disk disk =
+        new InterceptingDisk(new FileDisk())
+            .before(
+                Operation.FORCE,
+                call -> {
+                  if (stalls.get()) {
+                    block();
+                  }
+                });
     RaftConfig config =
         config()
             .proposalTimeout(Duration.ofSeconds(30))

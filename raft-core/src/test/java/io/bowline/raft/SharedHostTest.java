@@ -7,13 +7,11 @@ import static io.bowline.raft.OneNodeGroups.outcome;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.disk.Completion;
-import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Outcome;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,36 +61,16 @@ class SharedHostTest {
     }
   }
 
-  /** A disk on which fsync hangs only for groups whose name contains "stuck". */
-  private final class HangingDisk extends ForwardingDisk {
-    HangingDisk() {
-      super(new FileDisk());
-    }
-
-    @Override
-    public DiskFile open(Path file) throws IOException {
-      return of(file, super.open(file));
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      return of(file, super.create(file));
-    }
-
-    private DiskFile of(Path path, DiskFile file) {
-      if (!path.toString().contains("stuck")) {
-        return file;
-      }
-      return new ForwardingDiskFile(file) {
-        @Override
-        public void force(Completion done) {
-          if (hangs) {
-            hang();
-          }
-          super.force(done);
-        }
-      };
-    }
+  /** Returns a disk on which fsync hangs only for groups whose name contains "stuck". */
+  private Disk hangingDisk() {
+    return new InterceptingDisk(new FileDisk())
+        .before(
+            Operation.FORCE,
+            call -> {
+              if (hangs && call.path().toString().contains("stuck")) {
+                hang();
+              }
+            });
   }
 
   private static Duration writeLatency(RaftNode<String, Long> node) {
@@ -117,7 +95,7 @@ class SharedHostTest {
 
   @Test
   void hungFsyncsDoNotBlockOtherGroups() throws Exception {
-    RaftHost host = groups.host(h -> h.disk(new HangingDisk()));
+    RaftHost host = groups.host(h -> h.disk(hangingDisk()));
     List<RaftNode<String, Long>> nodes = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
       nodes.add(

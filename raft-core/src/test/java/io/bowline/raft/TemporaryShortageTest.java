@@ -4,10 +4,10 @@ import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.disk.ForwardingDisk;
-import java.io.IOException;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ class TemporaryShortageTest {
   @CsvSource({"identity.tmp, -background-", "peers.tmp, -background-", ".log, -apply-"})
   void failedOpenDoesNotHaltTheNode(String suffix, String thread) throws Exception {
     try (RestartableClusterFixture members = new RestartableClusterFixture(root)) {
-      members.disk = id -> new RefusingDisk(suffix, thread);
+      members.disk = id -> refusingDisk(suffix, thread);
       members.openAll(BOOTSTRAP);
       commit(members, "before");
       // After a restart, the apply stage has to read the log from disk.
@@ -45,35 +45,17 @@ class TemporaryShortageTest {
     assertThat(members.halted).isEmpty();
   }
 
-  /** Refuses the first open of each matching file by a matching thread. */
-  private final class RefusingDisk extends ForwardingDisk {
-    private final String suffix;
-    private final String thread;
-
-    RefusingDisk(String suffix, String thread) {
-      super(new FileDisk());
-      this.suffix = suffix;
-      this.thread = thread;
-    }
-
-    private void beforeOpen(Path file) throws IOException {
-      if (file.toString().endsWith(suffix)
-          && Thread.currentThread().getName().contains(thread)
-          && refused.add(file)) {
-        throw new FileSystemException(file.toString(), null, "Too many open files");
-      }
-    }
-
-    @Override
-    public DiskFile open(Path file) throws IOException {
-      beforeOpen(file);
-      return super.open(file);
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      beforeOpen(file);
-      return super.create(file);
-    }
+  /** Returns a disk that refuses the first open of each matching file by a matching thread. */
+  private Disk refusingDisk(String suffix, String thread) {
+    return new InterceptingDisk(new FileDisk())
+        .before(
+            Set.of(Operation.OPEN, Operation.CREATE),
+            call -> {
+              if (call.path().toString().endsWith(suffix)
+                  && Thread.currentThread().getName().contains(thread)
+                  && refused.add(call.path())) {
+                throw new FileSystemException(call.path().toString(), null, "Too many open files");
+              }
+            });
   }
 }

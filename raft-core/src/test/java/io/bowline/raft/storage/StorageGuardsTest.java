@@ -13,6 +13,8 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
@@ -278,15 +280,14 @@ class StorageGuardsTest {
     createAndClose(layout);
     AtomicBoolean broken = new AtomicBoolean();
     disk =
-        new ForwardingDisk(disk) {
-          @Override
-          public List<String> list(Path path) throws IOException {
-            if (broken.getAndSet(false)) {
-              throw new IllegalStateException("broken disk");
-            }
-            return super.list(path);
-          }
-        };
+        new InterceptingDisk(disk)
+            .before(
+                Operation.LIST,
+                call -> {
+                  if (broken.getAndSet(false)) {
+                    throw new IllegalStateException("broken disk");
+                  }
+                });
     StorageProvider provider = provider(layout, CLUSTER, NODE);
     broken.set(true);
 

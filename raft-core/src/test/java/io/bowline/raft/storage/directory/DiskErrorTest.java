@@ -8,15 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,39 +26,37 @@ import org.junit.jupiter.api.Test;
  * rule D-e).
  */
 class DiskErrorTest {
-  /** Fails every file creation while {@code failure} is set. */
-  private static final class FailingDisk extends ForwardingDisk {
-    private @Nullable IOException failure;
+  /** While this is set, every file creation on {@link #failingDisk} throws it. */
+  private @Nullable IOException createFailure;
 
-    FailingDisk(Disk disk) {
-      super(disk);
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      if (failure != null) {
-        throw failure;
-      }
-      return super.create(file);
-    }
+  private Disk failingDisk() {
+    createFailure = null;
+    return new InterceptingDisk(new CrashDisk())
+        .before(
+            Operation.CREATE,
+            call -> {
+              if (createFailure != null) {
+                throw createFailure;
+              }
+            });
   }
 
   @Test
   void appendWaitsWhileDiskOrQuotaIsFull() throws Exception {
     for (String message : List.of("No space left on device", "Disk quota exceeded")) {
-      FailingDisk disk = new FailingDisk(new CrashDisk());
+      Disk disk = failingDisk();
       RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
       List<@Nullable IOException> spaceEvents = new ArrayList<>();
       storage.onRoom(spaceEvents::add);
       saveBallot(storage, 1);
-      disk.failure = new FileSystemException("x.ready", null, message);
+      createFailure = new FileSystemException("x.ready", null, message);
       append(storage, Entries.batch(1, 1, 1, 45_000)); // triggers preparation of the next segment
       assertThat(spaceEvents).hasSize(1);
 
       List<@Nullable IOException> done = new ArrayList<>();
       storage.append(List.of(Entries.batch(2, 1, 1, 45_000)), 0, done::add);
       assertThat(done).isEmpty();
-      disk.failure = null;
+      createFailure = null;
       storage.seekRoom();
       assertThat(done).containsExactly((IOException) null);
     }
@@ -72,12 +69,12 @@ class DiskErrorTest {
             new IOException("Input/output error"),
             new FileSystemException("x.ready", null, "Read-only file system"),
             new ClosedChannelException())) {
-      FailingDisk disk = new FailingDisk(new CrashDisk());
+      Disk disk = failingDisk();
       RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
       List<@Nullable IOException> spaceEvents = new ArrayList<>();
       storage.onRoom(spaceEvents::add);
       saveBallot(storage, 1);
-      disk.failure = error;
+      createFailure = error;
       append(storage, Entries.batch(1, 1, 1, 45_000));
 
       assertThat(spaceEvents).as("reported space shortages").isEmpty();

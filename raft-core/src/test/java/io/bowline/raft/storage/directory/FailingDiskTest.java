@@ -16,16 +16,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.DiskReserve;
-import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,22 +60,17 @@ class FailingDiskTest {
     }
   }
 
-  /** Reports a full disk after the given number of file creations. */
-  private static final class FullDisk extends ForwardingDisk {
-    private int creates;
-
-    FullDisk(Disk disk, int creates) {
-      super(disk);
-      this.creates = creates;
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      if (creates-- <= 0) {
-        throw new IOException("No space left on device");
-      }
-      return super.create(file);
-    }
+  /** Returns a disk that is full after the given number of file creations. */
+  private static Disk fullAfter(Disk disk, int creates) {
+    AtomicInteger created = new AtomicInteger();
+    return new InterceptingDisk(disk)
+        .before(
+            Operation.CREATE,
+            call -> {
+              if (created.incrementAndGet() > creates) {
+                throw new IOException("No space left on device");
+              }
+            });
   }
 
   @Test
@@ -83,9 +78,9 @@ class FailingDiskTest {
     for (int first = 0; first < 5; first++) {
       for (int second = 0; second < 5; second++) {
         CrashDisk disk = new CrashDisk();
-        FullDisk full = new FullDisk(disk, first);
+        Disk full = fullAfter(disk, first);
         assertThatThrownBy(() -> bootstrap(full)).isInstanceOf(StorageException.class);
-        FullDisk fullAgain = new FullDisk(disk, second);
+        Disk fullAgain = fullAfter(disk, second);
         assertThatThrownBy(() -> bootstrap(fullAgain)).isInstanceOf(StorageException.class);
 
         bootstrap(disk).close();

@@ -3,13 +3,10 @@ package io.bowline.raft.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
@@ -19,9 +16,8 @@ import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -33,71 +29,20 @@ import org.junit.jupiter.api.Test;
  */
 class ExhaustiveIoErrorTest {
   /** Fails one call, after {@code callsLeft} successful ones. */
-  private static final class FailsOnce extends ForwardingDisk {
+  private static final class FailsOnce extends InterceptingDisk {
     private int callsLeft = -1;
     boolean hasFailed;
 
     FailsOnce(Disk disk) {
       super(disk);
-    }
-
-    private void call() throws IOException {
-      if (callsLeft-- == 0) {
-        hasFailed = true;
-        throw new IOException("Input/output error");
-      }
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      call();
-      return super.create(file);
-    }
-
-    @Override
-    public DiskFile open(Path file) throws IOException {
-      call();
-      return super.open(file);
-    }
-
-    @Override
-    public void rename(Path from, Path to) throws IOException {
-      call();
-      super.rename(from, to);
-    }
-
-    @Override
-    public void syncDirectory(Path directory) throws IOException {
-      call();
-      super.syncDirectory(directory);
-    }
-
-    @Override
-    protected DiskFile wrap(DiskFile file) {
-      return new ForwardingDiskFile(file) {
-        @Override
-        public void write(ByteBuffer source, long position) throws IOException {
-          call();
-          super.write(source, position);
-        }
-
-        @Override
-        public void force() throws IOException {
-          call();
-          super.force();
-        }
-
-        @Override
-        public void force(Completion done) {
-          try {
-            call();
-          } catch (IOException e) {
-            done.completed(e);
-            return;
-          }
-          super.force(done);
-        }
-      };
+      before(
+          EnumSet.complementOf(EnumSet.of(Operation.LIST, Operation.READ)),
+          call -> {
+            if (callsLeft-- == 0) {
+              hasFailed = true;
+              throw new IOException("Input/output error");
+            }
+          });
     }
   }
 

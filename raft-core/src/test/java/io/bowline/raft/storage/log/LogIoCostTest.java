@@ -7,6 +7,8 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
@@ -211,18 +213,8 @@ class LogIoCostTest {
   void commitLargerThanBufferUsesAlignedWrites() throws StorageException {
     List<Long> ends = new ArrayList<>();
     Disk paged =
-        new ForwardingDisk(new CrashDisk().withWriteUnit(4 * KIB)) {
-          @Override
-          protected DiskFile wrap(DiskFile file) {
-            return new ForwardingDiskFile(file) {
-              @Override
-              public void write(ByteBuffer source, long position) throws IOException {
-                ends.add(position + source.remaining());
-                super.write(source, position);
-              }
-            };
-          }
-        };
+        new InterceptingDisk(new CrashDisk().withWriteUnit(4 * KIB))
+            .before(Operation.WRITE, call -> ends.add(call.end()));
     RaftStorage log = StorageFixture.bootstrap(paged);
     StorageFixture.saveBallot(log, 1);
     ends.clear();

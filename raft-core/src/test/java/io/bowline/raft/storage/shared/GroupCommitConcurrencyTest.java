@@ -9,12 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskReserve;
-import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -22,7 +21,6 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +53,7 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
           CLUSTER,
           NODE,
           SMALL.withSegmentBytes(1 << 20),
-          new SharedLog.Dependencies(new HoldingDisk(), threads, threads, random, threads));
+          new SharedLog.Dependencies(holdingDisk(), threads, threads, random, threads));
 
   GroupCommitConcurrencyTest() throws StorageException {}
 
@@ -186,33 +184,15 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
     }
   }
 
-  private final class HoldingDisk extends ForwardingDisk {
-    HoldingDisk() {
-      super(files);
-    }
-
-    /** Leaves out the reserve, whose growth depends on how the writes happen to be batched. */
-    @Override
-    public DiskFile open(Path file) throws IOException {
-      return file.endsWith(DiskReserve.NAME) ? files.open(file) : super.open(file);
-    }
-
-    @Override
-    protected DiskFile wrap(DiskFile file) {
-      return new ForwardingDiskFile(file) {
-        @Override
-        public void force() throws IOException {
-          if (holds) {
-            hold();
-          }
-          super.force();
-        }
-
-        @Override
-        public void force(Completion done) {
-          done.after(this::force);
-        }
-      };
-    }
+  /** Leaves out the reserve, whose growth depends on how the writes happen to be batched. */
+  private Disk holdingDisk() {
+    return new InterceptingDisk(files)
+        .before(
+            Operation.FORCE,
+            call -> {
+              if (holds && !call.path().endsWith(DiskReserve.NAME)) {
+                hold();
+              }
+            });
   }
 }

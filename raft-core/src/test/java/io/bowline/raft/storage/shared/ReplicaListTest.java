@@ -11,6 +11,8 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -127,15 +129,14 @@ class ReplicaListTest extends SharedLogTestBase {
   @Test
   void replicaOpensWithoutItsMarkerIfTheDiskIsFull() throws IOException {
     Disk full =
-        new ForwardingDisk(disk) {
-          @Override
-          public DiskFile create(Path file) throws IOException {
-            if (file.toString().endsWith(".replica")) {
-              throw StorageException.full("no inode is free");
-            }
-            return super.create(file);
-          }
-        };
+        new InterceptingDisk(disk)
+            .before(
+                Operation.CREATE,
+                call -> {
+                  if (call.path().toString().endsWith(".replica")) {
+                    throw StorageException.full("no inode is free");
+                  }
+                });
 
     append(createReplica(open(full, DIRECTORY), A), 1, 1, 1, 10);
 

@@ -9,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
@@ -24,10 +22,10 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -216,19 +214,27 @@ class ResourceShortageTest extends SharedLogTestBase {
     return result;
   }
 
-  private final class ScarceDisk extends ForwardingDisk {
+  private final class ScarceDisk extends InterceptingDisk {
     boolean copyOnWrite;
     boolean rejectsWrites;
     int opensUntilFailure = -1;
 
     ScarceDisk() {
       super(files);
-    }
-
-    private void beforeOpen(Path path) throws IOException {
-      if (opensUntilFailure-- == 0) {
-        throw new FileSystemException(path.toString(), null, "Too many open files");
-      }
+      before(
+          Set.of(Operation.OPEN, Operation.CREATE, Operation.SYNC_DIRECTORY),
+          call -> {
+            if (opensUntilFailure-- == 0) {
+              throw new FileSystemException(call.path().toString(), null, "Too many open files");
+            }
+          });
+      before(
+          Operation.WRITE,
+          call -> {
+            if (rejectsWrites) {
+              throw new IOException("No space left on device");
+            }
+          });
     }
 
     @Override
@@ -239,37 +245,6 @@ class ResourceShortageTest extends SharedLogTestBase {
     @Override
     public long usableBytes(Path directory) {
       return rejectsWrites ? 0 : files.usableBytes(directory);
-    }
-
-    @Override
-    public DiskFile open(Path file) throws IOException {
-      beforeOpen(file);
-      return super.open(file);
-    }
-
-    @Override
-    public DiskFile create(Path file) throws IOException {
-      beforeOpen(file);
-      return super.create(file);
-    }
-
-    @Override
-    public void syncDirectory(Path directory) throws IOException {
-      beforeOpen(directory);
-      super.syncDirectory(directory);
-    }
-
-    @Override
-    protected DiskFile wrap(DiskFile file) {
-      return new ForwardingDiskFile(file) {
-        @Override
-        public void write(ByteBuffer source, long position) throws IOException {
-          if (rejectsWrites) {
-            throw new IOException("No space left on device");
-          }
-          super.write(source, position);
-        }
-      };
     }
   }
 }

@@ -8,6 +8,8 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
@@ -80,20 +82,14 @@ class SharedLogTest extends SharedLogTestBase {
     AtomicBoolean throwsNow = new AtomicBoolean();
     SharedLog log =
         open(
-            new ForwardingDisk(new CrashDisk()) {
-              @Override
-              protected DiskFile wrap(DiskFile file) {
-                return new ForwardingDiskFile(file) {
-                  @Override
-                  public void force(Completion done) {
-                    if (throwsNow.getAndSet(false)) {
-                      throw new NoClassDefFoundError("harm");
-                    }
-                    file.force(done);
-                  }
-                };
-              }
-            },
+            new InterceptingDisk(new CrashDisk())
+                .before(
+                    Operation.FORCE,
+                    call -> {
+                      if (throwsNow.getAndSet(false)) {
+                        throw new NoClassDefFoundError("harm");
+                      }
+                    }),
             MEMORY);
     List<RaftStorage> groups = List.of(createReplica(log, A), createReplica(log, B));
     List<String> completions = new ArrayList<>();
