@@ -1,6 +1,8 @@
 package io.bowline.raft.examples.bench;
 
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
+import io.bowline.raft.examples.bench.cluster.ServerOptions;
 import io.bowline.raft.examples.bench.endurance.EnduranceBenchmark;
 import io.bowline.raft.examples.bench.endurance.LeaderStabilityBenchmark;
 import io.bowline.raft.examples.bench.endurance.StoppedFollowerBenchmark;
@@ -30,11 +32,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -43,8 +45,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     subcommands = {
       RecoveryBenchmark.class,
       OverloadBenchmark.class,
@@ -61,13 +61,7 @@ import picocli.CommandLine.Option;
       MultiGroupBenchmark.class
     },
     description = "Measures a cluster of processes on this machine.")
-final class BenchMain implements Callable<Integer> {
-  @Option(
-      names = "--directory",
-      defaultValue = "target/bench",
-      description = "Directory for data and results.")
-  Path directory = Path.of("target", "bench");
-
+final class BenchMain extends Benchmark {
   @Option(names = "--nodes", defaultValue = "3", description = "Number of servers.")
   int nodes;
 
@@ -103,12 +97,7 @@ final class BenchMain implements Callable<Integer> {
       description = "Number of times to kill the leader.")
   int failovers;
 
-  @Option(
-      names = "--jvm",
-      split = " ",
-      defaultValue = "-Xmx1g",
-      description = "JVM flags for the servers.")
-  List<String> jvm = List.of();
+  @Mixin ServerOptions servers = new ServerOptions();
 
   public static void main(String[] args) {
     System.exit(new CommandLine(new BenchMain()).execute(splitArguments(args)));
@@ -177,7 +166,7 @@ final class BenchMain implements Callable<Integer> {
    */
   private long measure(int payload, List<WorkloadResult> rows, ProgressBar bar) throws IOException {
     bar.setExtraMessage(payload + " B");
-    try (BenchCluster cluster = new BenchCluster(directory.resolve("cells"), nodes, jvm)) {
+    try (BenchCluster cluster = servers.start(directory.resolve("cells"), nodes)) {
       WorkloadRunner meter = new WorkloadRunner(cluster, warmup, seconds, bar::stepBy);
       meter.prewarm(prewarm);
       for (int n : outstanding) {
@@ -220,7 +209,7 @@ final class BenchMain implements Callable<Integer> {
       return new FailoverBenchmark.Result(List.of(), List.of(0L, 0L, 0L));
     }
     bar.setExtraMessage("fail-over");
-    try (BenchCluster cluster = new BenchCluster(directory.resolve("failover"), nodes, jvm)) {
+    try (BenchCluster cluster = servers.start(directory.resolve("failover"), nodes)) {
       new WorkloadRunner(cluster, warmup, seconds, bar::stepBy).prewarm(prewarm);
       return new FailoverBenchmark(cluster).run(failovers);
     }

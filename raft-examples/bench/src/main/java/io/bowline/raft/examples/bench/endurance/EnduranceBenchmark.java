@@ -1,6 +1,8 @@
 package io.bowline.raft.examples.bench.endurance;
 
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
+import io.bowline.raft.examples.bench.cluster.ServerOptions;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Cell;
 import io.bowline.raft.examples.bench.measure.LineChart;
@@ -8,36 +10,27 @@ import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Report;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Shows that disk, memory and start time stay bounded while a cluster writes at full speed. */
 @Command(
     name = "endurance",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description =
         "Writes at full speed, charts each node's disk and heap use, then times a " + "restart.")
-public final class EnduranceBenchmark implements Callable<Integer> {
+public final class EnduranceBenchmark extends Benchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final double DRAIN_SECONDS = 30;
   private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final int SAMPLES_PER_ROW = 10;
   private static final double MEBIBYTE = 1 << 20;
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/endurance",
-      description = "Directory for data and charts.")
-  Path directory = Path.of("target", "endurance");
 
   @Option(names = "--minutes", defaultValue = "10", description = "Duration of the load.")
   double minutes;
@@ -51,12 +44,7 @@ public final class EnduranceBenchmark implements Callable<Integer> {
       description = "Number of concurrent commands.")
   int outstanding;
 
-  @Option(
-      names = "--jvm",
-      split = " ",
-      defaultValue = "-Xmx1g",
-      description = "JVM flags for the servers.")
-  List<String> jvm = List.of();
+  @Mixin ServerOptions servers = new ServerOptions();
 
   /** Disk and heap use of each node at one time, in MiB. */
   private record UsageSample(double seconds, List<Double> disk, List<Double> heap, long committed) {
@@ -73,7 +61,7 @@ public final class EnduranceBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    try (BenchCluster cluster = new BenchCluster(directory.resolve("nodes"), 3, jvm)) {
+    try (BenchCluster cluster = servers.start(directory.resolve("nodes"), 3)) {
       ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, payloadBytes);
       loop.start(outstanding);
       System.out.println(

@@ -1,6 +1,8 @@
 package io.bowline.raft.examples.bench.endurance;
 
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
+import io.bowline.raft.examples.bench.cluster.ServerOptions;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Cell;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
@@ -17,10 +19,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -29,12 +31,10 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "terms",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description =
         "Writes at full speed for minutes, and looks for a JVM, disk or CPU stall that "
             + "explains each election.")
-public final class LeaderStabilityBenchmark implements Callable<Integer> {
+public final class LeaderStabilityBenchmark extends Benchmark {
   private static final String SAFEPOINTS = ".safepoints";
 
   /** How far before a term change to look for the stall that caused it: two election timeouts. */
@@ -49,12 +49,6 @@ public final class LeaderStabilityBenchmark implements Callable<Integer> {
   private static final long ROW_MILLIS = 60_000;
   private static final double DRAIN_SECONDS = 30;
 
-  @Option(
-      names = "--directory",
-      defaultValue = "target/terms",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "terms");
-
   @Option(names = "--minutes", defaultValue = "30", description = "Duration of the load.")
   double minutes;
 
@@ -67,12 +61,7 @@ public final class LeaderStabilityBenchmark implements Callable<Integer> {
       description = "Number of concurrent commands.")
   int outstanding;
 
-  @Option(
-      names = "--jvm",
-      split = " ",
-      defaultValue = "-Xmx1g",
-      description = "JVM flags for the servers.")
-  List<String> jvm = List.of();
+  @Mixin ServerOptions servers = new ServerOptions();
 
   /** A term change that occurred between two times, in epoch milliseconds. */
   private record Change(long oldTerm, long newTerm, long afterMillis, long beforeMillis) {}
@@ -84,14 +73,14 @@ public final class LeaderStabilityBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<String> flags = new ArrayList<>(jvm);
-    flags.addAll(
-        List.of(
+    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
+    try (BenchCluster cluster =
+        servers.start(
+            directory,
+            3,
             StallMonitor.FLAG,
             StallHistory.safepointFlag(BenchCluster.NODE_PATH_PLACEHOLDER + SAFEPOINTS),
-            "-Dbowline.log=INFO"));
-    PerformanceTargetChecker bounds = new PerformanceTargetChecker();
-    try (BenchCluster cluster = new BenchCluster(directory, 3, flags)) {
+            "-Dbowline.log=INFO")) {
       ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, payloadBytes);
       long begin = System.currentTimeMillis();
       loop.start(outstanding);

@@ -2,6 +2,7 @@ package io.bowline.raft.examples.bench.endurance;
 
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.load.OpenLoopLoadGenerator;
 import io.bowline.raft.examples.bench.measure.Cell;
@@ -12,11 +13,9 @@ import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.function.ToLongFunction;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -28,11 +27,9 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "stopped",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description =
         "Freezes a follower with SIGSTOP under a constant-rate load and monitors " + "the leader.")
-public final class StoppedFollowerBenchmark implements Callable<Integer> {
+public final class StoppedFollowerBenchmark extends Benchmark {
   private static final double MIN_THROUGHPUT_RATIO = 0.95;
   private static final double MAX_P99_RATIO = 1.2;
 
@@ -47,12 +44,6 @@ public final class StoppedFollowerBenchmark implements Callable<Integer> {
 
   private static final double PEAK_WINDOW_SECONDS = 5;
   private static final double DRAIN_SECONDS = 30;
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/stopped",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "stopped");
 
   @Option(
       names = "--minutes",

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.bench.groups;
 
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.groups.MultiGroupCluster.Measurement;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Cell;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -28,12 +28,10 @@ import picocli.CommandLine.Option;
 /** Measures resource use and throughput with many groups on three hosts. */
 @Command(
     name = "groups",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description =
         "Measures hosts with many Raft groups: idle, busy, with one heavily loaded "
             + "group, and after a host fails.")
-public final class MultiGroupBenchmark implements Callable<Integer> {
+public final class MultiGroupBenchmark extends Benchmark {
   private static final int BUSY = 64;
   private static final int OUTSTANDING = 1_024;
 
@@ -44,12 +42,6 @@ public final class MultiGroupBenchmark implements Callable<Integer> {
     HOT,
     DEATH
   }
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/groups",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "groups");
 
   @Option(
       names = "--parts",

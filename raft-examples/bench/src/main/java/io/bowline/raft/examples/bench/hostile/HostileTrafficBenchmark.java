@@ -2,6 +2,7 @@ package io.bowline.raft.examples.bench.hostile;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.load.OpenLoopLoadGenerator;
 import io.bowline.raft.examples.bench.load.WorkloadRunner;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +25,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -43,11 +42,9 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "strangers",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description =
         "Measures how hostile traffic affects a local cluster and its legitimate clients.")
-public final class HostileTrafficBenchmark implements Callable<Integer> {
+public final class HostileTrafficBenchmark extends Benchmark {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
@@ -93,12 +90,6 @@ public final class HostileTrafficBenchmark implements Callable<Integer> {
           all, cpu, Math.max(descriptors, earlier.descriptors), mebibytes, lines, newClientMillis);
     }
   }
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/strangers",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "strangers");
 
   @Option(names = "--rate", defaultValue = "1000", description = "Legitimate writes per second.")
   int rate;

@@ -1,17 +1,16 @@
 package io.bowline.raft.examples.bench.overload;
 
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.load.WorkloadRunner;
 import io.bowline.raft.examples.bench.measure.Cell;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
 import io.bowline.raft.examples.bench.measure.Sleeper;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -24,19 +23,11 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "shouting",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description = "Measures goodput under ten times the cluster's capacity.")
-public final class ClientFloodBenchmark implements Callable<Integer> {
+public final class ClientFloodBenchmark extends Benchmark {
   private static final int FLOOD_CLIENTS = 200;
   private static final int OUTSTANDING = 64;
   private static final double ROUND_SECONDS = 0.05;
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/shouting",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "shouting");
 
   @Option(names = "--seconds", defaultValue = "15", description = "Duration of each load level.")
   double seconds;

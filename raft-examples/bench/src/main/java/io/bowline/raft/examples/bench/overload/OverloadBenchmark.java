@@ -6,6 +6,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.bench.cluster.BenchNode;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.bench.measure.GcStats;
 import io.bowline.raft.examples.lab.LocalCluster;
@@ -19,11 +20,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -34,10 +33,8 @@ import picocli.CommandLine.Option;
 /** Measures a node's memory use when one component can handle only a tenth of the offered load. */
 @Command(
     name = "overload",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description = "Overloads one component of a node tenfold and charts heap use and queued bytes.")
-public final class OverloadBenchmark implements Callable<Integer> {
+public final class OverloadBenchmark extends Benchmark {
   /**
    * The component to slow down. {@code READER} is the application's callback that receives the
    * outcome of each proposal.
@@ -50,12 +47,6 @@ public final class OverloadBenchmark implements Callable<Integer> {
 
   private static final long TICK_NANOS = 5_000_000L;
   private static final int SECONDS_BETWEEN_COLLECTIONS = 5;
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/overload",
-      description = "Directory for data and charts.")
-  Path directory = Path.of("target", "overload");
 
   @Option(names = "--slow", defaultValue = "APPLY", description = "${COMPLETION-CANDIDATES}")
   Bottleneck slow = Bottleneck.APPLY;

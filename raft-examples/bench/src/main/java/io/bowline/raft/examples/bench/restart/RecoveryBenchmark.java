@@ -6,6 +6,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.bench.cluster.BenchNode;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.lab.LocalCluster;
@@ -28,7 +29,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -46,18 +46,13 @@ import picocli.CommandLine.Spec;
 /** Compares the recovery speed of a node with a long log to raw disk and CRC32C throughput. */
 @Command(
     name = "restart",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description = "Fills a node's log, then compares recovery speed with raw disk reads.")
-public final class RecoveryBenchmark implements Callable<Integer> {
+public final class RecoveryBenchmark extends Benchmark {
   private static final int WINDOW = 256;
   private static final int CHUNK = 1 << 20;
   private static final int LARGE_CHUNK = 16 << 20;
   private static final int PAGE = 4096;
   private static final Path DROP_CACHES = Path.of("/proc/sys/vm/drop_caches");
-
-  @Option(names = "--directory", defaultValue = "target/restart", description = "Data directory.")
-  Path directory = Path.of("target", "restart");
 
   @Option(names = "--mib", defaultValue = "4096", description = "Log size in MiB.")
   int mebibytes;

@@ -2,6 +2,7 @@ package io.bowline.raft.examples.bench.throughput;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
 import io.bowline.raft.examples.bench.measure.Sleeper;
 import io.bowline.raft.examples.bench.measure.SystemStats;
@@ -9,11 +10,9 @@ import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,19 +27,11 @@ import picocli.CommandLine.Option;
 /** Checks that thousands of clients in one process need only a few threads and connections. */
 @Command(
     name = "clients",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description = "Opens thousands of clients in this process, each writing periodically.")
-public final class ManyClientsBenchmark implements Callable<Integer> {
+public final class ManyClientsBenchmark extends Benchmark {
   private static final int NODES = 3;
   private static final int MAX_THREADS = 64;
   private static final long SECOND = 1_000_000_000L;
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/clients",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "clients");
 
   @Option(
       names = "--clients",

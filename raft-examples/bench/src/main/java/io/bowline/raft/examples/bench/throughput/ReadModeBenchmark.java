@@ -3,42 +3,35 @@ package io.bowline.raft.examples.bench.throughput;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
 import io.bowline.raft.examples.bench.cluster.BenchNode;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
+import io.bowline.raft.examples.bench.cluster.ServerOptions;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Compares the cost of each read mode and of writes, in a group with leases. */
 @Command(
     name = "reads",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
     description = "Measures writes and each read mode in short, alternating windows.")
-public final class ReadModeBenchmark implements Callable<Integer> {
+public final class ReadModeBenchmark extends Benchmark {
   private static final double MAX_LEASE_P50_RATIO = 0.7;
   private static final double MAX_SPREAD_CPU_RATIO = 1.3;
   private static final long LEASE_MILLIS = 1_000;
   private static final Duration AGE = Duration.ofMillis(100);
   private static final byte[] COMMAND = new byte[32];
   private static final byte[] QUERY = new byte[0];
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/reads",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "reads");
 
   @Option(names = "--outstanding", split = ",", defaultValue = "1,64,1024")
   List<Integer> outstanding = List.of();
@@ -62,12 +55,7 @@ public final class ReadModeBenchmark implements Callable<Integer> {
   @Option(names = "--warmup-rounds", defaultValue = "5", description = "Initial rounds to discard.")
   int warmupRounds;
 
-  @Option(
-      names = "--jvm",
-      split = " ",
-      defaultValue = "-Xmx1g",
-      description = "JVM flags for the servers.")
-  List<String> jvm = List.of();
+  @Mixin ServerOptions servers = new ServerOptions();
 
   private final List<MeasurementSeries> table = new ArrayList<>();
   private final List<Consumer<PerformanceTargetChecker>> checks = new ArrayList<>();
@@ -75,10 +63,8 @@ public final class ReadModeBenchmark implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    List<String> flags = new ArrayList<>(jvm);
-    flags.add(BenchNode.leaseFlag(LEASE_MILLIS));
     PerformanceTargetChecker bounds = new PerformanceTargetChecker();
-    try (BenchCluster cluster = new BenchCluster(directory, 3, flags);
+    try (BenchCluster cluster = servers.start(directory, 3, BenchNode.leaseFlag(LEASE_MILLIS));
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       Outcome<Long> first = cluster.client.submitAndWait(COMMAND);
       if (!(first instanceof Outcome.Committed<Long> written)) {

@@ -1,16 +1,15 @@
 package io.bowline.raft.examples.bench.throughput;
 
 import io.bowline.raft.examples.bench.cluster.BenchCluster;
+import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Cell;
 import io.bowline.raft.examples.bench.measure.PerformanceTargetChecker;
 import io.bowline.raft.examples.bench.measure.Sleeper;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -18,12 +17,8 @@ import picocli.CommandLine.Option;
  * Compares a TLS cluster with a plaintext one. Measurements alternate, so that drift in machine
  * speed affects both equally.
  */
-@Command(
-    name = "tls",
-    mixinStandardHelpOptions = true,
-    showDefaultValues = true,
-    description = "Compares write performance with and without TLS.")
-public final class TlsBenchmark implements Callable<Integer> {
+@Command(name = "tls", description = "Compares write performance with and without TLS.")
+public final class TlsBenchmark extends Benchmark {
   private static final double MIN_RATIO = 0.7;
   private static final List<Cell> CELLS =
       List.of(
@@ -33,12 +28,6 @@ public final class TlsBenchmark implements Callable<Integer> {
 
   /** Operations per second and p99 latency in milliseconds. */
   private record Window(double rate, double p99) {}
-
-  @Option(
-      names = "--directory",
-      defaultValue = "target/tls",
-      description = "Directory for data and logs.")
-  Path directory = Path.of("target", "tls");
 
   @Option(
       names = "--prewarm",
