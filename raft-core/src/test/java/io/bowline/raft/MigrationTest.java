@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.CrashPairSweep;
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.ClusterId;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -105,6 +107,21 @@ class MigrationTest {
 
     assertThat(counters.counts).isEqualTo(COUNTS);
     assertThat(GoldenDataArchives.contents(old)).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {48, 176, 243, 272})
+  void identityWithAValidChecksumAndAnInvalidFieldIsRefused(int offset) throws IOException {
+    byte[] bytes = Files.readAllBytes(old.resolve("n1/identity"));
+    ByteBuffer identity =
+        ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).put(offset, (byte) 0x7f);
+    int end = identity.limit() - Integer.BYTES;
+    identity.putInt(end, Fields.checksum(identity, 0, end, new CRC32C()));
+    Files.write(old.resolve("n1/identity"), bytes);
+
+    assertThatThrownBy(() -> plan("n1 n2"))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining("its identity is malformed");
   }
 
   @Test

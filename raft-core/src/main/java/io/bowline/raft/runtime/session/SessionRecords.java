@@ -28,6 +28,7 @@ public final class SessionRecords {
 
   static final byte SESSION = 2;
   static final byte REPLY = 3;
+  private static final int KEY_BYTES = 17;
   private static final int UNENCODABLE_LENGTH = -1;
 
   private final boolean enabled;
@@ -40,7 +41,7 @@ public final class SessionRecords {
 
   private record RecordKey(byte kind, long session, long sequence) {
     byte[] key() {
-      return ByteBuffer.allocate(17).put(kind).putLong(session).putLong(sequence).array();
+      return ByteBuffer.allocate(KEY_BYTES).put(kind).putLong(session).putLong(sequence).array();
     }
   }
 
@@ -144,28 +145,46 @@ public final class SessionRecords {
   static List<StoredSession> read(List<StateRecord> stored) {
     Map<Long, StoredSession> sessions = new LinkedHashMap<>();
     for (StateRecord record : stored) {
-      if (record.key()[0] == SESSION) {
-        StoredSession session =
-            session(ByteBuffer.wrap(record.key(), 1, 16).getLong(), value(record));
+      if (isOfKind(record, SESSION)) {
+        StoredSession session = session(keyFields(record).getLong(), value(record));
         sessions.put(session.id(), session);
       }
     }
     for (StateRecord record : stored) {
-      if (record.key()[0] == REPLY) {
-        ByteBuffer key = ByteBuffer.wrap(record.key(), 1, 16);
+      if (isOfKind(record, REPLY)) {
+        ByteBuffer key = keyFields(record);
         StoredSession owner = sessions.get(key.getLong());
         if (owner == null) {
           throw new IllegalArgumentException(
               "a stored reply has no session record for the client session that it "
                   + "belongs to");
         }
-        owner.replies().add(new Reply(key.getLong(), reply(value(record))));
+        long sequence = key.getLong();
+        if (sequence < 1 || sequence - owner.lowestWanted() >= SessionSnapshot.MAX_REPLIES) {
+          throw new IllegalArgumentException(
+              "a reply of session " + owner.id() + " has the invalid sequence number " + sequence);
+        }
+        owner.replies().add(new Reply(sequence, reply(value(record))));
       }
     }
     List<StoredSession> all = new ArrayList<>(sessions.values());
     all.sort(Comparator.comparingLong(StoredSession::useOrder));
     all.forEach(one -> one.replies().sort(Comparator.comparingLong(Reply::sequence)));
     return all;
+  }
+
+  private static boolean isOfKind(StateRecord record, byte kind) {
+    return record.key().length > 0 && record.key()[0] == kind;
+  }
+
+  /** Returns the session ID and sequence number in a record's key. */
+  private static ByteBuffer keyFields(StateRecord record) {
+    byte[] key = record.key();
+    if (key.length < KEY_BYTES) {
+      throw new IllegalArgumentException(
+          "the key of a session record has only " + key.length + " bytes, which is too short");
+    }
+    return ByteBuffer.wrap(key).position(1);
   }
 
   /** Returns the record's value as a little-endian buffer. The record must not be a deletion. */
@@ -189,13 +208,15 @@ public final class SessionRecords {
     }
     SessionKey key = new SessionKey(in.getLong(), in.getLong());
     String name = StandardCharsets.US_ASCII.decode(in.duplicate().position(40)).toString();
+    long lastUsed = in.getLong();
+    long useOrder = in.getLong();
+    long lowestWanted = in.getLong();
+    if (lowestWanted < 1 || lowestWanted > SessionSnapshot.MAX_LOWEST_WANTED) {
+      throw new IllegalArgumentException(
+          "the record of session " + id + " has the invalid sequence number " + lowestWanted);
+    }
     return new StoredSession(
-        id,
-        new SessionOpening(key, name),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        new ArrayList<>());
+        id, new SessionOpening(key, name), lastUsed, useOrder, lowestWanted, new ArrayList<>());
   }
 
   private static Verdict.Duplicate reply(ByteBuffer in) {

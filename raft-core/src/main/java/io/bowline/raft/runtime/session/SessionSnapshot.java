@@ -21,7 +21,11 @@ import org.jspecify.annotations.Nullable;
  * table, which copies an array before modifying it.
  */
 public final class SessionSnapshot {
-  private static final int MAX_REPLIES = 1 << 20;
+  static final int MAX_REPLIES = 1 << 20;
+
+  /** Keeps every sequence number of a session below {@link Long#MAX_VALUE}, so that loops end. */
+  static final long MAX_LOWEST_WANTED = Long.MAX_VALUE - MAX_REPLIES;
+
   private static final int MAX_REPLY_BYTES = 1 << 30;
   private static final int UNENCODABLE_LENGTH = -1;
 
@@ -120,7 +124,7 @@ public final class SessionSnapshot {
       int sizes = session.getInt();
       int count = sizes & ((1 << COUNT_BITS) - 1);
 
-      if (count > MAX_REPLIES || lowestWanted < 1) {
+      if (count > MAX_REPLIES || lowestWanted < 1 || lowestWanted > MAX_LOWEST_WANTED) {
         throw new IOException(
             "session "
                 + id

@@ -159,6 +159,10 @@ final class IdentityFile {
     if (parts + 4 != size) {
       throw new IllegalArgumentException("the length fields do not agree with the file size");
     }
+    long counter = in.getLong(16);
+    if (counter < 1 || counter >= Fields.MOST) {
+      throw new IllegalArgumentException("the boot counter " + counter + " is out of range");
+    }
     in.position(FIXED_BYTES);
     List<Incarnation> before = new ArrayList<>();
     for (int i = 0; i < earlier; i++) {
@@ -182,7 +186,7 @@ final class IdentityFile {
         list,
         new Founding(
             state(in.getInt(52)), record.hasRemaining() ? Membership.decode(record) : null),
-        new Starts(in.getLong(16), kept),
+        new Starts(counter, kept),
         past,
         fence.length == 0 ? null : new String(fence, StandardCharsets.UTF_8));
   }

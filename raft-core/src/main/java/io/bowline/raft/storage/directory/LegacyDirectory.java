@@ -17,6 +17,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.log.LegacyLog;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -59,17 +60,40 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
           file
               + " is not an intact identity of format version 1. Later versions need no migration");
     }
-    Identity identity =
-        Identity.begun(
-            ClusterId.of(Fields.name(in, NAMES_OFFSET)),
-            GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
-            NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES)),
-            new Incarnation(in.getLong(24), in.getLong(32)),
-            decodeMembership(in.position(MEMBERSHIP_OFFSET)),
-            Founding.FRESH,
-            0);
+    Identity identity;
+    try {
+      identity = decodeIdentity(in);
+    } catch (IllegalArgumentException | BufferUnderflowException e) {
+      throw malformed(path, "its identity", e);
+    }
     LegacyLog log = new LegacyLog(path.resolve(SegmentedStorage.LOG), identity, durableBlock(path));
     return new LegacyDirectory(path, identity, log);
+  }
+
+  private static Identity decodeIdentity(ByteBuffer in) {
+    NodeId node = NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES));
+    Membership members = decodeMembership(in.position(MEMBERSHIP_OFFSET));
+    if (members.member(node) == null) {
+      throw new IllegalArgumentException("the initial members do not include " + node);
+    }
+    return Identity.begun(
+        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
+        GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
+        node,
+        new Incarnation(in.getLong(24), in.getLong(32)),
+        members,
+        Founding.FRESH,
+        0);
+  }
+
+  /** Reports data that cannot be decoded although its checksum is valid. */
+  static StorageException malformed(Path path, String part, RuntimeException cause) {
+    return new StorageException(
+        path
+            + " is corrupt: "
+            + part
+            + " is malformed. Migrate from the directories of the other members",
+        cause);
   }
 
   /**
@@ -81,7 +105,11 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
     log.forEach(
         entry -> {
           if (entry.type() == EntryType.MEMBERSHIP) {
-            last[0] = decodeMembership(entry.payload());
+            try {
+              last[0] = decodeMembership(entry.payload());
+            } catch (IllegalArgumentException | BufferUnderflowException e) {
+              throw malformed(path, "entry " + entry.id(), e);
+            }
           }
         });
     return last[0];
@@ -118,7 +146,7 @@ record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
         new GroupSettings(in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getInt());
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      NodeId id = NodeId.of(readText(in, in.get()));
+      NodeId id = NodeId.of(readText(in, Byte.toUnsignedInt(in.get())));
       String address = readText(in, Short.toUnsignedInt(in.getShort()));
       boolean named = in.get() == 1;
       Incarnation incarnation = new Incarnation(in.getLong(), in.getLong());

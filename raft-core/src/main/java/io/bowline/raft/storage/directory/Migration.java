@@ -19,6 +19,7 @@ import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -241,7 +242,12 @@ public final class Migration {
 
     @Override
     public void visit(LegacyLog.Entry entry) throws IOException {
-      EntryBatch converted = converter.convert(entry);
+      EntryBatch converted;
+      try {
+        converted = converter.convert(entry);
+      } catch (IllegalArgumentException | BufferUnderflowException e) {
+        throw LegacyDirectory.malformed(source.path(), "entry " + entry.id(), e);
+      }
       pending.add(converted);
       pendingBytes += converted.byteLength();
       if (pendingBytes >= WRITE_BATCH_BYTES || entry.id().index() >= lastEntry().index()) {

@@ -22,6 +22,9 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
   private static final int MAGIC = 0x31424842;
   private static final int CRC = HEADER_BYTES - 4;
 
+  /** Above this length, {@link #paddedSize} overflows, and a block would end before it starts. */
+  private static final int MAX_LENGTH = Integer.MAX_VALUE - HEADER_BYTES - PAGE;
+
   /**
    * Returns the size on disk, with header and padding, of a block with {@code length} bytes of
    * records.
@@ -57,7 +60,8 @@ record BlockHeader(long offset, long number, long durableBlock, int length, int 
             && in.getInt(CRC) == Fields.checksum(in, 0, CRC, new CRC32C())
             && in.getLong(8) == epoch
             && in.getLong(16) == offset
-            && in.getInt(4) >= 0;
+            && in.getInt(4) >= 0
+            && in.getInt(4) <= MAX_LENGTH;
     return isValid
         ? new BlockHeader(offset, in.getLong(24), in.getLong(32), in.getInt(4), in.getInt(40))
         : null;

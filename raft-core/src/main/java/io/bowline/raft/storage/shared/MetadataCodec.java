@@ -116,7 +116,7 @@ final class MetadataCodec {
       return Ballot.NONE;
     }
     ByteBuffer in = wrap(content);
-    long term = in.getLong();
+    long term = number(in);
     if (!in.hasRemaining()) {
       return new Ballot(term, null);
     }
@@ -130,7 +130,7 @@ final class MetadataCodec {
 
   static LogStart logStart(byte @Nullable [] content) {
     ByteBuffer in = wrap(content == null ? new byte[24] : content);
-    return new LogStart(new EntryId(in.getLong(), in.getLong()), in.getLong());
+    return new LogStart(new EntryId(number(in), number(in)), number(in));
   }
 
   static byte[] encode(List<Incarnation> knownPeers) {
@@ -152,7 +152,15 @@ final class MetadataCodec {
 
   static StartPair bootId(byte[] content) {
     ByteBuffer in = wrap(content);
-    return new StartPair(in.getLong(), in.getLong());
+    return new StartPair(number(in), in.getLong());
+  }
+
+  private static long number(ByteBuffer in) {
+    long number = in.getLong();
+    if (!Fields.isSane(number)) {
+      throw new IllegalArgumentException("the value " + number + " in a record is out of range");
+    }
+    return number;
   }
 
   private static byte[] longs(long... numbers) {

@@ -132,11 +132,20 @@ public final class RebuildJournal {
       throw new StorageException(
           file + " is corrupt or has a newer format. " + StorageException.WAYS_OUT);
     }
-    return body.lines()
-        .skip(1)
-        .map(line -> line.split(" ", 2))
-        .map(fields -> new LostReplica(GroupId.of(fields[0]), Incarnation.parse(fields[1])))
-        .toList();
+    try {
+      return body.lines().skip(1).map(RebuildJournal::parseReplica).toList();
+    } catch (IllegalArgumentException e) {
+      throw new StorageException(
+          file + " has a line that is not a group and an incarnation. " + StorageException.WAYS_OUT,
+          e);
+    }
+  }
+
+  private static LostReplica parseReplica(String line) {
+    int space = line.indexOf(' ');
+    return new LostReplica(
+        GroupId.of(line.substring(0, Math.max(0, space))),
+        Incarnation.parse(line.substring(space + 1)));
   }
 
   /**

@@ -199,10 +199,23 @@ public final class SalvagedLog {
     return null;
   }
 
+  private static boolean startsWithWholeRecord(ByteBuffer records) {
+    int available = records.remaining() - RecordKind.HEADER_BYTES;
+    int length = available < 0 ? -1 : records.getInt(records.position() + Integer.BYTES);
+    return length >= 0 && length <= available;
+  }
+
   private final class Replayer implements DamagedLogScan.Visitor {
     @Override
     public void block(ByteBuffer records, long logPosition) {
       while (records.hasRemaining()) {
+        if (!startsWithWholeRecord(records)) {
+          gap(
+              logPosition + BlockHeader.HEADER_BYTES + records.position(),
+              false,
+              "the rest of a block, after a record with an invalid length");
+          return;
+        }
         RecordKind kind = RecordKind.of(records.getInt());
         byte[] content = new byte[records.getInt()];
         Incarnation owner = new Incarnation(records.getLong(), records.getLong());
@@ -215,7 +228,9 @@ public final class SalvagedLog {
         } else if (replica != null) {
           try {
             replica.replay(kind, content, position);
-          } catch (CorruptFrameException e) {
+          } catch (NewerFormatException e) {
+            throw e;
+          } catch (CorruptFrameException | RuntimeException e) {
             gap(position, false, "a record of replica " + owner + " (" + e.getMessage() + ")");
           }
         }
@@ -228,14 +243,10 @@ public final class SalvagedLog {
      */
     @Override
     public void corruptBlock(ByteBuffer records) {
-      while (records.remaining() >= RecordKind.HEADER_BYTES) {
+      while (startsWithWholeRecord(records)) {
         int kind = records.getInt();
-        int length = records.getInt();
+        byte[] content = new byte[records.getInt()];
         Incarnation owner = new Incarnation(records.getLong(), records.getLong());
-        if (length < 0 || length > records.remaining()) {
-          return;
-        }
-        byte[] content = new byte[length];
         records.get(content);
         if (kind == RecordKind.IDENTITY.code()) {
           unverifiedIdentities.put(owner, content);

@@ -130,6 +130,10 @@ record SharedLogManifest(
     for (int at = NONCES_OFFSET; at < end; at += Long.BYTES) {
       nonces.add(in.getLong(at));
     }
+    long counter = in.getLong(24);
+    if (counter < 1 || counter >= Fields.MOST) {
+      throw new IllegalArgumentException("the boot counter " + counter + " is out of range");
+    }
     long first = in.getLong(32);
     long newest = in.getLong(40);
     if (nonces.size() != in.getInt(12)
@@ -148,7 +152,7 @@ record SharedLogManifest(
         ClusterId.of(Fields.name(in, NAMES_OFFSET)),
         NodeId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
         in.getLong(16),
-        new Identity.Starts(in.getLong(24), nonces),
+        new Identity.Starts(counter, nonces),
         first,
         newest,
         in.getLong(48));

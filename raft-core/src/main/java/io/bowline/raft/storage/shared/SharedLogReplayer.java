@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.shared;
 
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
@@ -84,6 +85,8 @@ final class SharedLogReplayer {
                   Objects.requireNonNull(values.get(owner, RecordKind.IDENTITY)), manifest, owner)
               .group();
       try {
+        // Decode the vote now, so that a malformed one is reported like any other record.
+        Ballot unused = MetadataCodec.ballot(values.get(owner, RecordKind.BALLOT));
         contents.add(
             id,
             replayerFor(owner)

@@ -119,6 +119,10 @@ public final class SnapshotReader implements Closeable {
       throw new CorruptFileException(
           name + ": the chunk at byte " + offset + " belongs to another snapshot");
     }
+    if (read.end() > fileBytes) {
+      throw new CorruptFileException(
+          name + " ends at byte " + fileBytes + ", inside the chunk at byte " + offset);
+    }
     return Payload.of(bytes, 0, (int) (read.end() - offset));
   }
 
@@ -153,7 +157,12 @@ public final class SnapshotReader implements Closeable {
   }
 
   private void verifyFooter() throws IOException {
-    SnapshotMetadataCodec.Totals totals = SnapshotMetadataCodec.Totals.decode(chunk);
+    SnapshotMetadataCodec.Totals totals;
+    try {
+      totals = SnapshotMetadataCodec.Totals.decode(chunk);
+    } catch (IOException e) {
+      throw damaged(e);
+    }
     SnapshotMetadataCodec.Totals seen = new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes);
     if (!totals.equals(seen) || current.end() != fileBytes) {
       throw damaged(

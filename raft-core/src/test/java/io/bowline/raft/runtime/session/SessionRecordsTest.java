@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
@@ -11,6 +12,7 @@ import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -93,6 +96,38 @@ class SessionRecordsTest {
         }
       }
     }
+  }
+
+  @Example
+  void malformedRecordsAreRefused() {
+    StateRecord session = session(1);
+    for (List<StateRecord> records :
+        List.of(
+            List.of(
+                StateRecord.put(new byte[0], new byte[0]),
+                StateRecord.put(new byte[] {SessionRecords.SESSION}, new byte[40])),
+            List.of(session(0)),
+            List.of(session(Long.MAX_VALUE)),
+            List.of(session, reply(2 + (1 << 20))),
+            List.of(session, reply(0)))) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(
+              () -> SessionTable.load(GroupSettings.defaults(), records, new SessionRecords()));
+    }
+  }
+
+  private static StateRecord session(long lowestWanted) {
+    return StateRecord.put(
+        key(SessionRecords.SESSION, 0),
+        ByteBuffer.allocate(40).putLong(32, Long.reverseBytes(lowestWanted)).array());
+  }
+
+  private static StateRecord reply(long sequence) {
+    return StateRecord.put(key(SessionRecords.REPLY, sequence), new byte[12]);
+  }
+
+  private static byte[] key(byte kind, long sequence) {
+    return ByteBuffer.allocate(17).put(kind).putLong(1).putLong(sequence).array();
   }
 
   private static Payload reply(Random random) {
