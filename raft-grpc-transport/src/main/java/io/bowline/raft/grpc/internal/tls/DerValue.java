@@ -27,12 +27,11 @@ final class DerValue {
     byte[] header = take(in, 2);
     int length = Byte.toUnsignedInt(header[1]);
     this.tag = Byte.toUnsignedInt(header[0]);
-    this.content =
-        take(
-            in,
-            length < LONG_FORM
-                ? length
-                : new BigInteger(1, take(in, length - LONG_FORM)).intValue());
+    this.content = take(in, length < LONG_FORM ? length : longLength(take(in, length - LONG_FORM)));
+  }
+
+  private static int longLength(byte[] bytes) {
+    return new BigInteger(1, bytes).min(BigInteger.valueOf(Integer.MAX_VALUE)).intValue();
   }
 
   static DerValue parse(byte[] der) {

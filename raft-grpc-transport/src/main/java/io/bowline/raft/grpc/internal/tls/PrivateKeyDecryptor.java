@@ -11,6 +11,7 @@ import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.PBEKeySpec;
+import javax.crypto.spec.PBEParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -37,6 +38,9 @@ final class PrivateKeyDecryptor {
           "608648016503040116", new CbcCipher("AES", 192),
           "60864801650304012a", new CbcCipher("AES", 256));
 
+  /** Bounds the time to load a key to seconds. OpenSSL uses 2,048 iterations by default. */
+  private static final int MAX_ITERATIONS = 10_000_000;
+
   private PrivateKeyDecryptor() {}
 
   static byte[] decrypt(byte[] der, char[] password) throws GeneralSecurityException, IOException {
@@ -46,7 +50,7 @@ final class PrivateKeyDecryptor {
       Cipher cipher =
           scheme.child(0).hex().equals(PBES2)
               ? pbes2(scheme.child(1), password)
-              : pbes1(der, password);
+              : pbes1(der, scheme.child(1), password);
       byte[] key = cipher.doFinal(encrypted.child(1).content);
       // About one wrong password in 256 produces valid padding.
       if (!DerValue.isSequence(key)) {
@@ -65,14 +69,23 @@ final class PrivateKeyDecryptor {
         "is encrypted with " + scheme + ": convert it with `openssl pkcs8 -topk8 -v2 aes256`");
   }
 
-  private static Cipher pbes1(byte[] der, char[] password)
+  /** Returns the iteration count, which follows the salt in the parameters of both schemes. */
+  private static int iterations(DerValue parameters) throws CredentialException {
+    BigInteger count = new BigInteger(1, parameters.child(1).content);
+    if (count.compareTo(BigInteger.valueOf(MAX_ITERATIONS)) > 0) {
+      throw unsupported("more than " + MAX_ITERATIONS + " iterations");
+    }
+    return count.intValue();
+  }
+
+  private static Cipher pbes1(byte[] der, DerValue parameters, char[] password)
       throws GeneralSecurityException, IOException {
     EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(der);
     Cipher cipher = Cipher.getInstance(info.getAlgName());
     cipher.init(
         Cipher.DECRYPT_MODE,
         SecretKeyFactory.getInstance(info.getAlgName()).generateSecret(new PBEKeySpec(password)),
-        info.getAlgParameters());
+        new PBEParameterSpec(parameters.child(0).content, iterations(parameters)));
     return cipher;
   }
 
@@ -99,7 +112,7 @@ final class PrivateKeyDecryptor {
     }
     DerValue parameters = function.child(1);
     byte[] salt = parameters.child(0).content;
-    int iterations = new BigInteger(parameters.child(1).content).intValue();
+    int iterations = iterations(parameters);
     // The hash function is an optional last field.
     DerValue last = parameters.child(parameters.children().size() - 1);
     String hash = last.tag == DerValue.SEQUENCE ? HASHES.get(last.child(0).hex()) : "SHA1";

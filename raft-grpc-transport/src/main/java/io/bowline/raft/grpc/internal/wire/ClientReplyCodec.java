@@ -4,6 +4,8 @@ import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.tag;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.ClientRefused;
@@ -48,6 +50,10 @@ public final class ClientReplyCodec {
   private static final int MEMBERS = io.bowline.raft.grpc.proto.ClientReply.MEMBERS_FIELD_NUMBER;
   private static final int MAX_COMMAND_BYTES =
       io.bowline.raft.grpc.proto.ClientReply.MAX_COMMAND_BYTES_FIELD_NUMBER;
+
+  /** A refusal's text has no limit, so unknown fields are dropped to bound its decoded size. */
+  private static final Parser<ClientRefused> REFUSAL_PARSER =
+      DiscardUnknownFieldsParser.wrap(ClientRefused.parser());
 
   /**
    * A decoded batch of replies. {@code hello} is the server's handshake message, or null if the
@@ -219,7 +225,7 @@ public final class ClientReplyCodec {
               "replies per message", replies.size() + 1L, NetworkInputChecks.MAX_ITEMS);
           replies.add(reply(in, bytes));
         } else if (tag == HELLO_TAG) {
-          hello = ServerHello.parseFrom(in.readByteArray());
+          hello = ServerHello.parseFrom(PeerBatchCodec.embedded(in, "hello bytes"));
         } else {
           in.skipField(tag);
         }
@@ -247,10 +253,16 @@ public final class ClientReplyCodec {
         case DONE -> done = PeerBatchCodec.payload(in, bytes);
         case UNKNOWN -> unknown = in.readString();
         case FOUNDED ->
-            founded = io.bowline.raft.grpc.proto.FoundingId.parseFrom(in.readByteArray());
-        case REFUSED -> refused = ClientRefused.parseFrom(in.readByteArray());
+            founded =
+                io.bowline.raft.grpc.proto.FoundingId.parseFrom(
+                    PeerBatchCodec.embedded(in, "founded bytes"));
+        case REFUSED -> refused = REFUSAL_PARSER.parseFrom(in.readByteArray());
         case MAX_COMMAND_BYTES -> maxCommandBytes = in.readUInt32();
-        case MEMBERS -> members = MemberAddresses.parseFrom(in.readByteArray());
+        case MEMBERS ->
+            members =
+                MemberAddresses.parseFrom(
+                    PeerBatchCodec.embedded(
+                        in, "members bytes", NetworkInputChecks.MAX_HANDSHAKE_BYTES));
         default -> in.skipField(tag);
       }
     }

@@ -266,7 +266,7 @@ public final class ClientRequestCodec {
             opensSessions |= request instanceof ClientRequest.OpenSession;
           }
         } else if (tag == HELLO_TAG) {
-          hello = ClientHello.parseFrom(in.readByteArray());
+          hello = ClientHello.parseFrom(PeerBatchCodec.embedded(in, "hello bytes"));
         } else {
           in.skipField(tag);
         }
@@ -316,7 +316,7 @@ public final class ClientRequestCodec {
         }
         case GREET -> {
           kind = field;
-          Greet greet = Greet.parseFrom(in.readByteArray());
+          Greet greet = Greet.parseFrom(PeerBatchCodec.embedded(in, "greet bytes"));
           pinned =
               greet.hasPinned() ? ClientReplyCodec.convertBootstrapId(greet.getPinned()) : null;
         }
@@ -330,7 +330,7 @@ public final class ClientRequestCodec {
         }
         case FOUNDING_HIGH -> foundingHigh = in.readFixed64();
         case FOUNDING_LOW -> foundingLow = in.readFixed64();
-        case TRACE -> trace = trace(in.readByteArray());
+        case TRACE -> trace = trace(PeerBatchCodec.embedded(in, "trace bytes"));
         case OPEN, CLOSE -> {
           kind = field;
           in.skipField(tag);

@@ -151,6 +151,20 @@ public final class PeerBatchCodec {
     payload.writeTo((bytes, offset, length) -> out.writeByteArray(field, bytes, offset, length));
   }
 
+  /**
+   * Reads a small embedded message for generated code to parse. The limit is needed because that
+   * code keeps unknown fields, which take about fifty times their encoded size.
+   */
+  static byte[] embedded(CodedInputStream in, String name, int maxBytes) throws IOException {
+    int length = in.readRawVarint32();
+    NetworkInputChecks.atMost(name, length, maxBytes);
+    return in.readRawBytes(length);
+  }
+
+  static byte[] embedded(CodedInputStream in, String name) throws IOException {
+    return embedded(in, name, NetworkInputChecks.MAX_CONTROL_MESSAGE_BYTES);
+  }
+
   /** Reads a bytes field as a slice of the input array, without copying. */
   static Payload payload(CodedInputStream in, byte[] bytes) throws IOException {
     int length = in.readRawVarint32();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.fail;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import io.bowline.raft.grpc.TestHost;
 import io.bowline.raft.grpc.proto.AppendReply;
 import io.bowline.raft.grpc.proto.ClientBatch;
@@ -65,6 +66,41 @@ class DecoderBoundsTest {
       }
     }
     assertThat(refused).isGreaterThan(60);
+  }
+
+  @Test
+  void rejectsLargeEmbeddedMessagesBeforeParsingThem() {
+    UnknownFieldSet.Field large =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(new byte[1 << 20]))
+            .build();
+    UnknownFieldSet unknown = UnknownFieldSet.newBuilder().addField(99, large).build();
+    List<Message> batches = new ArrayList<>();
+    for (Message.Builder batch :
+        List.<Message.Builder>of(ClientBatch.newBuilder(), ReplyBatch.newBuilder())) {
+      batches.add(withEmbedded(batch, "hello", unknown));
+    }
+    for (String field : List.of("greet", "trace")) {
+      var request = io.bowline.raft.grpc.proto.ClientRequest.newBuilder().setGroup("g");
+      withEmbedded(request, field, unknown);
+      batches.add(ClientBatch.newBuilder().addRequests(request).build());
+    }
+    for (String field : List.of("founded", "members")) {
+      var reply = io.bowline.raft.grpc.proto.ClientReply.newBuilder();
+      withEmbedded(reply, field, unknown);
+      batches.add(ReplyBatch.newBuilder().addReplies(reply).build());
+    }
+
+    batches.forEach(
+        batch -> assertThatThrownBy(() -> decode(batch)).hasMessageContaining("is over the limit"));
+  }
+
+  private static Message withEmbedded(
+      Message.Builder parent, String name, UnknownFieldSet content) {
+    FieldDescriptor field = parent.getDescriptorForType().findFieldByName(name);
+    return parent
+        .setField(field, parent.newBuilderForField(field).setUnknownFields(content).build())
+        .build();
   }
 
   private static void decode(Message message) throws IOException {
