@@ -65,6 +65,8 @@ public final class Campaign {
     private int workers = 1;
     private Consumer<CampaignProgress> progress = state -> {};
 
+    private @Nullable Consumer<CampaignFailure> failures;
+
     private Builder() {}
 
     /**
@@ -122,6 +124,18 @@ public final class Campaign {
       return this;
     }
 
+    /**
+     * Makes the campaign go on after a failure. The report still holds only the failure with the
+     * lowest seed.
+     *
+     * @param listener receives every failure; worker threads call it, never concurrently
+     * @return this builder
+     */
+    public Builder keepGoing(Consumer<CampaignFailure> listener) {
+      failures = listener;
+      return this;
+    }
+
     /** Runs the campaign, blocks until it ends, and returns a report that includes any failure. */
     public CampaignReport run() {
       return new Campaign(this).run();
@@ -173,11 +187,14 @@ public final class Campaign {
     }
   }
 
-  /** Returns the next seed, or null if none is left, the time is up or a run has failed. */
+  /**
+   * Returns the next seed, or null if none is left, the time is up or a failure ends the campaign.
+   */
   private synchronized @Nullable Long nextSeed() {
     Duration time = settings.time;
     boolean timeIsUp = time != null && elapsed() >= time.toNanos();
-    return failure != null || timeIsUp || next > settings.last ? null : Long.valueOf(next++);
+    boolean stops = failure != null && settings.failures == null;
+    return stops || timeIsUp || next > settings.last ? null : Long.valueOf(next++);
   }
 
   /**
@@ -188,6 +205,9 @@ public final class Campaign {
       @Nullable RunReport report, @Nullable CampaignFailure found) {
     if (report != null) {
       totals.add(report);
+    }
+    if (found != null && settings.failures != null) {
+      settings.failures.accept(found);
     }
     CampaignFailure before = failure;
     if (found != null && (before == null || found.plan().seed() < before.plan().seed())) {

@@ -14,6 +14,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +81,12 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Number of parallel runs.")
   int workers = 1;
 
+  @Option(
+      names = "--keep-going",
+      description =
+          "Go on after a failure, and list all failing seeds. --shrink and --html apply to the lowest.")
+  boolean keepGoing;
+
   @Option(names = "--shrink", description = "Minimize a failing run and save its plan.")
   boolean shrink;
 
@@ -141,7 +149,8 @@ final class SimulateCommand implements Callable<Integer> {
     if (replayArgument != null) {
       return reporter.replay(ReplayArguments.plan(replayArgument, nodes, areas(), spec));
     }
-    CampaignReport report = campaign();
+    SortedMap<Long, String> failures = new TreeMap<>();
+    CampaignReport report = campaign(failures);
     System.out.print(report.format());
     summarize(report);
     CampaignFailure failure = report.failure();
@@ -150,6 +159,10 @@ final class SimulateCommand implements Callable<Integer> {
     } else if (!report.missing().isEmpty()) {
       System.out.println(
           "required coverage points not reached: " + String.join(", ", report.missing()));
+    }
+    if (!failures.isEmpty()) {
+      System.out.println("failing seeds: " + failures.size());
+      failures.forEach((seed, line) -> System.out.printf(Locale.ROOT, "  0x%X %s%n", seed, line));
     }
     return report.passed() ? 0 : 1;
   }
@@ -162,8 +175,14 @@ final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  private CampaignReport campaign() {
+  /** Runs the campaign. With {@code --keep-going}, adds one line per failing seed to the map. */
+  private CampaignReport campaign(SortedMap<Long, String> failures) {
     Campaign.Builder campaign = Campaign.builder().areas(areas()).nodes(nodes).workers(workers);
+    if (keepGoing) {
+      campaign.keepGoing(
+          found ->
+              failures.put(found.plan().seed(), found.message().lines().findFirst().orElse("")));
+    }
     long first;
     long total;
     Double time = minutes;
